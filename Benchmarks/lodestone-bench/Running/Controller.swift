@@ -76,7 +76,7 @@ struct Controller: Sendable {
     }
 
     /// Applies the record `source` of a cluster that runs already, and waits until it is ready.
-    func importSource(_ endpoints: [String]) async throws {
+    func importSource(_ endpoints: [String], inspections: String = "{}") async throws {
         let manifest = "\(options.directory)/source.yaml"
         defer { removeTree(manifest) }
         let list = endpoints.map { "\"\($0)\"" }.joined(separator: ", ")
@@ -86,7 +86,7 @@ struct Controller: Sendable {
             apiVersion: lodestone.dev/v1alpha1
             kind: EtcdCluster
             metadata: {name: source}
-            spec: {provider: Imported, endpoints: [\(list)]}
+            spec: {provider: Imported, endpoints: [\(list)], inspections: \(inspections)}
             """)
         try await client(["apply", "-f", manifest])
         try await client(["wait", "ec/source", "--for", "condition=Ready", "--timeout", "240s"])
