@@ -7,13 +7,25 @@ import Testing
 @Suite(.timeLimit(.minutes(5)))
 struct HostTests {
     /// Starts the agent, which uses the ports that it joined with.
-    private func startAgent(_ controller: ControllerFixture, _ ports: ClosedRange<Int>) async throws -> ChildProcess {
+    private func startAgent(
+        _ controller: ControllerFixture, _ ports: ClosedRange<Int>, environment: [String: String] = [:]
+    ) async throws -> ChildProcess {
         try await ChildProcess.start(
             ControllerFixture.executable,
             [
                 "host", "--data-dir", controller.file("host"), "--member-ports",
                 "\(ports.lowerBound)-\(ports.upperBound)", "--etcd-dir", RealEtcd.Version.v3_4.directory ?? "/usr/bin",
-            ], output: controller.file("host.log"))
+            ], environment: environment.merging(["PATH": "/usr/bin:/bin"]) { $1 }, output: controller.file("host.log"))
+    }
+
+    /// The printed command with which the machine `rack2` joins.
+    private func invite(_ controller: ControllerFixture) async throws -> String {
+        try await controller.succeed("host", "invite", "rack2", "--zone", "b").replacing("\n", with: "").replacing(
+            "| lodestone ", with: "| \(ControllerFixture.executable) ")
+    }
+
+    private func shell(_ command: String) async throws -> ChildProcess.Output {
+        try await ChildProcess.run("/bin/sh", ["-c", command])
     }
 
     private func isReady(_ name: String, _ controller: ControllerFixture) async throws -> Bool {
@@ -24,13 +36,7 @@ struct HostTests {
     func life() async throws {
         try await ControllerFixture.run { controller, _ in
             defer { endMembers(under: controller.file("host")) }
-            let invitation = try await controller.succeed("host", "invite", "rack2", "--zone", "b")
-            let port = try FreePort.next()
-            let join = invitation.replacing("\n", with: "").replacing(
-                "| lodestone ", with: "| \(ControllerFixture.executable) ")
-            func shell(_ command: String) async throws -> ChildProcess.Output {
-                try await ChildProcess.run("/bin/sh", ["-c", command])
-            }
+            let (join, port) = (try await invite(controller), try FreePort.next())
             let options = "--port \(port) --data-dir \(controller.file("host"))"
             let joined = try await shell("\(join) \(options)")
             #expect(joined.output == "This machine has joined as \"rack2\".\n", "\(joined.errors)")
@@ -54,6 +60,45 @@ struct HostTests {
             try await eventually("the record is gone") {
                 try await controller.record(EtcdHost.self, "rack2") == nil
             }
+            try await agent.end()
+        }
+    }
+
+    @Test(
+        "A wrong clock and a slow disk of a machine are found, and both findings end with their cause",
+        .enabled(if: SlowFile.isPossible && WrongClock.isPossible))
+    func clockAndDisk() async throws {
+        try await ControllerFixture.run { controller, _ in
+            let home = controller.file("host")
+            defer { endMembers(under: home) }
+            func findings(_ codes: Set<String>, _ what: String) async throws -> [Finding] {
+                try await eventually("\(what)", timeout: .seconds(100)) {
+                    guard let status = try await controller.record(EtcdInspection.self, "orders-checkup")?.status,
+                        status.checks.contains(where: { $0.name == "host" && $0.verdict != .unknown })
+                    else { return nil }
+                    let found = status.findings.filter { ["HostClockDiffers", "HostDiskSlow"].contains($0.code) }
+                    return Set(found.map(\.code.rawValue)) == codes ? found : nil
+                }
+            }
+            let joined = try await shell(
+                "\(try await invite(controller)) --port \(try FreePort.next()) --data-dir \(home)")
+            try #require(joined.status == 0, "\(joined.errors)")
+            let ports = try FreePort.range(of: 20)
+            let misled = try await startAgent(controller, ports, environment: WrongClock.environment)
+            defer { misled.signal(SIGKILL) }
+            try await controller.succeed("host", "drain", "local")
+            try await controller.apply(
+                ControllerFixture.manifest("orders", size: 1, more: "  inspections: {checkup: {interval: 2s}}"))
+            try await controller.waitForCluster("orders")
+            try await SlowFile.with("\(home)/members/.fsync-probe.new", of: misled.pid, delay: .milliseconds(1500)) {
+                let found = try await findings(["HostClockDiffers", "HostDiskSlow"], "both are found")
+                #expect(found.allSatisfy { $0.members == ["orders-0"] && $0.message.contains("of rack2") }, "\(found)")
+                #expect(found.contains { $0.message.contains(/is (598|599|600)s ahead/) }, "\(found)")
+            }
+            try await misled.end()
+            let agent = try await startAgent(controller, ports)
+            defer { agent.signal(SIGKILL) }
+            _ = try await findings([], "a machine with a correct clock and a fast disk is silent")
             try await agent.end()
         }
     }

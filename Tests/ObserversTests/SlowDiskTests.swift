@@ -1,5 +1,4 @@
 import Etcd
-import Glibc
 import Inspectors
 import Model
 import TestSupport
@@ -36,49 +35,12 @@ struct SlowDiskTests {
             #expect(await findings().filter { slowness.contains($0.code) }.isEmpty)
 
             let member = etcd.members[0]
-            let file = try SlowFile.newest(in: "\(member.dataDirectory)/member/\(part)")
+            let file = SlowFile.newest(in: "\(member.dataDirectory)/member/\(part)")
             try await SlowFile.with(file, of: try #require(member.pid), delay: .milliseconds(delay)) {
                 try await write(.seconds(12))
             }
             let slow = await findings().filter { slowness.contains($0.code) }
             #expect(slow.map(\.code.rawValue) == [code] && slow.first?.members == [member.name], "\(slow)")
         }
-    }
-}
-
-/// A file that a running process stores slowly.
-private enum SlowFile {
-    /// Whether `strace` may attach to a process here.
-    static let isPossible: Bool = {
-        if system("strace -qq -o /dev/null true 2>/dev/null") == 0 { return true }
-        print("Skipped: strace is not installed or not permitted.")
-        return false
-    }()
-
-    /// The file at a path, or the newest log segment in a directory.
-    static func newest(in path: String) throws -> String {
-        let segments = directoryEntries(path).filter { $0.hasSuffix(".wal") }.sorted()
-        return segments.last.map { "\(path)/\($0)" } ?? path
-    }
-
-    /// Runs `body` while each `fsync` of a file takes longer.
-    static func with(_ file: String, of pid: Int32, delay: Duration, _ body: () async throws -> Void) async throws {
-        let microseconds = delay.components.attoseconds / 1_000_000_000_000
-        let tracer = try await ChildProcess.start(
-            "/usr/bin/strace",
-            [
-                "-f", "-qq", "-p", "\(pid)", "-P", file, "-e", "trace=fdatasync,fsync", "-e",
-                "inject=fdatasync,fsync:delay_enter=\(microseconds)", "-o", "/dev/null",
-            ])
-        do {
-            try await body()
-        } catch {
-            tracer.signal(SIGINT)
-            try await tracer.waitForExit()
-            throw error
-        }
-        #expect(tracer.isRunning, "strace has ended early")
-        tracer.signal(SIGINT)
-        try await tracer.waitForExit()
     }
 }

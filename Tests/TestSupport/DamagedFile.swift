@@ -2,7 +2,7 @@ import Glibc
 
 /// Changes one bit of every occurrence of a text in a file, as a failing disk would, and returns how many there were.
 ///
-/// Only in a file that no process has open: etcd maps its database into memory.
+/// A running etcd sees the change at once, because it maps its database into memory.
 public func damage(_ path: String, at text: String) throws -> Int {
     let descriptor = open(path, O_RDWR | O_CLOEXEC)
     guard descriptor >= 0 else { throw TestSupportError(call: "open(\(path))", code: errno) }

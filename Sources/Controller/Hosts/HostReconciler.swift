@@ -75,7 +75,6 @@ public struct HostReconciler: Reconciler {
 
     /// Asks a machine for its facts and for its clock, as milliseconds ahead of this one.
     private func ask(_ host: any MemberHost) async throws -> (facts: EtcdHostStatus, offset: Int64?) {
-        let start = Timestamp.now
         let facts = try await withThrowingTaskGroup(of: EtcdHostStatus?.self) { group in
             group.addTask { try await host.facts() }
             group.addTask {
@@ -86,8 +85,8 @@ public struct HostReconciler: Reconciler {
             return try await group.next() ?? nil
         }
         guard let facts else { throw AnswerMissing(limit: Self.patience) }
-        let middle = start + (Timestamp.now - start) / 2
-        return (facts, facts.observedTime.map { Int64(($0 - middle).seconds * 1000) })
+        // A machine reads its clock last, so the time that its disk takes is no difference of the clocks.
+        return (facts, facts.observedTime.map { Int64(($0 - Timestamp.now).seconds * 1000) })
     }
 
     private func note(

@@ -15,8 +15,6 @@ final class MachineFleet: Sendable {
         let machine: Machine
     }
 
-    private static let clockLibrary = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1"
-
     /// The machines with a controller and a member of the etcd with the records.
     let controllers: [Machine]
     /// The machines that run the members of clusters.
@@ -34,9 +32,7 @@ final class MachineFleet: Sendable {
 
     /// Runs `body` with a fleet, and ends it in all cases.
     static func run(_ body: @escaping @Sendable (MachineFleet) async throws -> Void) async throws {
-        guard access(clockLibrary, R_OK) == 0 else {
-            throw TestSupportError("\(clockLibrary) is missing; install the package libfaketime")
-        }
+        guard WrongClock.isPossible else { throw TestSupportError("install the package libfaketime") }
         let names = (1...3).map { "controller\($0)" } + (1...5).map { "host\($0)" }
         try await withTemporaryDirectory("machines") { directory in
             try await Machine.run(names, in: directory, diskSize: "3g") { machines in
@@ -97,15 +93,7 @@ final class MachineFleet: Sendable {
 
     private func start(_ service: Service) async throws {
         let machine = service.machine
-        var environment: [String: String] = [:]
-        if misled.withLock({ $0.contains(service) }) {
-            environment = [
-                "LD_PRELOAD": Self.clockLibrary, "FAKETIME": "+600",
-                "FAKETIME_DONT_FAKE_MONOTONIC": "1",
-                // Without it, the library changes the environment, and Swift no longer finds the arguments.
-                "FAKETIME_SHARED": "none none",
-            ]
-        }
+        let environment = misled.withLock { $0.contains(service) } ? WrongClock.environment : [:]
         let process = try await machine.start(
             command(of: service), environment: environment, log: "\(directory)/\(machine.name)-\(service.kind).log")
         processes.withLock { $0[service] = process }
