@@ -10,8 +10,6 @@ import Transport
 public struct CheckupObserver: Sendable {
     /// No request is worth a longer wait.
     private static let patience = Duration.seconds(5)
-    /// A page of etcd has 180 kB; anything much larger is not etcd.
-    private static let largestPage = 4 << 20
 
     private let finder: MemberFinder
     private let reader: MetricsReader
@@ -64,7 +62,7 @@ public struct CheckupObserver: Sendable {
         case .unreachable, .timeout, .otherMember: return member
         default: break
         }
-        member.metrics = await page("/metrics", client, limit()).map { reader.read($0) }
+        member.metrics = await finder.page("/metrics", of: client, timeout: limit()).map { reader.read($0) }
         member.list = await .asking { () async throws(EtcdError) in
             try await client.memberList(linearizable: false, timeout: limit()).members.map { listed in
                 ListedMember(
@@ -72,7 +70,7 @@ public struct CheckupObserver: Sendable {
                     isLearner: listed.isLearner)
             }
         }
-        if case .answered(let bytes) = await page("/debug/vars", client, limit()) {
+        if case .answered(let bytes) = await finder.page("/debug/vars", of: client, timeout: limit()) {
             member.process = Self.process(String(decoding: bytes, as: UTF8.self))
         }
         member.clientCertificate = await certificates.read(client.endpoint, timeout: limit(), on: finder.engine)
@@ -85,20 +83,6 @@ public struct CheckupObserver: Sendable {
             member.peerCertificate = await certificates.read(endpoint, timeout: limit(), on: finder.engine)
         }
         return member
-    }
-
-    private func page(_ path: String, _ client: EtcdClient, _ timeout: Duration) async -> Evidence<[UInt8]> {
-        var request = HTTPClientRequest(path: path, timeout: timeout)
-        request.maximumAnswerByteCount = Self.largestPage
-        do {
-            let answer = try await HTTPClient(engine: finder.engine, endpoint: client.endpoint).send(request)
-            guard answer.status == 200 else {
-                return .failed(EvidenceFailure(.other, "\(path) answered with status \(answer.status)"))
-            }
-            return .answered(answer.body)
-        } catch {
-            return .failed(EvidenceFailure(error.kind == .deadlineExceeded ? .timeout : .other, error.message))
-        }
     }
 
     /// Reads the page `/debug/vars`.

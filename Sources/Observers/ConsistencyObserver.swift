@@ -8,7 +8,7 @@ import Transport
 /// The last two are read from one member after the other, the leader last, because they stop the member's writes. Every
 /// difference is read a second time.
 public struct ConsistencyObserver: Sendable {
-    private let finder: MemberFinder
+    let finder: MemberFinder
     /// The time between the two reads of a member's Status.
     private let pause: Duration
 
@@ -24,13 +24,14 @@ public struct ConsistencyObserver: Sendable {
     ///   - target: How to reach the members.
     ///   - name: The name under which the member list is stored.
     ///   - timeout: The time limit of the whole observation.
+    ///   - effort: What the comparison may cost the members.
     ///   - earlier: The last observation, whose hashes are reused while `budget` is used up.
     ///   - started: The members whose processes started after the last comparison; their hashes are not reused.
     ///   - budget: The budget for comparisons, which is updated.
     /// - Returns: The evidence.
     public func observe(
-        _ target: ClusterTarget, named name: String, timeout: Duration, earlier: ConsistencyObservation? = nil,
-        started: Set<String> = [], budget: inout ComparisonBudget
+        _ target: ClusterTarget, named name: String, timeout: Duration, effort: ComparisonEffort = .full,
+        earlier: ConsistencyObservation? = nil, started: Set<String> = [], budget: inout ComparisonBudget
     ) async -> ConsistencyObservation {
         let deadline = ContinuousClock.now + timeout
         let membership = await finder.members(of: target, named: name, timeout: min(timeout / 4, .seconds(5)))
@@ -48,9 +49,17 @@ public struct ConsistencyObserver: Sendable {
         }
         await compareRevisions(&observation, probe)
         if let earlier { Self.carry(earlier, into: &observation, started: started) }
-        if budget.isDue(at: .now, isUrgent: Self.lacksComparison(observation)) {
+        let isIncomplete = Self.lacksComparison(observation)
+        // A new controller has no comparison of its own, but its record shows that the members agreed.
+        let agreed = observation.rounds.last.map { !isIncomplete && !Self.differs($0) } ?? (earlier == nil)
+        var isCompared = false
+        if case .sparing(let interval) = effort, agreed {
+            isCompared = await compareCompacted(&observation, within: interval, probe)
+        }
+        if !isCompared, effort == .full || budget.isDue(at: .now, isUrgent: isIncomplete) {
             observation.rounds = []
             observation.comparedAt = nil
+            observation.pendingWrites = nil
             await compareContent(&observation, probe, &budget)
         }
         observation.takenAt = .now
@@ -79,6 +88,7 @@ public struct ConsistencyObserver: Sendable {
         else { return }
         observation.rounds = earlier.rounds
         observation.comparedAt = earlier.comparedAt
+        observation.pendingWrites = earlier.pendingWrites
         for index in observation.members.indices {
             let hasStarted = started.contains(observation.members[index].name)
             guard

@@ -86,6 +86,7 @@ public struct HealthObserver: Sendable {
         health.status = await timed { () async throws(EtcdError) in
             StatusSample(try await client.status(timeout: rung))
         }
+        health.lostConnections = client.lostConnections
         if let failure = member.own(health.status.map(\.answer), in: clusterID).failure {
             health.status = .failed(failure)
         }

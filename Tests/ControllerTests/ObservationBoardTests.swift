@@ -83,6 +83,31 @@ struct ObservationBoardTests {
         #expect(times == [nil, 1, 1, 3, 3, 5])
     }
 
+    @Test("A doubt lasts until a comparison that began after it has new hashes")
+    func doubts() {
+        func observe(lostConnections: Int) {
+            var member = MemberHealth(name: "m0", id: 1, endpoint: "", isLearner: false)
+            member.lostConnections = lostConnections
+            board.put(HealthObservation(takenAt: .now, members: [member]), from: board.begin("a"), at: "a")
+        }
+        func compare(from start: ObservationBoard.Start, age: Duration = .zero) {
+            let seen = ConsistencyObservation(takenAt: .now, members: [], comparedAt: .now - age)
+            board.put(seen, budget: ComparisonBudget(), from: start, at: "a")
+        }
+        observe(lostConnections: 3)
+        observe(lostConnections: 3)
+        #expect(!board.isDoubted("a"))
+        let early = board.begin("a")
+        observe(lostConnections: 4)
+        observe(lostConnections: 4)
+        compare(from: early)
+        #expect(board.isDoubted("a"))
+        compare(from: board.begin("a"), age: .seconds(100))
+        #expect(board.isDoubted("a"))
+        compare(from: board.begin("a"))
+        #expect(!board.isDoubted("a"))
+    }
+
     @Test("A member that started is remembered until a comparison that began later")
     func startedMembers() {
         func compare(_ start: ObservationBoard.Start, isComplete: Bool = true) {

@@ -79,17 +79,7 @@ struct DivergenceTests {
     func noMajority() async throws {
         try await withRealEtcd(members: 2) { etcd in
             try await ControllerFixture.run { fixture, _ in
-                let endpoints = etcd.endpoints.map { "\"\($0)\"" }.joined(separator: ", ")
-                try await fixture.apply(
-                    """
-                    apiVersion: lodestone.dev/v1alpha1
-                    kind: EtcdCluster
-                    metadata: {name: orders}
-                    spec:
-                      provider: Imported
-                      endpoints: [\(endpoints)]
-                    \(Self.inspections)
-                    """)
+                try await fixture.apply(Self.imported(etcd, more: Self.inspections))
                 let cluster = try await fixture.waitForCluster("orders")
                 try await Self.write(to: cluster) { client in
                     for index in 0..<300 {
@@ -112,6 +102,33 @@ struct DivergenceTests {
                 let report = try await fixture.lodestone("report", "--fail-on", "critical")
                 #expect(report.status == 3)
                 #expect(report.output.contains("BackupInDoubt"), "\(report.output)")
+            }
+        }
+    }
+
+    @Test("With the default interval, a member that restarts between two probes is compared within a minute")
+    func unseenRestart() async throws {
+        try await withRealEtcd(members: 3) { etcd in
+            try await ControllerFixture.run { fixture, controller in
+                _ = try await etcd.etcdctl("put", "key", "needle-in-the-haystack")
+                try await fixture.apply(Self.imported(etcd))
+                let agreed = try await eventually("the members agree", timeout: .seconds(90)) {
+                    let status = try await fixture.record(EtcdInspection.self, "orders-consistency")?.status
+                    return status?.verdict == .consistent ? status : nil
+                }
+                #expect(try #require(agreed.nextRunTime) - .now > .seconds(500))
+                // No probe finds the member down.
+                controller.signal(SIGSTOP)
+                defer { controller.signal(SIGCONT) }
+                try await etcd.stop(1)
+                #expect(try damage(etcd.members[1].dataDirectory + "/member/snap/db", at: "needle-in") > 0)
+                try await etcd.restart(1)
+                controller.signal(SIGCONT)
+                let difference = try await eventually("the member and the key are named", timeout: .seconds(120)) {
+                    let status = try await fixture.record(EtcdInspection.self, "orders-consistency")?.status
+                    return status?.evidence.first { $0.member == etcd.members[1].name }?.difference
+                }
+                #expect(difference.keys.map(\.key) == ["key"])
             }
         }
     }
@@ -153,6 +170,18 @@ struct DivergenceTests {
             #expect(history.contains { $0.verdict == .consistent && $0.runs > 1 }, "\(history)")
             #expect(inspection.status.findings.allSatisfy { $0.severity != .critical })
         }
+    }
+
+    private static func imported(_ etcd: RealEtcd, more: String = "") -> String {
+        """
+        apiVersion: lodestone.dev/v1alpha1
+        kind: EtcdCluster
+        metadata: {name: orders}
+        spec:
+          provider: Imported
+          endpoints: [\(etcd.endpoints.map { "\"\($0)\"" }.joined(separator: ", "))]
+        \(more)
+        """
     }
 
     /// Lends a client of the cluster's first member.

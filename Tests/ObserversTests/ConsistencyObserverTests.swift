@@ -68,8 +68,8 @@ struct ConsistencyObserverTests {
                 var last: ConsistencyObservation?
                 func verdict() async -> Verdict {
                     let seen = await observer.observe(
-                        ClusterTarget(endpoints: etcd.endpoints), named: "test", timeout: .seconds(20), earlier: last,
-                        budget: &budget)
+                        ClusterTarget(endpoints: etcd.endpoints), named: "test", timeout: .seconds(20),
+                        effort: .limited, earlier: last, budget: &budget)
                     last = seen
                     return ConsistencyInspector(thresholds: InspectionThresholds()).inspect(seen).verdict
                 }

@@ -25,7 +25,7 @@ extension ControllerServices {
             if !freezes.isEmpty { seen.knownFreezes = await knownFreezes() }
             // An observation that was cancelled because the controller stops is incomplete and is discarded.
             guard !Task.isCancelled else { return }
-            let lastReturn = observations.lastReturn(of: key)
+            let (lastReturn, wasDoubted) = (observations.lastReturn(of: key), observations.isDoubted(key))
             observations.put(seen, from: start, at: key)
             if observations.lastReturn(of: key) != lastReturn {
                 // Both may have lacked the member that serves again.
@@ -33,6 +33,7 @@ extension ControllerServices {
                     if let record = Self.inspection(type, of: key) { wakeups.wake(record) }
                 }
             }
+            if !wasDoubted, observations.isDoubted(key) { await wakeComparisons(of: key) }
             // The migration whose record does not mention this freeze lifts it.
             for owner in freezes.compactMap(migrationBoard.noteFreeze) { wakeups.wake(owner) }
             if let listener { wakeups.wake(listener) }
@@ -55,18 +56,17 @@ extension ControllerServices {
     ///   - key: The name under which the comparison is stored.
     ///   - timeout: How long the comparison may take.
     ///   - record: The record to wake if the comparison takes longer than a pass waits.
-    ///   - isRequested: Whether a user wants the hashes to be compared now, whatever the last comparison has cost.
+    ///   - effort: What the comparison may cost the members.
     /// - Returns: Whether the comparison has finished. If not, the record is woken at its end.
     func compareMembers(
-        _ target: ClusterTarget, named key: String, timeout: Duration, for record: RecordID, isRequested: Bool = false
+        _ target: ClusterTarget, named key: String, timeout: Duration, for record: RecordID, _ effort: ComparisonEffort
     ) async -> Bool {
         await observer.observe(Self.consistency(key), for: record) { [self] in
             let start = observations.begin(key)
             var (earlier, budget) = observations.consistency(of: key)
-            if isRequested { budget = ComparisonBudget() }
             let seen = await consistency.observe(
-                target, named: key, timeout: timeout, earlier: earlier, started: observations.startedMembers(of: key),
-                budget: &budget)
+                target, named: key, timeout: timeout, effort: effort, earlier: earlier,
+                started: observations.startedMembers(of: key), budget: &budget)
             guard !Task.isCancelled else { return }
             observations.put(seen, budget: budget, from: start, at: key)
         }
@@ -97,13 +97,29 @@ extension ControllerServices {
         observer.forget([Self.health(key), Self.consistency(key), Self.checkup(key)])
     }
 
+    /// Wakes all consistency inspections of a cluster, also those that users have created.
+    private func wakeComparisons(of key: String) async {
+        guard let (namespace, cluster) = Self.parts(of: key) else { return }
+        // If the store fails, the inspections run when they are due.
+        let inspections = try? await store.list(
+            EtcdInspection.self, in: namespace, labels: [Self.clusterLabel: cluster])
+        for inspection in inspections ?? [] where inspection.spec.type == .consistency {
+            wakeups.wake(RecordID(of: inspection))
+        }
+    }
+
     /// The inspection of a type that a cluster owns.
     private static func inspection(_ type: InspectionType, of key: String) -> RecordID? {
+        parts(of: key).map { namespace, cluster in
+            RecordID(
+                EtcdInspection.kind, namespace: namespace,
+                name: ClusterReconciler.inspectionName(type, ofClusterNamed: cluster))
+        }
+    }
+
+    private static func parts(of key: String) -> (namespace: String, cluster: String)? {
         let parts = key.split(separator: "/").map(String.init)
-        guard parts.count == 2 else { return nil }
-        return RecordID(
-            EtcdInspection.kind, namespace: parts[0],
-            name: ClusterReconciler.inspectionName(type, ofClusterNamed: parts[1]))
+        return parts.count == 2 ? (parts[0], parts[1]) : nil
     }
 
     private static func health(_ key: String) -> String { "health \(key)" }

@@ -10,6 +10,8 @@ extension InspectionReconciler {
         var judgement: Judgement
         var began: Timestamp
         var ended: Timestamp
+        /// When the members computed the hashes that were compared; nil for other types of inspections.
+        var comparedAt: Timestamp?
         /// Whether the next run should come soon, because most checks could not judge now.
         var isPaused = false
         /// Whether differing keys are being read, which a requested run waits for.
@@ -46,7 +48,8 @@ extension InspectionReconciler {
             cluster = await self.cluster(of: inspection)
             let judgement = ConsistencyInspector(thresholds: thresholds, cluster: cluster).inspect(seen.observation)
             result = JudgedObservation(
-                judgement: judgement, began: seen.start.time, ended: seen.observation.takenAt)
+                judgement: judgement, began: seen.start.time, ended: seen.observation.takenAt,
+                comparedAt: seen.observation.comparedAt)
             if judgement.verdict == .diverged {
                 result.isReading = await compareKeys(for: inspection, key, judgement, cluster)
             }
@@ -132,9 +135,8 @@ extension InspectionReconciler {
                     .inspect(silence)
                 return .impossible(cluster.isStarting(at: .now) ? judgement.whileStarting : judgement)
             }
-            let isRequested = inspection.metadata.annotations[EtcdInspection.requestKey] != nil
             return await services.compareMembers(
-                target, named: key, timeout: timeout, for: record, isRequested: isRequested)
+                target, named: key, timeout: timeout, for: record, pace(of: inspection, key).effort)
                 ? .finished : .running
         case .checkup:
             guard let health = await health(of: cluster, target, key, for: record) else { return .running }

@@ -14,14 +14,6 @@ public struct InspectionReconciler: Reconciler {
         self.services = services
     }
 
-    /// The shortest interval for a cluster of which no member answers.
-    ///
-    /// Its return is noticed after this interval and one timeout at the latest.
-    static let silentPace = Duration.seconds(30)
-
-    /// The longest wait for the next run if most checks could not judge, as while members are changed.
-    static let resumingPace = Duration.seconds(60)
-
     /// Brings the inspection's status up to date if it is due.
     public func reconcile(_ inspection: inout EtcdInspection) async throws -> Outcome {
         // The label makes the inspection selectable by its cluster.
@@ -51,9 +43,9 @@ public struct InspectionReconciler: Reconciler {
             inspection.spec.type == .health
             ? services.observations.isStale(key)
             : Self.isOutdated(inspection.status, by: services.observations.lastReturn(of: key))
-        if let next = inspection.status.nextRunTime, !Self.isDue(next, at: now, Self.pace(of: inspection)), !isNew,
-            !isUrgent, !isRequested
-        {
+        let pace = pace(of: inspection, key)
+        if let next = pace.nextRunTime, !Self.isDue(next, at: now, pace.period), !isNew, !isUrgent, !isRequested {
+            inspection.status.nextRunTime = next
             return .again(after: next - now, because: "the next run is due")
         }
         switch await observe(inspection, key) {
@@ -101,22 +93,17 @@ public struct InspectionReconciler: Reconciler {
         return ended - (status.lastDuration ?? .zero) < lastReturn
     }
 
-    /// The time from the start of one run to the start of the next.
-    ///
-    /// An observation of members that do not answer always takes the full timeout, so it runs less often.
-    static func pace(of inspection: EtcdInspection) -> Duration {
-        let interval = inspection.spec.interval ?? .seconds(60)
-        let evidence = inspection.status.evidence
-        let isSilent = !evidence.isEmpty && evidence.allSatisfy { $0.verdict == .unreachable }
-        return isSilent ? max(interval, silentPace) : interval
+    /// The pace of an inspection of the cluster with this key.
+    func pace(of inspection: EtcdInspection, _ key: String) -> InspectionPace {
+        InspectionPace(inspection: inspection, isDoubted: services.observations.isDoubted(key))
     }
 
     private func conclude(_ inspection: inout EtcdInspection, _ result: JudgedObservation, _ key: String) -> Outcome {
         inspection.status.lastDuration = .milliseconds((result.ended - result.began).nanoseconds / 1_000_000)
         conclude(&inspection, result.judgement, result.ended)
         let now = Timestamp.now
-        let pace = Self.pace(of: inspection)
-        let next = max(result.began + (result.isPaused ? min(pace, Self.resumingPace) : pace), now)
+        let pace = pace(of: inspection, key)
+        let next = max(pace.run(after: result.began, comparedAt: result.comparedAt, isPaused: result.isPaused), now)
         inspection.status.nextRunTime = next
         if let request = inspection.metadata.annotations[EtcdInspection.requestKey].flatMap({ Timestamp($0) }) {
             guard result.began >= request else {

@@ -75,7 +75,7 @@ struct RolloutChecker: Sendable {
     ) async throws -> RolloutCheck {
         let objection = try await objection(of: versions)
         let target = try await services.access.target(for: cluster)
-        var budget = ComparisonBudget()  // A new budget always allows a comparison.
+        var budget = ComparisonBudget()
         let observation = await services.consistency.observe(
             target, named: cluster.displayName, timeout: .seconds(60), budget: &budget)
         let judgement = ConsistencyInspector(

@@ -67,6 +67,9 @@ public struct EtcdClient: Sendable {
         }
     }
 
+    /// How often the member has ended the shared connection, as it does when it stops; 0 if the client shares none.
+    public var lostConnections: Int { channel.lostConnections }
+
     /// Closes idle connections.
     ///
     /// A later call opens new ones.

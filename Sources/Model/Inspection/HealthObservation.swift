@@ -100,6 +100,8 @@ public struct MemberHealth: Sendable, Equatable {
     public var serializableRead: Evidence<Duration>
     /// The time of a read that a quorum confirms (raft ReadIndex, no proposal).
     public var linearizableRead: Evidence<Duration>
+    /// How many connections the member has ended so far; each restart ends one.
+    public var lostConnections = 0
 
     /// Whether a linearizable read succeeded; for a learner, a read of its own store.
     public var isServing: Bool { (isLearner ? serializableRead : linearizableRead).answer != nil }

@@ -3,7 +3,7 @@ public struct InspectionSwitches: Structure {
     /// The health inspection.
     public var health = InspectionSwitch(interval: .seconds(10), timeout: .seconds(5))
     /// The consistency inspection.
-    public var consistency = InspectionSwitch(interval: .seconds(60), timeout: .seconds(45))
+    public var consistency = InspectionSwitch(interval: .seconds(600), timeout: .seconds(45))
     /// The checkup.
     public var checkup = CheckupSwitch()
 
@@ -17,7 +17,10 @@ public struct InspectionSwitches: Structure {
             "Whether every member serves, and whether the cluster has quorum. Members are observed at least once a "
                 + "minute."
         ),
-        Field("consistency", \.consistency, "Whether the members agree in revision, key count and hash."),
+        Field(
+            "consistency", \.consistency,
+            "Whether the members agree in revision, key count and hash. With an interval of up to 10m, the default, "
+                + "members are also compared within a minute after one of them restarts, stops serving or lags."),
         Field(
             "checkup", \.checkup,
             "Whether trouble is ahead: a catalogue of checks, such as quota, latency and certificates."),

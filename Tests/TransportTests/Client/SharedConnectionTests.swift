@@ -156,6 +156,7 @@ struct SharedConnectionTests {
     func restart(tls: Bool) async throws {
         try await Self.withChannel(tls: tls) { etcd, engine, channel in
             _ = try await channel.call(EtcdWire.range, EtcdWire.rangeRequest("k"), options: Self.options())
+            #expect(channel.lostConnections == 0)
             try await etcd.kill(0)
             let error = await channel.attempt(EtcdWire.range, EtcdWire.rangeRequest("k"), options: Self.options())
                 .failure
@@ -166,6 +167,7 @@ struct SharedConnectionTests {
             try await etcd.restart(0)
             _ = try await channel.call(EtcdWire.range, EtcdWire.rangeRequest("k"), options: Self.options())
             #expect(engine.statistics.openConnections == 1)
+            #expect(channel.lostConnections == 1)
         }
     }
 

@@ -1,3 +1,5 @@
+import Synchronization
+
 /// The connections to one server: how many are open, how many calls use them, and which transfers wait for one.
 ///
 /// `@unchecked Sendable` is correct because other threads only pass on the reference and read the constants. Only the
@@ -53,6 +55,8 @@ final class EndpointPool: @unchecked Sendable {
 
     /// The connection for calls of the lane `shared`; nil if there is none.
     weak var sharedConnection: SharedConnection?
+    /// How often the server or the network has ended that connection; every thread can read it.
+    let lostSharedConnections = Atomic<Int>(0)
     private var connections = 0
     private var occupiedConnections = 0
     private var queues: [Lane: Queue] = [:]

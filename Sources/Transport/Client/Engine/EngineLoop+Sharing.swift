@@ -1,3 +1,5 @@
+import Synchronization
+
 /// Runs calls over shared connections.
 extension EngineLoop {
     /// Sends a call over the shared connection of its server, which is opened if there is none.
@@ -53,7 +55,7 @@ extension EngineLoop {
                     sendAgain(transfer)
                 }
             }
-            if hasEnded { return close(connection) }
+            if hasEnded { return lose(connection) }
         }
         flush(connection)
         closeIfUnneeded(connection)
@@ -98,6 +100,12 @@ extension EngineLoop {
         connection.takeCalls().forEach(sendAgain)
     }
 
+    /// Closes a connection that the server or the network has ended.
+    private func lose(_ connection: SharedConnection) {
+        connection.pool?.lostSharedConnections.add(1, ordering: .relaxed)
+        close(connection)
+    }
+
     /// Starts a call again over a connection of its own.
     private func sendAgain(_ transfer: Transfer) {
         transfer.wasStarted = true
@@ -112,7 +120,7 @@ extension EngineLoop {
 
     private func flush(_ connection: SharedConnection) {
         guard let easy = connection.easy, sharedConnections[easy.connection.socket] === connection else { return }
-        guard let isLeft = connection.flush() else { return close(connection) }
+        guard let isLeft = connection.flush() else { return lose(connection) }
         guard isLeft != connection.waitsToSend else { return }
         connection.waitsToSend = isLeft
         poller.watch(easy.connection.socket, tag: Poller.shared, reads: true, writes: isLeft)

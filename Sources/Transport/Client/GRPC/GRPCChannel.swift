@@ -1,3 +1,5 @@
+import Synchronization
+
 /// Sends gRPC calls to one server.
 ///
 /// Copies of a channel, and separate channels to the same endpoint, share their connections. Up to eight small and four
@@ -69,6 +71,9 @@ public struct GRPCChannel: Sendable {
     public func open(_ method: String, sending request: [UInt8], options: CallOptions = CallOptions()) -> GRPCStream {
         GRPCStream(engine: engine, pool: pool, method: method, options: options, request: request)
     }
+
+    /// How often the server or the network has ended the connection of the lane `shared`.
+    public var lostConnections: Int { pool.lostSharedConnections.load(ordering: .relaxed) }
 
     /// Closes the idle connections to this server, including those of other channels.
     ///

@@ -1,0 +1,71 @@
+import Inspectors
+import Model
+import Observers
+
+/// Decides when an inspection runs next, and what a comparison of the members' data may cost them.
+struct InspectionPace {
+    /// The shortest interval for a cluster of which no member answers.
+    ///
+    /// Its return is noticed after this interval and one timeout at the latest.
+    static let silent = Duration.seconds(30)
+    /// The longest wait for a run that should come soon: most checks could not judge, as while members are changed, or
+    /// the members are not known to agree.
+    static let soon = Duration.seconds(60)
+    /// kube-apiserver and etcd itself compact this often. Comparisons at such an interval find no new hashes.
+    private static let compactions = Duration.seconds(300)
+
+    let inspection: EtcdInspection
+    /// Whether something happened to the members since their data was compared.
+    let isDoubted: Bool
+
+    private var interval: Duration { inspection.spec.interval ?? .seconds(60) }
+
+    /// Whether the members are not known to agree.
+    private var isOpen: Bool {
+        inspection.spec.type == .consistency && (isDoubted || inspection.status.verdict != .consistent)
+    }
+
+    /// Whether runs come sooner than the interval.
+    ///
+    /// An interval above the default is kept, because the user wants few hashes.
+    private var isHastened: Bool {
+        isOpen && interval > Self.soon && interval <= InspectionSwitches()[.consistency].interval ?? interval
+    }
+
+    /// The time from the start of one run to the start of the next.
+    ///
+    /// An observation of members that do not answer always takes the full timeout, so it runs less often.
+    var period: Duration {
+        if isHastened { return Self.soon }
+        let evidence = inspection.status.evidence
+        let isSilent = !evidence.isEmpty && evidence.allSatisfy { $0.verdict == .unreachable }
+        return isSilent ? max(interval, Self.silent) : interval
+    }
+
+    /// When the next run is due; earlier than planned if a doubt arose since the last run.
+    var nextRunTime: Timestamp? {
+        let status = inspection.status
+        guard isHastened, let last = status.lastRunTime else { return status.nextRunTime }
+        return status.nextRunTime.map { min($0, last + Self.soon) }
+    }
+
+    /// When the run after a finished one is due.
+    ///
+    /// - Parameters:
+    ///   - began: When the finished run began.
+    ///   - comparedAt: When the members computed the hashes of its result; the interval counts from there.
+    ///   - isPaused: Whether most checks could not judge.
+    /// - Returns: The time, which may have passed.
+    func run(after began: Timestamp, comparedAt: Timestamp?, isPaused: Bool) -> Timestamp {
+        let earliest = began + min(period, Self.soon)
+        return isPaused ? earliest : max(min(began, comparedAt ?? began) + period, earliest)
+    }
+
+    /// What a comparison of the members may cost them now.
+    ///
+    /// Hashes of a compaction only confirm an agreement: they may be from before the cause of a doubt.
+    var effort: ComparisonEffort {
+        guard inspection.metadata.annotations[EtcdInspection.requestKey] == nil else { return .full }
+        return isOpen || interval <= Self.compactions ? .limited : .sparing(interval: interval)
+    }
+}

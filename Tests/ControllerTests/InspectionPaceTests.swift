@@ -1,0 +1,64 @@
+import Inspectors
+import Model
+import Observers
+import Testing
+
+@testable import Controller
+
+struct InspectionPaceTests {
+    private static let start = Timestamp(secondsSinceEpoch: 1_795_237_200)
+
+    private static func pace(
+        _ type: InspectionType = .consistency, _ verdict: Verdict = .consistent, interval: Int = 600,
+        isDoubted: Bool = false
+    ) -> InspectionPace {
+        var inspection = EtcdInspection()
+        inspection.spec.type = type
+        inspection.spec.interval = .seconds(interval)
+        inspection.status.verdict = verdict
+        inspection.status.lastRunTime = start
+        inspection.status.nextRunTime = start + .seconds(interval)
+        return InspectionPace(inspection: inspection, isDoubted: isDoubted)
+    }
+
+    @Test(
+        "Members that are not known to agree are compared every minute by new hashes, unless the user wants fewer",
+        arguments: [
+            (.consistent, 600, false, 600, .sparing(interval: .seconds(600))), (.consistent, 600, true, 60, .limited),
+            (.diverged, 600, false, 60, .limited), (.unknown, 600, false, 60, .limited),
+            (.lagging, 600, false, 60, .limited), (.consistent, 60, false, 60, .limited),
+            (.consistent, 300, false, 300, .limited), (.unknown, 10, true, 10, .limited),
+            (.unknown, 3600, true, 3600, .limited),
+            (.consistent, 3600, false, 3600, .sparing(interval: .seconds(3600))),
+        ] as [(Verdict, Int, Bool, Int, ComparisonEffort)])
+    func comparisons(verdict: Verdict, interval: Int, isDoubted: Bool, period: Int, effort: ComparisonEffort) {
+        let pace = Self.pace(.consistency, verdict, interval: interval, isDoubted: isDoubted)
+        #expect(pace.period == .seconds(period))
+        #expect(pace.nextRunTime == Self.start + .seconds(period))
+        #expect(pace.effort == effort)
+    }
+
+    @Test("A doubt about the data does not change the pace of a checkup")
+    func checkup() {
+        let pace = Self.pace(.checkup, .unknown, interval: 300, isDoubted: true)
+        #expect(pace.period == .seconds(300) && pace.nextRunTime == Self.start + .seconds(300))
+        #expect(pace.run(after: Self.start, comparedAt: nil, isPaused: true) == Self.start + .seconds(60))
+        #expect(pace.run(after: Self.start, comparedAt: nil, isPaused: false) == Self.start + .seconds(300))
+    }
+
+    @Test("A requested comparison gets new hashes")
+    func requested() {
+        var inspection = Self.pace().inspection
+        inspection.metadata.annotations[EtcdInspection.requestKey] = "now"
+        #expect(InspectionPace(inspection: inspection, isDoubted: false).effort == .full)
+    }
+
+    @Test(
+        "The interval counts from the time of the hashes, and old hashes cause no more than a run a minute",
+        arguments: [(600, -2, 600), (600, 200, 400), (600, 590, 60), (600, 5000, 60), (10, 5000, 10)])
+    func hashAge(interval: Int, age: Int, expected: Int) {
+        let next = Self.pace(interval: interval).run(
+            after: Self.start, comparedAt: Self.start - .seconds(age), isPaused: false)
+        #expect(next == Self.start + .seconds(expected))
+    }
+}

@@ -1,0 +1,146 @@
+import Etcd
+import Inspectors
+import Model
+import TestSupport
+import Testing
+import Transport
+
+@testable import Observers
+
+@Suite(.timeLimit(.minutes(15)))
+struct CompactionComparisonTests {
+    /// A cluster and an observer that takes hashes of compactions for comparisons.
+    private struct Comparer {
+        let etcd: RealEtcd
+        let engine: HTTPEngine
+        let client: EtcdClient
+        private(set) var last: ConsistencyObservation?
+        private var budget = ComparisonBudget()
+
+        init(_ etcd: RealEtcd, _ engine: HTTPEngine) throws {
+            (self.etcd, self.engine) = (etcd, engine)
+            client = EtcdClient(engine: engine, endpoint: try Endpoint(url: etcd.endpoints[0]))
+        }
+
+        /// Writes keys, removes their history and writes one more, because the newest revision may have a hash too.
+        ///
+        /// - Parameter isKept: Whether the members keep the hash of the compaction.
+        /// - Returns: The revision of the compaction.
+        func compact(isKept: Bool = true) async throws -> Int64 {
+            // Members report the end of a compaction in whole seconds, and it must be after the last comparison.
+            try await eventually { last?.comparedAt.map { $0 < Timestamp.now.wholeSeconds } ?? true }
+            var revision: Int64 = 0
+            for index in 0..<20 { revision = try await client.put("key-\(index)", "needle-\(index)").header.revision }
+            try await client.compact(at: revision, isPhysical: true)
+            if isKept { try await awaitCompaction(at: revision) }
+            _ = try await client.put("other", "value")
+            return revision
+        }
+
+        /// Waits until all members have finished a compaction; each one does that on its own.
+        func awaitCompaction(at revision: Int64) async throws {
+            for member in etcd.members {
+                try await eventually(timeout: .seconds(20)) {
+                    let page = try await metrics(of: member)
+                    guard case .finished(revision, _) = MemberCompaction(metrics: Array(page.utf8)) else {
+                        return false
+                    }
+                    return true
+                }
+            }
+        }
+
+        private func metrics(of member: RealEtcd.Member) async throws -> String {
+            try await LoopbackHTTP.get(port: member.healthPort, path: "/metrics", timeout: .seconds(10)).body
+        }
+
+        mutating func judge(interval: Duration = .seconds(600)) async -> Judgement {
+            let observer = ConsistencyObserver(finder: MemberFinder(engine: engine), pause: .milliseconds(50))
+            let seen = await observer.observe(
+                ClusterTarget(endpoints: etcd.endpoints), named: "test", timeout: .seconds(20),
+                effort: .sparing(interval: interval), earlier: last, budget: &budget)
+            last = seen
+            return ConsistencyInspector(thresholds: InspectionThresholds()).inspect(seen)
+        }
+
+        /// How many hashes the members have computed since their start because a client wanted one.
+        func hashes() async throws -> Int {
+            var sum = 0
+            for member in etcd.members {
+                let page = try await metrics(of: member)
+                let name = "etcd_mvcc_hash_rev_duration_seconds_count "
+                let line = try #require(page.split(separator: "\n").first { $0.hasPrefix(name) })
+                sum += try #require(Int(line.dropFirst(name.count)))
+            }
+            return sum
+        }
+    }
+
+    private func withComparer(
+        _ release: RealEtcd.Version, _ body: (inout Comparer) async throws -> Void
+    ) async throws {
+        try await withRealEtcd(members: 3, version: release) { etcd in
+            let engine = HTTPEngine(name: "test")
+            defer { engine.shutdown() }
+            var comparer = try Comparer(etcd, engine)
+            try await body(&comparer)
+        }
+    }
+
+    @Test(
+        "Members that compact are compared without computing a hash; earlier releases have to compute one",
+        arguments: RealEtcd.availableReleases)
+    func free(release: RealEtcd.Version) async throws {
+        try await withComparer(release) { comparer in
+            let version = try await comparer.client.status().version
+            let keepsHashes = try #require(EtcdVersion(version)) >= EtcdVersion(3, 5, 5)
+            let revision = try await comparer.compact(isKept: keepsHashes)
+            let judgement = await comparer.judge()
+            #expect(judgement.verdict == .consistent, "\(judgement)")
+            let compared = "\(keepsHashes ? revision : revision + 1)"
+            #expect(judgement.evidence.allSatisfy { $0.figures["comparedRevision"] == compared })
+            #expect(judgement.evidence.allSatisfy { $0.figures["hash"] != nil })
+            #expect(try await comparer.hashes() == (keepsHashes ? 0 : 3))
+            guard keepsHashes else { return }
+            // The same compaction proves nothing more, so the members compute a hash.
+            #expect(await comparer.judge().verdict == .consistent)
+            #expect(try await comparer.hashes() == 3)
+            // The next one does.
+            _ = try await comparer.compact()
+            #expect(await comparer.judge().verdict == .consistent)
+            #expect(try await comparer.hashes() == 3)
+            // A restarted member has not kept its hash, so a new controller has to ask for another one.
+            _ = try await comparer.compact()
+            try await comparer.etcd.restart(1)
+            let before = try await comparer.hashes()
+            comparer = try Comparer(comparer.etcd, comparer.engine)
+            #expect(await comparer.judge().verdict == .consistent)
+            #expect(try await comparer.hashes() == before + 3)
+        }
+    }
+
+    @Test("Hashes of a compaction that is older than the interval are not enough")
+    func old() async throws {
+        try await withComparer(.v3_5_16) { comparer in
+            _ = try await comparer.compact()
+            #expect(await comparer.judge(interval: .zero).verdict == .consistent)
+            #expect(try await comparer.hashes() == 3)
+        }
+    }
+
+    @Test("A byte that changes on the disk of a running member is found by the next compaction, and then confirmed")
+    func flippedByte() async throws {
+        try await withComparer(.v3_5_16) { comparer in
+            _ = try await comparer.compact()
+            #expect(await comparer.judge().verdict == .consistent)
+            let file = comparer.etcd.members[2].dataDirectory + "/member/snap/db"
+            _ = try await comparer.client.put("rare", "haystack")
+            try await eventually("the value is on the disk") { try damage(file, at: "haystack") > 0 }
+            _ = try await comparer.compact()
+            let judgement = await comparer.judge()
+            #expect(judgement.verdict == .diverged)
+            #expect(judgement.findings.first { $0.code == .hashesDiffer }?.members == ["m2"])
+            #expect(try await comparer.hashes() == 6)
+        }
+    }
+}
