@@ -10,16 +10,15 @@ import Synchronization
 final class RecordContent: Sendable {
     private struct State {
         var document: Value
-        /// Makes the status that is not in `document` yet.
-        var status: (@Sendable () -> Value)?
+        /// Makes the status from `object` if it is not in `document` yet.
+        var status: (@Sendable (any Resource) -> Value?)?
         var object: (any Resource)?
         var json: [UInt8]?
         var metadata: [UInt8]?
 
         /// Completes the document and returns it.
         mutating func finished() -> Value {
-            if let make = status {
-                let new = make()
+            if let object, let new = status?(object) {
                 document["status"] = new.isVacant ? nil : new
                 status = nil
             }
@@ -36,17 +35,24 @@ final class RecordContent: Sendable {
     /// Creates content from a document; `json` is the encoded document, if it is available.
     init(_ id: RecordID, _ document: Value, json: [UInt8]? = nil) {
         self.id = id
-        state = Mutex(State(document: document, json: json))
+        state = Mutex(State(document: document, json: json.map(Self.tight)))
         isCommitted = true
     }
 
     /// Creates content from `base` with the status of `object`; the two may differ in nothing else.
-    init(_ base: RecordContent, withStatusOf object: some SpecifiedResource) {
+    init<Object: SpecifiedResource>(_ base: RecordContent, withStatusOf object: Object) {
         id = base.id
-        let (former, metadata) = base.state.withLock { ($0.document, $0.metadata) }
+        var (document, metadata) = base.state.withLock { ($0.document, $0.metadata) }
+        // Only the place of the former status is kept.
+        if document["status"] != nil { document["status"] = .null }
         state = Mutex(
-            State(document: former, status: { object.status.encoded }, object: object, metadata: metadata))
+            State(document: document, status: { ($0 as? Object)?.status.encoded }, object: object, metadata: metadata))
         isCommitted = false
+    }
+
+    /// The same bytes without the spare capacity that an array has after it grew.
+    private static func tight(_ bytes: [UInt8]) -> [UInt8] {
+        bytes.capacity - bytes.count < 64 ? bytes : bytes.withUnsafeBufferPointer { Array($0) }
     }
 
     /// The document.
@@ -56,7 +62,7 @@ final class RecordContent: Sendable {
     var json: [UInt8] {
         state.withLock { state in
             if let json = state.json { return json }
-            let json = state.finished().jsonBytes
+            let json = Self.tight(state.finished().jsonBytes)
             state.json = json
             return json
         }
@@ -66,7 +72,7 @@ final class RecordContent: Sendable {
     var metadata: [UInt8] {
         state.withLock { state in
             if let metadata = state.metadata { return metadata }
-            let metadata = (state.document["metadata"] ?? [:]).jsonBytes
+            let metadata = Self.tight((state.document["metadata"] ?? [:]).jsonBytes)
             state.metadata = metadata
             return metadata
         }

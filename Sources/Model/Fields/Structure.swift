@@ -51,11 +51,13 @@ extension Structure {
     /// The object; empty optional fields are left out, and defaults are included so that users see them.
     @_semantics("optimize.sil.specialize.generic.never")
     public var encoded: Value {
-        var members = Value.Members()
-        for field in Self.fields {
-            if let value = field.encode(self) { members.append(field.name, value) }
+        let fields = Self.fields
+        var members: [(key: String, value: Value)] = []
+        members.reserveCapacity(fields.count)
+        for field in fields {
+            if let value = field.encode(self) { members.append((field.name, value)) }
         }
-        return .object(members)
+        return .object(Value.Members(exactly: members))
     }
 
     private static func unknownMessage(_ name: String, among known: [String]) -> String {

@@ -40,6 +40,12 @@ extension Value {
             }
         }
 
+        /// Creates an object from members whose names differ, without spare capacity: the store keeps many in memory.
+        init(exactly members: [(key: String, value: Value)]) {
+            keys = members.map(\.key)
+            values = members.map(\.value)
+        }
+
         /// The number of members.
         public var count: Int { keys.count }
 

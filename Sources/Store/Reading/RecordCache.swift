@@ -115,12 +115,14 @@ final class RecordCache: Sendable {
             if let fresh = state.fresh[record.id] {
                 guard fresh.record.revision == record.revision, now - fresh.since < limit else { return false }
                 state.fresh[record.id]?.record = record
-                return true
+            } else {
+                guard case .present(let known) = state.entries[record.id], known.revision == record.revision,
+                    !state.isClosed
+                else { return false }
+                state.fresh[record.id] = Fresh(record: record, since: now - limit * Double.random(in: 0..<0.5))
             }
-            guard case .present(let known) = state.entries[record.id], known.revision == record.revision,
-                !state.isClosed
-            else { return false }
-            state.fresh[record.id] = Fresh(record: record, since: now - limit * Double.random(in: 0..<0.5))
+            // No reader gets the committed state any more, so its memory is freed.
+            state.entries[record.id] = .present(record)
             return true
         }
     }
