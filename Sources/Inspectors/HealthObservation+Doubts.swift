@@ -7,25 +7,37 @@ extension HealthObservation {
     /// connection.
     ///
     /// - Parameter earlier: The observation before this one.
-    /// - Returns: true if a member has left, joined or restarted, or if both observations found the members uneven.
+    /// - Returns: true if a member has left, joined or restarted, or if it lags or has another revision in both
+    ///   observations.
     public func castsDoubt(after earlier: HealthObservation) -> Bool {
         let isSame = members.elementsEqual(earlier.members) { now, before in
             now.id == before.id && now.isServing == before.isServing && now.lostConnections == before.lostConnections
         }
-        return !isSame || isUneven && earlier.isUneven
+        return !isSame || members.indices.contains { lags($0) && earlier.lags($0) || differs($0, as: earlier) }
     }
 
-    /// Whether a member lags, or has another revision than one that applied the same raft entries.
-    ///
-    /// One observation proves neither, because etcd does not read the fields of a Status at one instant.
-    private var isUneven: Bool {
-        let samples = members.lazy.compactMap { $0.status.answer?.answer }
-        let lag = InspectionThresholds().lag
-        return samples.contains { own in
-            samples.contains { other in
-                Int64(clamping: other.raftIndex) - Int64(clamping: own.raftAppliedIndex) > lag
-                    || own.raftAppliedIndex == other.raftAppliedIndex && own.revision != other.revision
-            }
+    private func sample(_ index: Int) -> StatusSample? { members[index].status.answer?.answer }
+
+    private func lags(_ index: Int) -> Bool {
+        guard let own = sample(index) else { return false }
+        return members.indices.contains {
+            Int64(clamping: sample($0)?.raftIndex ?? 0) - Int64(clamping: own.raftAppliedIndex) > lagLimit
         }
+    }
+
+    /// Whether a member is ahead of another one that applied the same raft entries, by as many revisions as before.
+    ///
+    /// One observation does not show that, because etcd does not read the fields of a Status at one instant.
+    private func differs(_ index: Int, as earlier: HealthObservation) -> Bool {
+        members.indices.contains { other in
+            lead(of: index, over: other).map { $0 > 0 && $0 == earlier.lead(of: index, over: other) } ?? false
+        }
+    }
+
+    private func lead(of index: Int, over other: Int) -> Int64? {
+        guard let own = sample(index), let other = sample(other), own.raftAppliedIndex == other.raftAppliedIndex else {
+            return nil
+        }
+        return own.revision &- other.revision
     }
 }

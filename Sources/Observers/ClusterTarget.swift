@@ -33,6 +33,8 @@ public struct ClusterTarget: Sendable, Equatable {
     public var knownMembers: [KnownMember]
     /// The quota of the database, at which etcd rejects writes; nil if it is unknown.
     public var quota: ByteCount?
+    /// The largest lag of a member in raft entries that the consistency inspection accepts.
+    public var lagLimit: Int64 = InspectionThresholds().lag
     /// The ID of the cluster that the record is for; nil while it is unknown.
     public var expectedClusterID: UInt64?
 

@@ -18,23 +18,23 @@ extension ConsistencyObserver {
     ///   - observation: The observation so far, with the last comparison.
     ///   - interval: How old the hashes may be.
     ///   - probe: How to reach the members.
-    /// - Returns: false if the members must compute new hashes.
+    /// - Returns: The effort that is needed besides; nil if none is.
     func compareCompacted(
         _ observation: inout ConsistencyObservation, within interval: Duration, _ probe: Probe
-    ) async -> Bool {
-        guard observation.members.allSatisfy(Self.keepsHashes), let compactions = await compactions(probe) else {
-            return false
-        }
+    ) async -> ComparisonEffort? {
+        guard observation.members.allSatisfy(Self.keepsHashes), let newest = observation.brackets.last?.after.answer,
+            let compactions = await compactions(probe)
+        else { return .limited }
         observation.takenAt = .now
         switch CompactionChoice(compactions, observation, interval: interval) {
-        case .hash: return false
-        case .wait: return true
-        case .compare(let revision, let time, let pending):
-            guard let round = await keptHashes(at: revision, observation, probe) else { return false }
+        case .hash: return .limited
+        case .wait: return nil
+        case .compare(let revision, let time):
+            guard let round = await keptHashes(at: revision, observation, probe) else { return .full }
             observation.rounds = [round]
             observation.comparedAt = time
-            observation.pendingWrites = pending
-            return true
+            observation.pendingRevision = newest
+            return nil
         }
     }
 

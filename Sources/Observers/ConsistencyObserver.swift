@@ -50,16 +50,15 @@ public struct ConsistencyObserver: Sendable {
         await compareRevisions(&observation, probe)
         if let earlier { Self.carry(earlier, into: &observation, started: started) }
         let isIncomplete = Self.lacksComparison(observation)
-        // A new controller has no comparison of its own, but its record shows that the members agreed.
-        let agreed = observation.rounds.last.map { !isIncomplete && !Self.differs($0) } ?? (earlier == nil)
-        var isCompared = false
-        if case .sparing(let interval) = effort, agreed {
-            isCompared = await compareCompacted(&observation, within: interval, probe)
+        var needed: ComparisonEffort? = effort
+        if case .sparing(let interval) = effort, !isIncomplete, let last = observation.rounds.last, !Self.differs(last)
+        {
+            needed = await compareCompacted(&observation, within: interval, probe)
         }
-        if !isCompared, effort == .full || budget.isDue(at: .now, isUrgent: isIncomplete) {
+        if let needed, needed == .full || budget.isDue(at: .now, isUrgent: isIncomplete) {
             observation.rounds = []
             observation.comparedAt = nil
-            observation.pendingWrites = nil
+            observation.pendingRevision = nil
             await compareContent(&observation, probe, &budget)
         }
         observation.takenAt = .now
@@ -88,7 +87,7 @@ public struct ConsistencyObserver: Sendable {
         else { return }
         observation.rounds = earlier.rounds
         observation.comparedAt = earlier.comparedAt
-        observation.pendingWrites = earlier.pendingWrites
+        observation.pendingRevision = earlier.pendingRevision
         for index in observation.members.indices {
             let hasStarted = started.contains(observation.members[index].name)
             guard

@@ -40,6 +40,7 @@ public struct HealthObserver: Sendable {
             takenAt: .now, members: members, membershipProblem: membership.problem, quota: target.quota,
             expectedClusterID: target.expectedClusterID, strangers: membership.strangers)
         observation.removedMembers = membership.removed
+        observation.lagLimit = target.lagLimit
         return observation
     }
 

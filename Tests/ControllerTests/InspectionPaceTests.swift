@@ -18,7 +18,7 @@ struct InspectionPaceTests {
         inspection.status.verdict = verdict
         inspection.status.lastRunTime = start
         inspection.status.nextRunTime = start + .seconds(interval)
-        return InspectionPace(inspection: inspection, isDoubted: isDoubted)
+        return InspectionPace(inspection: inspection, doubt: isDoubted ? start : nil)
     }
 
     @Test(
@@ -38,6 +38,14 @@ struct InspectionPaceTests {
         #expect(pace.effort == effort)
     }
 
+    @Test(
+        "A run follows within a minute after a doubt, at the same second as the last one, and no later than planned",
+        arguments: [(-500, 60), (1, 60), (60, 60), (61, 120), (395, 420), (590, 600), (5000, 600)])
+    func doubt(after seconds: Int, expected: Int) {
+        let pace = InspectionPace(inspection: Self.pace().inspection, doubt: Self.start + .seconds(seconds))
+        #expect(pace.nextRunTime == Self.start + .seconds(expected))
+    }
+
     @Test("A doubt about the data does not change the pace of a checkup")
     func checkup() {
         let pace = Self.pace(.checkup, .unknown, interval: 300, isDoubted: true)
@@ -50,7 +58,7 @@ struct InspectionPaceTests {
     func requested() {
         var inspection = Self.pace().inspection
         inspection.metadata.annotations[EtcdInspection.requestKey] = "now"
-        #expect(InspectionPace(inspection: inspection, isDoubted: false).effort == .full)
+        #expect(InspectionPace(inspection: inspection, doubt: nil).effort == .full)
     }
 
     @Test(

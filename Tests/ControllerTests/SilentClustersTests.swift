@@ -83,7 +83,7 @@ struct SilentClustersTests {
         inspection.status.evidence = [
             MemberEvidence(member: "m", endpoint: "", verdict: verdict, figures: [:], message: "")
         ]
-        #expect(InspectionPace(inspection: inspection, isDoubted: false).period == .seconds(expected))
+        #expect(InspectionPace(inspection: inspection, doubt: nil).period == .seconds(expected))
     }
 
     @Test("The members of a cluster that does not answer are not compared, and no pass waits for them")

@@ -106,8 +106,10 @@ struct DivergenceTests {
         }
     }
 
-    @Test("With the default interval, a member that restarts between two probes is compared within a minute")
-    func unseenRestart() async throws {
+    @Test(
+        "With the default interval, a member that restarts between two probes, or between two controllers, is compared",
+        arguments: [false, true])
+    func unseenRestart(isControllerNew: Bool) async throws {
         try await withRealEtcd(members: 3) { etcd in
             try await ControllerFixture.run { fixture, controller in
                 _ = try await etcd.etcdctl("put", "key", "needle-in-the-haystack")
@@ -123,7 +125,7 @@ struct DivergenceTests {
                 try await etcd.stop(1)
                 #expect(try damage(etcd.members[1].dataDirectory + "/member/snap/db", at: "needle-in") > 0)
                 try await etcd.restart(1)
-                controller.signal(SIGCONT)
+                if isControllerNew { try await fixture.killAndStart(&controller) } else { controller.signal(SIGCONT) }
                 let difference = try await eventually("the member and the key are named", timeout: .seconds(120)) {
                     let status = try await fixture.record(EtcdInspection.self, "orders-consistency")?.status
                     return status?.evidence.first { $0.member == etcd.members[1].name }?.difference

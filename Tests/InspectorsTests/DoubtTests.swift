@@ -39,4 +39,11 @@ struct DoubtTests {
         #expect(before.castsDoubt(after: after) == atFirst)
         #expect(after.castsDoubt(after: after) == whileItLasts)
     }
+
+    @Test("Lag is judged by the limit of the cluster")
+    func limit() {
+        var (small, large) = (Self.observation(.writes), Self.observation(.lag))
+        (small.lagLimit, large.lagLimit) = (100, 100_000)
+        #expect(small.castsDoubt(after: small) && !large.castsDoubt(after: large))
+    }
 }

@@ -20,7 +20,7 @@ struct RecordTests {
         #expect(spec["size"] == 3)
         #expect(spec["deletionPolicy"] == "Retain")
         #expect(spec[path: "backup", "retention", "keepLast"] == 7)
-        #expect(spec[path: "inspections", "consistency", "interval"] == "1m")
+        #expect(spec[path: "inspections", "consistency", "interval"] == "10m")
     }
 
     @Test("A record is unchanged after writing and reading")

@@ -12,59 +12,52 @@ struct CompactionChoiceTests {
         .finished(revision: revision, end: ago(seconds))
     }
 
-    /// The choice for a cluster at revision 900, with the default interval.
+    /// The choice for a cluster that was last compared at revision 500.
     private static func choice(
-        _ compactions: [MemberCompaction], comparedAgo: Int? = 600, pending: PendingWrites? = nil
+        _ compactions: MemberCompaction..., comparedAgo: Int = 600, pending: Int64? = nil, interval: Int = 600
     ) -> CompactionChoice {
         var observation = ConsistencyObservation(
-            takenAt: now, members: [],
-            brackets: [RevisionBracket(before: .answered(900), members: [], after: .answered(900))],
-            comparedAt: comparedAgo.map(ago))
-        observation.pendingWrites = pending
-        return CompactionChoice(compactions, observation, interval: .seconds(600))
+            takenAt: now, members: [], rounds: [ComparisonRound(revision: 500, keys: [], hashes: [])],
+            comparedAt: ago(comparedAgo))
+        observation.pendingRevision = pending
+        return CompactionChoice(compactions, observation, interval: .seconds(interval))
     }
 
     @Test("Hashes of a new compaction are compared, and are as old as the first of them")
     func fresh() {
-        let expected = CompactionChoice.compare(
-            revision: 500, time: Self.ago(120), pending: PendingWrites(revision: 900, since: Self.now))
-        let compactions = [Self.finished(500, ago: 100), Self.finished(500, ago: 120)]
-        #expect(Self.choice(compactions) == expected)
-        #expect(Self.choice(compactions, comparedAgo: nil) == expected)
+        let choice = Self.choice(Self.finished(500, ago: 100), Self.finished(500, ago: 120))
+        #expect(choice == .compare(revision: 500, time: Self.ago(120)))
+        #expect(Self.choice(Self.finished(700, ago: -3), pending: 700) == .compare(revision: 700, time: Self.now))
+    }
+
+    @Test("The first comparison gets new hashes")
+    func first() {
+        let observation = ConsistencyObservation(takenAt: Self.now, members: [])
+        #expect(CompactionChoice([Self.finished(500, ago: 1)], observation, interval: .seconds(600)) == .hash)
     }
 
     @Test(
-        "Hashes that are older than the interval, or no newer than the last comparison, prove nothing",
-        arguments: [(600, nil), (601, 700), (300, 300), (300, 100)] as [(Int, Int?)])
-    func old(age: Int, comparedAgo: Int?) {
-        #expect(Self.choice([Self.finished(500, ago: age)], comparedAgo: comparedAgo) == .hash)
+        "Hashes prove nothing if they are old, no newer than the last comparison, or from the future",
+        arguments: [(600, 700, 600), (300, 300, 600), (300, 100, 600), (-3600, 600, 600), (1800, 86_400, 86_400)])
+    func old(age: Int, comparedAgo: Int, interval: Int) {
+        #expect(Self.choice(Self.finished(900, ago: age), comparedAgo: comparedAgo, interval: interval) == .hash)
     }
 
     @Test(
-        "A running compaction is awaited, but only while the last comparison is recent",
-        arguments: [
-            [finished(500, ago: 1), .running], [finished(500, ago: 1), finished(400, ago: 300)],
-            [finished(500, ago: -3600)],
-        ])
-    func unfinished(compactions: [MemberCompaction]) {
-        #expect(Self.choice(compactions, comparedAgo: 899) == .wait)
-        #expect(Self.choice(compactions, comparedAgo: 900) == .hash)
-        #expect(Self.choice(compactions, comparedAgo: nil) == .hash)
+        "A running compaction is awaited for a quarter of the interval, and never until the last comparison expires",
+        arguments: [.running, finished(400, ago: 300)])
+    func unfinished(other: MemberCompaction) {
+        let done = Self.finished(500, ago: 1)
+        #expect(Self.choice(done, other, comparedAgo: 749) == .wait)
+        #expect(Self.choice(done, other, comparedAgo: 750) == .hash)
+        #expect(Self.choice(done, other, comparedAgo: 3600, interval: 3600) == .hash)
     }
 
-    @Test("Writes that compactions do not reach are hashed after one and a half intervals")
-    func pendingWrites() {
-        func choice(_ revision: Int64, since seconds: Int) -> CompactionChoice {
-            Self.choice(
-                [Self.finished(500, ago: 10)], pending: PendingWrites(revision: revision, since: Self.ago(seconds)))
-        }
-        func compared(_ revision: Int64, since seconds: Int) -> CompactionChoice {
-            .compare(
-                revision: 500, time: Self.ago(10), pending: PendingWrites(revision: revision, since: Self.ago(seconds)))
-        }
-        #expect(choice(500, since: 2000) == compared(900, since: 0))
-        #expect(choice(501, since: 899) == compared(501, since: 899))
-        #expect(choice(501, since: 900) == .hash)
+    @Test("A compaction must reach all that was written before the last comparison")
+    func reach() {
+        #expect(Self.choice(Self.finished(499, ago: 10)) == .hash)
+        #expect(Self.choice(Self.finished(699, ago: 10), comparedAgo: 749, pending: 700) == .wait)
+        #expect(Self.choice(Self.finished(699, ago: 10), comparedAgo: 750, pending: 700) == .hash)
     }
 
     @Test(

@@ -15,7 +15,6 @@ struct CompactionComparisonTests {
         let engine: HTTPEngine
         let client: EtcdClient
         private(set) var last: ConsistencyObservation?
-        private var budget = ComparisonBudget()
 
         init(_ etcd: RealEtcd, _ engine: HTTPEngine) throws {
             (self.etcd, self.engine) = (etcd, engine)
@@ -54,11 +53,12 @@ struct CompactionComparisonTests {
             try await LoopbackHTTP.get(port: member.healthPort, path: "/metrics", timeout: .seconds(10)).body
         }
 
-        mutating func judge(interval: Duration = .seconds(600)) async -> Judgement {
+        mutating func judge() async -> Judgement {
+            var budget = ComparisonBudget()
             let observer = ConsistencyObserver(finder: MemberFinder(engine: engine), pause: .milliseconds(50))
             let seen = await observer.observe(
                 ClusterTarget(endpoints: etcd.endpoints), named: "test", timeout: .seconds(20),
-                effort: .sparing(interval: interval), earlier: last, budget: &budget)
+                effort: .sparing(interval: .seconds(600)), earlier: last, budget: &budget)
             last = seen
             return ConsistencyInspector(thresholds: InspectionThresholds()).inspect(seen)
         }
@@ -94,44 +94,30 @@ struct CompactionComparisonTests {
         try await withComparer(release) { comparer in
             let version = try await comparer.client.status().version
             let keepsHashes = try #require(EtcdVersion(version)) >= EtcdVersion(3, 5, 5)
-            let revision = try await comparer.compact(isKept: keepsHashes)
-            let judgement = await comparer.judge()
-            #expect(judgement.verdict == .consistent, "\(judgement)")
-            let compared = "\(keepsHashes ? revision : revision + 1)"
-            #expect(judgement.evidence.allSatisfy { $0.figures["comparedRevision"] == compared })
-            #expect(judgement.evidence.allSatisfy { $0.figures["hash"] != nil })
-            #expect(try await comparer.hashes() == (keepsHashes ? 0 : 3))
-            guard keepsHashes else { return }
-            // The same compaction proves nothing more, so the members compute a hash.
             #expect(await comparer.judge().verdict == .consistent)
             #expect(try await comparer.hashes() == 3)
-            // The next one does.
-            _ = try await comparer.compact()
-            #expect(await comparer.judge().verdict == .consistent)
-            #expect(try await comparer.hashes() == 3)
-            // A restarted member has not kept its hash, so a new controller has to ask for another one.
-            _ = try await comparer.compact()
+            for _ in 0..<2 {
+                let before = try await comparer.hashes()
+                let revision = try await comparer.compact(isKept: keepsHashes)
+                let judgement = await comparer.judge()
+                #expect(judgement.verdict == .consistent, "\(judgement)")
+                let compared = "\(keepsHashes ? revision : revision + 1)"
+                #expect(judgement.evidence.map { $0.figures["comparedRevision"] } == [compared, compared, compared])
+                #expect(judgement.evidence.allSatisfy { $0.figures["hash"] != nil })
+                #expect(try await comparer.hashes() == before + (keepsHashes ? 0 : 3))
+            }
+            // A restarted member has not kept its hash.
+            _ = try await comparer.compact(isKept: keepsHashes)
             try await comparer.etcd.restart(1)
             let before = try await comparer.hashes()
-            comparer = try Comparer(comparer.etcd, comparer.engine)
             #expect(await comparer.judge().verdict == .consistent)
             #expect(try await comparer.hashes() == before + 3)
-        }
-    }
-
-    @Test("Hashes of a compaction that is older than the interval are not enough")
-    func old() async throws {
-        try await withComparer(.v3_5_16) { comparer in
-            _ = try await comparer.compact()
-            #expect(await comparer.judge(interval: .zero).verdict == .consistent)
-            #expect(try await comparer.hashes() == 3)
         }
     }
 
     @Test("A byte that changes on the disk of a running member is found by the next compaction, and then confirmed")
     func flippedByte() async throws {
         try await withComparer(.v3_5_16) { comparer in
-            _ = try await comparer.compact()
             #expect(await comparer.judge().verdict == .consistent)
             let file = comparer.etcd.members[2].dataDirectory + "/member/snap/db"
             _ = try await comparer.client.put("rare", "haystack")
@@ -140,7 +126,7 @@ struct CompactionComparisonTests {
             let judgement = await comparer.judge()
             #expect(judgement.verdict == .diverged)
             #expect(judgement.findings.first { $0.code == .hashesDiffer }?.members == ["m2"])
-            #expect(try await comparer.hashes() == 6)
+            #expect(try await comparer.hashes() == 3 + 6)
         }
     }
 }

@@ -37,7 +37,7 @@ spec:
         slowProbe: 500ms
         quotaPercent: 80
     consistency:
-      interval: 60s
+      interval: 10m
       thresholds:
         lag: 1000
   deletionPolicy: Retain       # quarantine the data; Delete removes it

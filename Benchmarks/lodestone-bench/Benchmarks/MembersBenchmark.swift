@@ -114,6 +114,10 @@ struct MembersBenchmark {
         return try await Controller.with(in: data, options) { controller in
             _ = try await load.run(for: Self.settling)
             var windows = [try await watch(etcd, load, for: options.window)]
+            guard windows[0].hashes >= etcd.members.count else {
+                throw BenchError(
+                    "the members were not compared in the window: it is too short, or the database too large")
+            }
             windows[0].weight = 1 / Double(Self.haste)
             for reading in Self.readings {
                 async let command = controller.client(["inspect", "source", reading.check])

@@ -1,4 +1,5 @@
 import ControllerRuntime
+import Inspectors
 import Model
 import Observers
 import Store
@@ -25,7 +26,7 @@ extension ControllerServices {
             if !freezes.isEmpty { seen.knownFreezes = await knownFreezes() }
             // An observation that was cancelled because the controller stops is incomplete and is discarded.
             guard !Task.isCancelled else { return }
-            let (lastReturn, wasDoubted) = (observations.lastReturn(of: key), observations.isDoubted(key))
+            let (lastReturn, doubt) = (observations.lastReturn(of: key), observations.doubt(about: key))
             observations.put(seen, from: start, at: key)
             if observations.lastReturn(of: key) != lastReturn {
                 // Both may have lacked the member that serves again.
@@ -33,7 +34,7 @@ extension ControllerServices {
                     if let record = Self.inspection(type, of: key) { wakeups.wake(record) }
                 }
             }
-            if !wasDoubted, observations.isDoubted(key) { await wakeComparisons(of: key) }
+            if doubt == nil, observations.doubt(about: key) != nil { await wakeComparisons(of: key) }
             // The migration whose record does not mention this freeze lifts it.
             for owner in freezes.compactMap(migrationBoard.noteFreeze) { wakeups.wake(owner) }
             if let listener { wakeups.wake(listener) }
@@ -69,6 +70,11 @@ extension ControllerServices {
                 started: observations.startedMembers(of: key), budget: &budget)
             guard !Task.isCancelled else { return }
             observations.put(seen, budget: budget, from: start, at: key)
+            // Other inspections of the cluster show a new verdict at once, whatever their intervals are.
+            let judge = ConsistencyInspector(thresholds: InspectionThresholds())
+            if judge.inspect(seen).verdict != earlier.map({ judge.inspect($0).verdict }) ?? .consistent {
+                await wakeComparisons(of: key)
+            }
         }
     }
 

@@ -15,14 +15,14 @@ struct InspectionPace {
     private static let compactions = Duration.seconds(300)
 
     let inspection: EtcdInspection
-    /// Whether something happened to the members since their data was compared.
-    let isDoubted: Bool
+    /// Since when the last comparison of the members is in doubt; nil if it is not.
+    let doubt: Timestamp?
 
     private var interval: Duration { inspection.spec.interval ?? .seconds(60) }
 
     /// Whether the members are not known to agree.
     private var isOpen: Bool {
-        inspection.spec.type == .consistency && (isDoubted || inspection.status.verdict != .consistent)
+        inspection.spec.type == .consistency && (doubt != nil || inspection.status.verdict != .consistent)
     }
 
     /// Whether runs come sooner than the interval.
@@ -43,10 +43,14 @@ struct InspectionPace {
     }
 
     /// When the next run is due; earlier than planned if a doubt arose since the last run.
+    ///
+    /// The run then comes a whole number of minutes after the last one. So the clusters of a fleet are not all compared
+    /// at once after a restart of the controller.
     var nextRunTime: Timestamp? {
         let status = inspection.status
         guard isHastened, let last = status.lastRunTime else { return status.nextRunTime }
-        return status.nextRunTime.map { min($0, last + Self.soon) }
+        let minutes = max(1, Int((((doubt ?? last) - last) / Self.soon).rounded(.up)))
+        return status.nextRunTime.map { min($0, last + Self.soon * minutes) }
     }
 
     /// When the run after a finished one is due.

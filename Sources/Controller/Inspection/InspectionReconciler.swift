@@ -95,7 +95,7 @@ public struct InspectionReconciler: Reconciler {
 
     /// The pace of an inspection of the cluster with this key.
     func pace(of inspection: EtcdInspection, _ key: String) -> InspectionPace {
-        InspectionPace(inspection: inspection, isDoubted: services.observations.isDoubted(key))
+        InspectionPace(inspection: inspection, doubt: services.observations.doubt(about: key))
     }
 
     private func conclude(_ inspection: inout EtcdInspection, _ result: JudgedObservation, _ key: String) -> Outcome {

@@ -39,8 +39,10 @@ final class ObservationBoard: Sendable {
         var budget = ComparisonBudget()
         /// The members that started since the last comparison, with the number of the last observation before that.
         var started: [String: UInt64] = [:]
-        /// The number of the last observation before the newest doubt about the last comparison; nil without one.
-        var doubt: UInt64?
+        /// Since when the last comparison is in doubt, and the number of the last observation before the newest reason.
+        ///
+        /// A new controller does not know what happened to the members before its start.
+        var doubt: (since: Timestamp, number: UInt64)? = (.now, 0)
         /// How many changes of members or of the spec occurred since the cluster is known.
         var events: UInt64 = 0
         var generation: Int64?
@@ -90,7 +92,9 @@ final class ObservationBoard: Sendable {
             else { return }
             let served = entry.health?.observation.servingMembers ?? []
             if !health.servingMembers.isSubset(of: served) { entry.lastReturn = health.takenAt }
-            if let earlier = entry.health?.observation, health.castsDoubt(after: earlier) { entry.doubt = state.count }
+            if let earlier = entry.health?.observation, health.castsDoubt(after: earlier) {
+                entry.doubt = (entry.doubt?.since ?? .now, state.count)
+            }
             entry.health = Seen(observation: health, start: start)
             state.entries[cluster] = entry
         }
@@ -117,9 +121,9 @@ final class ObservationBoard: Sendable {
         state.withLock { Set(($0.entries[cluster]?.started ?? [:]).keys) }
     }
 
-    /// Whether something happened to the members since their data was compared, such as a restart.
-    func isDoubted(_ cluster: String) -> Bool {
-        state.withLock { $0.entries[cluster]?.doubt != nil }
+    /// Since when the last comparison of a cluster is in doubt, as after a restart of a member; nil if it is not.
+    func doubt(about cluster: String) -> Timestamp? {
+        state.withLock { $0.entries[cluster].map { $0.doubt?.since } ?? .now }
     }
 
     /// Notes the cluster's current spec: observations that started under another one may have used other endpoints.
@@ -157,7 +161,7 @@ final class ObservationBoard: Sendable {
             state.entries[cluster]?.budget = budget
             if let comparedAt = consistency.comparedAt, comparedAt >= start.time {
                 state.entries[cluster]?.started = entry.started.filter { $0.value >= start.number }
-                state.entries[cluster]?.doubt = entry.doubt.flatMap { $0 >= start.number ? $0 : nil }
+                state.entries[cluster]?.doubt = entry.doubt.flatMap { $0.number >= start.number ? $0 : nil }
             }
         }
     }

@@ -17,8 +17,8 @@ public struct ConsistencyObservation: Sendable, Equatable {
     public var rounds: [ComparisonRound]
     /// When the last round was made; earlier than `takenAt` if a round in every run would load the members too much.
     public var comparedAt: Timestamp?
-    /// The oldest writes that the last round did not cover; nil unless its hashes are those of a compaction.
-    public var pendingWrites: PendingWrites?
+    /// The newest revision when the last round was made, if its hashes are those of a compaction and so end earlier.
+    public var pendingRevision: Int64?
 
     /// Creates an observation.
     public init(
@@ -31,20 +31,6 @@ public struct ConsistencyObservation: Sendable, Equatable {
         self.brackets = brackets
         self.rounds = rounds
         self.comparedAt = comparedAt
-    }
-}
-
-/// Writes that are newer than the last compaction, so that its hashes do not cover them.
-public struct PendingWrites: Sendable, Equatable {
-    /// The revision that a compaction must reach to cover them.
-    public var revision: Int64
-    /// When the cluster had this revision.
-    public var since: Timestamp
-
-    /// Creates the value.
-    public init(revision: Int64, since: Timestamp) {
-        self.revision = revision
-        self.since = since
     }
 }
 

@@ -8,6 +8,8 @@ public struct HealthObservation: Sendable, Equatable {
     public var membershipProblem: EvidenceFailure?
     /// The database size at which etcd rejects writes; nil if it is unknown.
     public var quota: ByteCount?
+    /// The largest lag of a member in raft entries that the consistency inspection accepts.
+    public var lagLimit: Int64 = InspectionThresholds().lag
     /// The ID of the cluster that the record represents; nil while it is unknown.
     public var expectedClusterID: UInt64?
     /// The endpoints that belong to another cluster, which are not probed.
