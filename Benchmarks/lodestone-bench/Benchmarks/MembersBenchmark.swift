@@ -5,55 +5,54 @@ import Transport
 
 /// What the controller costs the members of a cluster: processor time, and the time that their clients wait.
 ///
-/// At its default intervals the controller adds less than two windows of the same load differ by. So it inspects ten times
-/// as often, in turns with windows without it, and its windows count for a tenth of the time (`Mixture`). The hourly watch
-/// and the daily snapshot have windows of their own, which count for their share of an hour and of a day.
+/// At its default intervals the controller adds less than two windows of the same load differ by. So each kind of its
+/// work gets a window that is full of it, and counts for the share of the time that it fills by default (`Mixture`).
 struct MembersBenchmark {
     /// How many keys there are, unless the options say it.
     private static let keys = 50_000
-    /// How many times as often as by default the controller inspects.
-    private static let haste = 10
-    /// How long load and controller run before each window.
-    ///
-    /// A controller that starts runs all inspections at once. The next comparison follows after a minute, in the
-    /// window.
-    private static let settling = Duration.seconds(10)
-    /// The checks that read data: how long the load runs beside one, and the time between two by default, in seconds.
-    private static let readings: [(check: String, span: Int, period: Int)] = [
-        ("requests", 12, 3600), ("keyspace", 5, 86_400),
-    ]
-    /// How many comparisons show what a single one costs.
-    private static let comparisons = 10
+    /// How many times as often as by default the controller probes.
+    private static let haste = 100
+    /// How many records name the cluster, because no record is probed more than once a second.
+    private static let records = 10
+    /// How long the load runs before a window without a controller, and after the start of one.
+    private static let settling = Duration.seconds(5)
+
+    /// A kind of work that the members do for the controller.
+    private enum Activity: String, CaseIterable {
+        case probes = "health and checkup"
+        case writes = "watch on all writes, once an hour"
+        case keyspace = "snapshot, once a day"
+        case comparison = "comparison with new hashes"
+    }
+
+    /// What was measured in one window.
+    private struct Window {
+        /// The processor time of the leader in percent of one core.
+        let processor: Double
+        /// How long the clients waited.
+        let times: SteadyLoad.Times
+        /// The share of the time in which the members are as in this window, at default intervals.
+        var weight = 1.0
+    }
+
+    /// One window without a controller, and one for each activity.
+    private struct Round {
+        var quiet: Window
+        var busy: [Activity: Window] = [:]
+
+        /// The windows of some activities, and the quiet one for the rest of the time.
+        func windows(_ activities: [Activity]) -> [Window] {
+            let windows = activities.compactMap { busy[$0] }
+            var rest = quiet
+            rest.weight = windows.reduce(1) { $0 - $1.weight }
+            return windows + [rest]
+        }
+    }
 
     private let options: BenchOptions
 
     init(_ options: BenchOptions) {
         self.options = options
-    }
-
-    /// What was measured in one window.
-    private struct Window {
-        /// The processor time of each member in percent of one core, the leader first.
-        let shares: [Double]
-        /// How long the clients waited.
-        let times: SteadyLoad.Times
-        /// How many hashes of their data the members computed.
-        let hashes: Int
-        /// The share of the time in which the members are as in this window, at default intervals.
-        var weight = 0.0
-    }
-
-    /// One window without a controller, and the windows with one; the first of these has the frequent inspections.
-    private struct Round {
-        var without: Window
-        var with: [Window]
-
-        /// All windows, with weights that add up to 1.
-        var weighted: [Window] {
-            var rest = without
-            rest.weight = with.reduce(1) { $0 - $1.weight }
-            return with + [rest]
-        }
     }
 
     /// Runs it and returns a table.
@@ -66,178 +65,128 @@ struct MembersBenchmark {
                 keys: options.givenKeys ?? Self.keys, valueSize: options.valueSize)
             options.say("loading \(load.keys) keys of \(load.valueSize) bytes into three members")
             _ = try await Database.loader(etcd.endpoints[0], keys: load.keys, options).run(in: etcd.scratchDirectory)
-            let comparison = try await comparison(etcd, load)
             let data = "\(options.directory)/members"
             removeTree(data)
             defer { removeTree(data) }
             try await prepare(data, etcd)
             var rounds: [Round] = []
-            for number in 0..<options.rounds {
-                let early = number % 2 == 0 ? nil : try await inspected(etcd, load, data)
-                try await compact(load)
-                _ = try await load.run(for: Self.settling)
-                let without = try await watch(etcd, load, for: options.window)
-                let with = if let early { early } else { try await inspected(etcd, load, data) }
-                rounds.append(Round(without: without, with: with))
-                options.say("round \(number + 1) of \(options.rounds) is over")
+            for number in 1...options.rounds {
+                rounds.append(try await round(etcd, load, data))
+                options.say("round \(number) of \(options.rounds) is over")
             }
-            let failures = rounds.flatMap(\.weighted).reduce(0) { $0 + $1.times.failures }
+            let failures = rounds.flatMap { $0.windows(Activity.allCases) }.reduce(0) { $0 + $1.times.failures }
+            let quiet = rounds.map(\.quiet)
             return
                 "Three members with \(Text.grouped(load.keys)) keys of \(load.valueSize) bytes, and a steady load of "
                 + "\(SteadyLoad.rate) writes and \(SteadyLoad.rate) reads a second at all members in turns, of which "
-                + "\(failures) failed. \(options.rounds) rounds with windows of \(options.window) s.\n\n"
-                + table(rounds) + "\n\n" + comparison
+                + "\(failures) failed. Without a controller, the leader uses \(Self.percent(Self.processor(quiet))) of "
+                + "a core; the p99 is \(Text.seconds(Self.p99(quiet, \.writes))) for writes and "
+                + "\(Text.seconds(Self.p99(quiet, \.reads))) for reads. All \(options.rounds) rounds together, with "
+                + "the range of single rounds:\n\n" + table(rounds)
         }
     }
 
-    /// Lets a new controller import the cluster and read what it would otherwise read in the middle of a window.
+    /// Lets a new controller import the cluster, with probes that are more frequent than by default.
     private func prepare(_ data: String, _ etcd: RealEtcd) async throws {
-        let intervals = InspectionType.allCases.map { type in
-            let interval = InspectionSwitches()[type].interval ?? .zero
-            return "\(type.rawValue.lowercased()): {interval: \(Int(interval.seconds) / Self.haste)s}"
-        }
+        func seconds(_ type: InspectionType) -> Int { Int(InspectionSwitches()[type].interval?.seconds ?? 0) }
+        let health = "health: {interval: \(seconds(.health) * Self.records / Self.haste)s}"
+        // The readings have windows of their own.
+        let checks = "{keyspace: {enabled: false}, requests: {limits: {watchMinutes: 0}}}"
         try await Controller.with(in: data, options) { controller in
-            try await controller.importSource(etcd.endpoints, inspections: "{\(intervals.joined(separator: ", "))}")
-            for reading in Self.readings { try await controller.client(["inspect", "source", reading.check]) }
+            for number in 0..<Self.records {
+                let checkup =
+                    number == 0 ? "interval: \(seconds(.checkup) / Self.haste)s, checks: \(checks)" : "enabled: false"
+                try await controller.importSource(
+                    etcd.endpoints, named: "source-\(number)",
+                    inspections: "{\(health), consistency: {enabled: false}, checkup: {\(checkup)}}")
+            }
         }
     }
 
-    /// Removes the history, so that each window begins with the same one; hashes cover all of it.
-    private func compact(_ load: SteadyLoad) async throws {
+    private func round(_ etcd: RealEtcd, _ load: SteadyLoad, _ data: String) async throws -> Round {
+        // Each round begins with the same history, as hashes cover all of it.
         let revision = try await load.clients[0].status().header.revision
         try await load.clients[0].compact(at: revision, isPhysical: true, timeout: .seconds(120))
-    }
-
-    /// The windows with a controller.
-    private func inspected(_ etcd: RealEtcd, _ load: SteadyLoad, _ data: String) async throws -> [Window] {
-        try await compact(load)
-        return try await Controller.with(in: data, options) { controller in
+        _ = try await load.run(for: Self.settling)
+        var round = Round(quiet: try await watch(etcd, load, for: options.window / 2))
+        round.busy[.probes] = try await Controller.with(in: data, options) { _ in
             _ = try await load.run(for: Self.settling)
-            var windows = [try await watch(etcd, load, for: options.window)]
-            guard windows[0].hashes >= etcd.members.count else {
-                throw BenchError(
-                    "the members were not compared in the window: it is too short, or the database too large")
-            }
-            windows[0].weight = 1 / Double(Self.haste)
-            for reading in Self.readings {
-                async let command = controller.client(["inspect", "source", reading.check])
-                var window = try await watch(etcd, load, for: reading.span)
-                window.weight = Double(reading.span) / Double(reading.period)
-                windows.append(window)
-                _ = try await command
-            }
-            return windows
+            var window = try await watch(etcd, load, for: options.window / 2)
+            window.weight = 1 / Double(Self.haste)
+            return window
         }
+        /// Runs the controller's code for one check in a window that is long enough for it.
+        func window(_ check: String, seconds: Int, every period: Duration?) async throws -> Window {
+            let command = MeasuredCommand(
+                command: [
+                    options.lodestone, "check", "--endpoints", etcd.endpoints.joined(separator: ","), "--only", check,
+                    "--fail-on", "critical",
+                ])
+            async let usage = command.run(in: etcd.scratchDirectory)
+            var window = try await watch(etcd, load, for: seconds)
+            guard try await usage.wall < .seconds(seconds) else {
+                throw BenchError("the check \(check) took longer than its window of \(seconds) s")
+            }
+            window.weight = period.map { .seconds(seconds) / $0 } ?? 0
+            return window
+        }
+        let size = (load.keys * load.valueSize) >> 25
+        round.busy[.comparison] = try await window(
+            "consistency", seconds: 4 + size, every: InspectionSwitches()[.consistency].interval)
+        round.busy[.writes] = try await window("requests", seconds: 15, every: .seconds(3600))
+        round.busy[.keyspace] = try await window("keyspace", seconds: 6 + size * 2, every: .seconds(86_400))
+        return round
     }
 
-    /// Measures members and clients for some seconds.
+    /// Measures the leader and the clients for some seconds.
     private func watch(_ etcd: RealEtcd, _ load: SteadyLoad, for seconds: Int) async throws -> Window {
-        let processes = try await processes(of: etcd, load)
-        let hashes = try await hashes(of: etcd)
-        var times = SteadyLoad.Times()
-        let work = try await work(of: processes) { times = try await load.run(for: .seconds(seconds)) }
-        let window = Window(
-            shares: work.seconds.map { $0 * 100 / work.span }, times: times,
-            hashes: try await self.hashes(of: etcd) - hashes)
-        options.say(
-            "\(seconds) s: leader \(Self.percent(window.shares[0])) of a core, p99 of writes "
-                + "\(Self.milliseconds(SteadyLoad.Times.quantile(0.99, of: times.writes))), \(window.hashes) hashes")
-        return window
+        let leader = try await leader(of: etcd, load)
+        let (before, start) = (try ProcessFigures(of: leader).processor, ContinuousClock.now)
+        let times = try await load.run(for: .seconds(seconds))
+        let share = (try ProcessFigures(of: leader).processor - before) / (ContinuousClock.now - start)
+        return Window(processor: share * 100, times: times)
     }
 
-    /// What one comparison of the members' data costs them, the most expensive inspection; they do nothing else.
-    private func comparison(_ etcd: RealEtcd, _ load: SteadyLoad) async throws -> String {
-        let check = MeasuredCommand(
-            command: [
-                options.lodestone, "check", "--endpoints", etcd.endpoints.joined(separator: ","), "--only",
-                "consistency",
-            ])
-        let processes = try await processes(of: etcd, load)
-        try await Task.sleep(for: Self.settling)
-        let idle = try await work(of: processes) { try await Task.sleep(for: .seconds(20)) }
-        let busy = try await work(of: processes) {
-            for _ in 0..<Self.comparisons { _ = try await check.run(in: etcd.scratchDirectory) }
+    /// The process of the leader.
+    private func leader(of etcd: RealEtcd, _ load: SteadyLoad) async throws -> Int32 {
+        for (member, client) in zip(etcd.members, load.clients) where try await client.status().isLeader {
+            if let pid = member.pid { return pid }
         }
-        let costs = zip(busy.seconds, idle.seconds).map {
-            ($0 - $1 * busy.span / idle.span) / Double(Self.comparisons)
-        }
-        return "One comparison of the members' data, the most expensive inspection, takes "
-            + "\(Text.seconds(costs[0])) of CPU of the leader and \(Text.seconds(max(costs[1], costs[2]))) of a "
-            + "follower."
-    }
-
-    /// The processes of the members, that of the leader first.
-    private func processes(of etcd: RealEtcd, _ load: SteadyLoad) async throws -> [Int32] {
-        var processes: [Int32] = []
-        for (member, client) in zip(etcd.members, load.clients) {
-            guard let pid = member.pid else { throw BenchError("etcd \(member.name) has ended") }
-            let isLeader = try await client.status().isLeader
-            processes.insert(pid, at: isLeader ? 0 : processes.count)
-        }
-        return processes
-    }
-
-    /// How long each of some processes was on a processor while `body` ran, and how long that took, in seconds.
-    private func work(
-        of processes: [Int32], during body: () async throws -> Void
-    ) async throws -> (seconds: [Double], span: Double) {
-        let before = try processes.map { try ProcessFigures(of: $0).processor.seconds }
-        let start = ContinuousClock.now
-        try await body()
-        let after = try processes.map { try ProcessFigures(of: $0).processor.seconds }
-        return (zip(after, before).map { $0 - $1 }, (ContinuousClock.now - start).seconds)
-    }
-
-    /// How many hashes of their data all members have computed since their start.
-    private func hashes(of etcd: RealEtcd) async throws -> Int {
-        var sum = 0
-        for member in etcd.members { sum += try await FleetServer.answered("HashKV", at: member.healthPort) }
-        return sum
+        throw BenchError("no member leads")
     }
 
     private func table(_ rounds: [Round]) -> String {
         var table = Table(
-            "", "without a controller", "with inspections \(Self.haste) times as often", "at default intervals",
-            "added", "added in single rounds")
-        /// Adds a figure of all rounds together; `value` computes it from windows with weights.
-        func add(
-            _ name: String, _ format: (Double) -> String, _ value: ([Window]) -> Double,
-            added: (_ before: Double, _ after: Double) -> Double
-        ) {
-            func alone(_ windows: [Window]) -> Double {
-                value(windows.map { Window(shares: $0.shares, times: $0.times, hashes: $0.hashes, weight: 1) })
+            "added at default intervals by", "CPU of the leader, of one core", "p99 of writes", "p99 of reads",
+            "slowest write")
+        let others = Activity.allCases.filter { $0 != .comparison }
+        let rows =
+            Activity.allCases.map { ($0.rawValue, [$0]) } + [
+                ("all but new hashes", others), ("all", Activity.allCases),
+            ]
+        for (name, activities) in rows {
+            func cell(_ added: (_ before: [Window], _ after: [Window]) -> Double) -> String {
+                let single = rounds.map { added([$0.quiet], $0.windows(activities)) }
+                let all = added(rounds.map(\.quiet), rounds.flatMap { $0.windows(activities) })
+                return
+                    "\(Self.percent(all)) (\(Text.fixed(single.min() ?? 0, 2)) to \(Text.fixed(single.max() ?? 0, 2)))"
             }
-            let (before, after) = (alone(rounds.map(\.without)), value(rounds.flatMap(\.weighted)))
+            let slowest = rounds.flatMap { round in activities.compactMap { round.busy[$0]?.times.writes.last } }.max()
             table.add(
-                name, format(before), format(alone(rounds.map { $0.with[0] })), format(after),
-                Self.percent(added(before, after)),
-                Spread(rounds.map { added(alone([$0.without]), value($0.weighted)) }).text(Self.percent))
+                name, cell { Self.processor($1) - Self.processor($0) },
+                cell { (Self.p99($1, \.writes) / Self.p99($0, \.writes) - 1) * 100 },
+                cell { (Self.p99($1, \.reads) / Self.p99($0, \.reads) - 1) * 100 }, Text.seconds(slowest ?? 0))
         }
-        for (index, name) in ["the leader", "a follower", "the other follower"].enumerated() {
-            add(
-                "CPU of \(name), of one core", Self.percent,
-                { Mixture($0.map { ([$0.shares[index]], $0.weight) }).mean }, added: { $1 - $0 })
-        }
-        let kinds: [(String, KeyPath<SteadyLoad.Times, [Double]>)] = [("writes", \.writes), ("reads", \.reads)]
-        for (name, kind) in kinds {
-            for (part, share) in [("p50", 0.5), ("p99", 0.99), ("p99.9", 0.999)] {
-                add(
-                    "\(name), \(part)", Self.milliseconds,
-                    { Mixture($0.map { ($0.times[keyPath: kind], $0.weight) }).quantile(share) }, added: Self.growth)
-            }
-        }
-        func slowest(_ windows: [Window]) -> String { Text.seconds(windows.compactMap(\.times.writes.last).max() ?? 0) }
-        func hashes(_ windows: [Window]) -> String { "\(windows.reduce(0) { $0 + $1.hashes })" }
-        let (without, with) = (rounds.map(\.without), rounds.map { $0.with[0] })
-        table.add("slowest write", slowest(without), slowest(with), "–", "–", "–")
-        table.add("hashes that the members computed", hashes(without), hashes(with), "–", "–", "–")
         return table.text
     }
 
-    private static func milliseconds(_ seconds: Double) -> String { "\(Text.fixed(seconds * 1000, 3)) ms" }
+    private static func processor(_ windows: [Window]) -> Double {
+        Mixture(windows.map { ([$0.processor], $0.weight) }).mean
+    }
 
-    /// By how many percent a time has grown.
-    private static func growth(_ before: Double, _ after: Double) -> Double { (after / before - 1) * 100 }
+    private static func p99(_ windows: [Window], _ kind: KeyPath<SteadyLoad.Times, [Double]>) -> Double {
+        Mixture(windows.map { ($0.times[keyPath: kind], $0.weight) }).quantile(0.99)
+    }
 
     private static func percent(_ value: Double) -> String { "\(Text.fixed(value, 2)) %" }
 }

@@ -75,8 +75,8 @@ struct Controller: Sendable {
         return try await command.run(in: options.directory)
     }
 
-    /// Applies the record `source` of a cluster that runs already, and waits until it is ready.
-    func importSource(_ endpoints: [String], inspections: String = "{}") async throws {
+    /// Applies the record of a cluster that runs already, and waits until it is ready.
+    func importSource(_ endpoints: [String], named name: String = "source", inspections: String = "{}") async throws {
         let manifest = "\(options.directory)/source.yaml"
         defer { removeTree(manifest) }
         let list = endpoints.map { "\"\($0)\"" }.joined(separator: ", ")
@@ -85,11 +85,11 @@ struct Controller: Sendable {
             """
             apiVersion: lodestone.dev/v1alpha1
             kind: EtcdCluster
-            metadata: {name: source}
+            metadata: {name: \(name)}
             spec: {provider: Imported, endpoints: [\(list)], inspections: \(inspections)}
             """)
         try await client(["apply", "-f", manifest])
-        try await client(["wait", "ec/source", "--for", "condition=Ready", "--timeout", "240s"])
+        try await client(["wait", "ec/\(name)", "--for", "condition=Ready", "--timeout", "240s"])
     }
 
     /// The URL of the API and the token of the admin.

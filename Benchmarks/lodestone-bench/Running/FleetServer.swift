@@ -44,10 +44,7 @@ struct FleetServer: Sendable {
     }
 
     /// How many calls of a method it has answered since its start, by its own count.
-    func answered(_ method: String) async throws -> Int { try await Self.answered(method, at: port) }
-
-    /// How many calls of a method the member at a port has answered since its start, by its own count.
-    static func answered(_ method: String, at port: Int) async throws -> Int {
+    func answered(_ method: String) async throws -> Int {
         let metrics = try await LoopbackHTTP.get(port: port, path: "/metrics", timeout: .seconds(10)).body
         var sum = 0
         for line in metrics.split(separator: "\n")

@@ -24,11 +24,6 @@ struct SteadyLoad: Sendable {
         var reads: [Double] = []
         /// How many of them failed; their times count too.
         var failures = 0
-
-        /// The time that a share of some sorted times does not exceed; 1 is the slowest.
-        static func quantile(_ share: Double, of times: [Double]) -> Double {
-            times.isEmpty ? 0 : times[min(Int(Double(times.count) * share), times.count - 1)]
-        }
     }
 
     /// One request and how it went.
