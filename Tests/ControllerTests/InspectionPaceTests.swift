@@ -17,7 +17,9 @@ struct InspectionPaceTests {
         inspection.spec.interval = .seconds(interval)
         inspection.status.verdict = verdict
         inspection.status.lastRunTime = start
-        inspection.status.nextRunTime = start + .seconds(interval)
+        // The last run planned the next one by its verdict, before any doubt.
+        let period = InspectionPace(inspection: inspection, doubt: nil).period
+        inspection.status.nextRunTime = start + period
         return InspectionPace(inspection: inspection, doubt: isDoubted ? start : nil)
     }
 
@@ -27,7 +29,7 @@ struct InspectionPaceTests {
             (.consistent, 600, false, 600, .sparing(interval: .seconds(600))), (.consistent, 600, true, 60, .limited),
             (.diverged, 600, false, 60, .limited), (.unknown, 600, false, 60, .limited),
             (.lagging, 600, false, 60, .limited), (.consistent, 60, false, 60, .limited),
-            (.consistent, 300, false, 300, .limited), (.unknown, 10, true, 10, .limited),
+            (.consistent, 599, false, 599, .limited), (.unknown, 10, true, 10, .limited),
             (.unknown, 3600, true, 3600, .limited),
             (.consistent, 3600, false, 3600, .sparing(interval: .seconds(3600))),
         ] as [(Verdict, Int, Bool, Int, ComparisonEffort)])
@@ -39,8 +41,8 @@ struct InspectionPaceTests {
     }
 
     @Test(
-        "A run follows within a minute after a doubt, at the same second as the last one, and no later than planned",
-        arguments: [(-500, 60), (1, 60), (60, 60), (61, 120), (395, 420), (590, 600), (5000, 600)])
+        "A run follows within a minute after a doubt, at the same second as the last one, also if it was overdue",
+        arguments: [(-500, 60), (1, 60), (60, 60), (61, 120), (395, 420), (590, 600), (5000, 5040)])
     func doubt(after seconds: Int, expected: Int) {
         let pace = InspectionPace(inspection: Self.pace().inspection, doubt: Self.start + .seconds(seconds))
         #expect(pace.nextRunTime == Self.start + .seconds(expected))

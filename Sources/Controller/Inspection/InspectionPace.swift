@@ -11,8 +11,8 @@ struct InspectionPace {
     /// The longest wait for a run that should come soon: most checks could not judge, as while members are changed, or
     /// the members are not known to agree.
     static let soon = Duration.seconds(60)
-    /// kube-apiserver and etcd itself compact this often. Comparisons at such an interval find no new hashes.
-    private static let compactions = Duration.seconds(300)
+    /// The default interval of comparisons. kube-apiserver needs this long to compact the writes before the last one.
+    private static let standard: Duration = InspectionSwitches()[.consistency].interval ?? .zero
 
     let inspection: EtcdInspection
     /// Since when the last comparison of the members is in doubt; nil if it is not.
@@ -29,7 +29,7 @@ struct InspectionPace {
     ///
     /// An interval above the default is kept, because the user wants few hashes.
     private var isHastened: Bool {
-        isOpen && interval > Self.soon && interval <= InspectionSwitches()[.consistency].interval ?? interval
+        isOpen && interval > Self.soon && interval <= Self.standard
     }
 
     /// The time from the start of one run to the start of the next.
@@ -42,15 +42,17 @@ struct InspectionPace {
         return isSilent ? max(interval, Self.silent) : interval
     }
 
-    /// When the next run is due; earlier than planned if a doubt arose since the last run.
+    /// When the next run is due; within a minute if a doubt arose since the last run.
     ///
     /// The run then comes a whole number of minutes after the last one. So the clusters of a fleet are not all compared
     /// at once after a restart of the controller.
     var nextRunTime: Timestamp? {
         let status = inspection.status
-        guard isHastened, let last = status.lastRunTime else { return status.nextRunTime }
-        let minutes = max(1, Int((((doubt ?? last) - last) / Self.soon).rounded(.up)))
-        return status.nextRunTime.map { min($0, last + Self.soon * minutes) }
+        guard isHastened, let doubt, let last = status.lastRunTime, let planned = status.nextRunTime else {
+            return status.nextRunTime
+        }
+        let spread = last + Self.soon * max(1, Int(((doubt - last) / Self.soon).rounded(.up)))
+        return planned < doubt ? spread : min(planned, spread)
     }
 
     /// When the run after a finished one is due.
@@ -70,6 +72,6 @@ struct InspectionPace {
     /// Hashes of a compaction only confirm an agreement: they may be from before the cause of a doubt.
     var effort: ComparisonEffort {
         guard inspection.metadata.annotations[EtcdInspection.requestKey] == nil else { return .full }
-        return isOpen || interval <= Self.compactions ? .limited : .sparing(interval: interval)
+        return isOpen || interval < Self.standard ? .limited : .sparing(interval: interval)
     }
 }

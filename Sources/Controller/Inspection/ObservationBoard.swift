@@ -123,7 +123,7 @@ final class ObservationBoard: Sendable {
 
     /// Since when the last comparison of a cluster is in doubt, as after a restart of a member; nil if it is not.
     func doubt(about cluster: String) -> Timestamp? {
-        state.withLock { $0.entries[cluster].map { $0.doubt?.since } ?? .now }
+        state.withLock { $0.entries[cluster].map { $0.doubt?.since } ?? creationTime }
     }
 
     /// Notes the cluster's current spec: observations that started under another one may have used other endpoints.
