@@ -23,8 +23,7 @@ struct CompactionComparisonTests {
 
         /// Writes keys, removes their history and writes one more, because the newest revision may have a hash too.
         ///
-        /// - Parameter isKept: Whether the members keep the hash of the compaction.
-        /// - Returns: The revision of the compaction.
+        /// It returns the revision of the compaction. `isKept` is whether the members keep its hash.
         func compact(isKept: Bool = true) async throws -> Int64 {
             // Members report the end of a compaction in whole seconds, and it must be after the last comparison.
             try await eventually { last?.comparedAt.map { $0 < Timestamp.now.wholeSeconds } ?? true }

@@ -11,7 +11,9 @@ struct InspectionPace {
     /// The longest wait for a run that should come soon: most checks could not judge, as while members are changed, or
     /// the members are not known to agree.
     static let soon = Duration.seconds(60)
-    /// The default interval of comparisons. kube-apiserver needs this long to compact the writes before the last one.
+    /// The default interval of comparisons.
+    ///
+    /// kube-apiserver needs this long to compact the writes before the last one.
     private static let standard: Duration = InspectionSwitches()[.consistency].interval ?? .zero
 
     let inspection: EtcdInspection
