@@ -30,8 +30,11 @@ struct BlockingTaskTests {
             for _ in 0..<16 {
                 group.addTask { try await BlockingTask.run { gate.wait() } }
             }
-            try await eventually("16 threads wait") { gate.waiting == 16 }
-            gate.open()
+            do {
+                // Also after a missed deadline: the group cannot end while its threads wait.
+                defer { gate.open() }
+                try await eventually("16 threads wait") { gate.waiting == 16 }
+            }
             try await group.waitForAll()
         }
     }
