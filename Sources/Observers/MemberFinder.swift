@@ -23,6 +23,12 @@ public final class MemberFinder: Sendable {
         let url: String
         let tls: TLSOptions?
         let credentials: EtcdCredentials?
+        /// Another cluster at the same address does not know the token of the former one.
+        let clusterID: UInt64?
+
+        init(_ url: String, of target: ClusterTarget) {
+            (self.url, tls, credentials, clusterID) = (url, target.tls, target.credentials, target.expectedClusterID)
+        }
     }
 
     private struct KnownList {
@@ -59,7 +65,7 @@ public final class MemberFinder: Sendable {
 
     /// The client for a URL of a cluster.
     public func client(for url: String, of target: ClusterTarget) throws(EndpointError) -> EtcdClient {
-        let key = ClientKey(url: url, tls: target.tls, credentials: target.credentials)
+        let key = ClientKey(url, of: target)
         if let known = state.withLock({ $0.clients[key] }) { return known }
         let endpoint = try Endpoint(url: url, tls: target.tls(for: url))
         let others = target.credentials == nil ? [] : target.urls.filter { $0 != url }
@@ -156,7 +162,7 @@ public final class MemberFinder: Sendable {
         // Members that are known in advance may still advertise a former address.
         let advertised = target.knownMembers.isEmpty ? list.flatMap(\.clientURLs).map(target.reachable) : []
         let urls = target.endpoints + place(list, of: target).map(\.endpoint) + advertised
-        return Set(urls.map { ClientKey(url: $0, tls: target.tls, credentials: target.credentials) })
+        return Set(urls.map { ClientKey($0, of: target) })
     }
 
     /// Removes the member list of a cluster, so that the next call reads it again.

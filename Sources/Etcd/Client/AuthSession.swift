@@ -14,6 +14,14 @@ actor AuthSession {
         var metadata: [(name: String, value: String)] {
             text.map { [(name: "token", value: $0)] } ?? []
         }
+
+        /// Whether a call that failed with this code may succeed after a new login.
+        ///
+        /// Authentication may have been enabled since "no token" was decided. etcd then takes the name in the client's
+        /// certificate for the user, and reports that this user is missing or lacks a right.
+        func isRefused(by code: EtcdError.Code) -> Bool {
+            code == .unauthenticated || text == nil && (code == .permissionDenied || code == .authPrecondition)
+        }
     }
 
     private typealias Outcome = Result<Token, EtcdError>
@@ -22,6 +30,7 @@ actor AuthSession {
     private var current: Token?
     private var serial = 0
     private var isAuthenticating = false
+    private var isReplacing = false
     private var waiting: [CheckedContinuation<Outcome, Never>] = []
 
     /// Creates a session that requests its tokens with `authenticate`.
@@ -43,16 +52,37 @@ actor AuthSession {
         }
     }
 
+    /// Requests another token in the background, because a call with this one got no answer.
+    ///
+    /// A simple token contains a raft index, and a member waits until it has reached that index. So the token of a
+    /// former cluster hangs at a restored one. The token stays in use until there is a new one: a member without quorum
+    /// issues none, but it still answers a Status.
+    func doubt(_ token: Token) {
+        guard token == current, token.text != nil, !isAuthenticating, !isReplacing else { return }
+        isReplacing = true
+        // The request has a deadline, and no call waits for it.
+        Task { await replace(token) }
+    }
+
+    private func replace(_ token: Token) async {
+        let outcome = await login()
+        isReplacing = false
+        if token == current, case .success(let new) = outcome { current = new }
+    }
+
+    private func login() async -> Outcome {
+        do {
+            return .success(next(try await authenticate()))
+        } catch  where error.code == .authNotEnabled {
+            return .success(next(nil))
+        } catch {
+            return .failure(error)
+        }
+    }
+
     private func renew() async throws(EtcdError) -> Token {
         isAuthenticating = true
-        let outcome: Outcome
-        do {
-            outcome = .success(next(try await authenticate()))
-        } catch  where error.code == .authNotEnabled {
-            outcome = .success(next(nil))
-        } catch {
-            outcome = .failure(error)
-        }
+        let outcome = await login()
         isAuthenticating = false
         current = try? outcome.get()  // After an error there is no token.
         let others = waiting

@@ -33,11 +33,13 @@ extension EtcdClient {
     /// - Throws: `EtcdError` with `leaseNotFound` if the lease has ended.
     @discardableResult
     public func leaseKeepAliveOnce(_ id: Int64) async throws(EtcdError) -> LeaseGrant {
-        let (stream, _) = try await open(.leaseKeepAlive, idleTimeout: timeout)
-        defer { stream.cancel() }
-        stream.send(Self.keepAlive(id))
-        stream.finishSending()
-        return try await leaseAnswer(of: stream, id: id)
+        try await authorized { (_) throws(EtcdError) in
+            let (stream, _) = try await open(.leaseKeepAlive, idleTimeout: timeout)
+            defer { stream.cancel() }
+            stream.send(Self.keepAlive(id))
+            stream.finishSending()
+            return try await leaseAnswer(of: stream, id: id)
+        }
     }
 
     /// Renews a lease continuously after each third of its time to live.
@@ -76,17 +78,19 @@ extension EtcdClient {
     package func leaseKeepAliveOnce(
         each ids: [Int64], silence: Duration? = nil
     ) async throws(EtcdError) -> [Int64: Duration] {
-        var lives: [Int64: Duration] = [:]
-        guard !ids.isEmpty else { return lives }
-        let (stream, _) = try await open(.leaseKeepAlive, timeout: silence, idleTimeout: silence ?? timeout)
-        defer { stream.cancel() }
-        for id in ids { stream.send(Self.keepAlive(id)) }
-        stream.finishSending()
-        for _ in ids {
-            let grant = try await renewal(of: stream)
-            if grant.timeToLive > .zero { lives[grant.id] = grant.timeToLive }
+        guard !ids.isEmpty else { return [:] }
+        return try await authorized { (_) throws(EtcdError) in
+            let (stream, _) = try await open(.leaseKeepAlive, timeout: silence, idleTimeout: silence ?? timeout)
+            defer { stream.cancel() }
+            for id in ids { stream.send(Self.keepAlive(id)) }
+            stream.finishSending()
+            var lives: [Int64: Duration] = [:]
+            for _ in ids {
+                let grant = try await renewal(of: stream)
+                if grant.timeToLive > .zero { lives[grant.id] = grant.timeToLive }
+            }
+            return lives
         }
-        return lives
     }
 
     private static func keepAlive(_ id: Int64) -> [UInt8] {

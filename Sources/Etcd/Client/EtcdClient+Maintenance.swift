@@ -63,6 +63,7 @@ extension EtcdClient {
     /// This is the cheapest way to read all data. The stream fails after `idleTimeout` without a byte, and when the
     /// server sends messages without progress, which etcd does after an error of its disk.
     public func snapshot(idleTimeout: Duration = .seconds(30)) async throws(EtcdError) -> SnapshotStream {
+        await confirmToken()
         let (stream, _) = try await open(.snapshot, sending: [], idleTimeout: idleTimeout)
         return SnapshotStream(stream, endpoint: endpoint.url)
     }

@@ -117,22 +117,45 @@ public struct EtcdClient: Sendable {
                 .requestTooLarge, "it has \(request.count) bytes, but the limit is \(maximumRequestByteCount)",
                 endpoint: endpoint.url, wasSent: .no, isIdempotent: options.isIdempotent)
         }
-        var options = options
-        var token = try await session?.token()
-        options.metadata = token?.metadata ?? []
-        do {
-            return try await channel.unary(method.path, request, options: options)
-        } catch {
-            let failure = EtcdError(error, isIdempotent: options.isIdempotent)
-            guard failure.code == .unauthenticated, let session else { throw failure }
-            token = try await session.token(afterRefusalOf: token)
+        return try await authorized { (token) throws(EtcdError) in
+            var options = options
+            options.metadata = token?.metadata ?? []
+            do throws(GRPCError) {
+                return try await channel.unary(method.path, request, options: options)
+            } catch {
+                throw EtcdError(error, isIdempotent: options.isIdempotent)
+            }
         }
-        options.metadata = token?.metadata ?? []
+    }
+
+    /// Makes a call with the token of the session, and once more with a new token if the member refuses the old one.
+    func authorized<Result>(
+        _ call: (AuthSession.Token?) async throws(EtcdError) -> Result
+    ) async throws(EtcdError) -> Result {
+        guard let session else { return try await call(nil) }
+        let token = try await session.token()
         do {
-            return try await channel.unary(method.path, request, options: options)
+            return try await call(token)
         } catch {
-            throw EtcdError(error, isIdempotent: options.isIdempotent)
+            await note(error, of: token)
+            guard token.isRefused(by: error.code) else { throw error }
+            let renewed = try await session.token(afterRefusalOf: token)
+            // Authentication is still disabled, so the error has another cause.
+            guard !renewed.metadata.isEmpty || !token.metadata.isEmpty else { throw error }
+            return try await call(renewed)
         }
+    }
+
+    /// Notes that a call or a stream with a token failed.
+    func note(_ failure: EtcdError, of token: AuthSession.Token?) async {
+        if let token, failure.code == .timeout { await session?.doubt(token) }
+    }
+
+    /// Renews the token if the member refuses it, before a stream that shows a refusal only to its reader.
+    func confirmToken() async {
+        guard session != nil else { return }
+        // The stream reports all other problems itself.
+        _ = try? await range(RangeRequest(.key([0]), content: .countOnly, isSerializable: true))
     }
 
     /// Opens a stream with the token of the session.

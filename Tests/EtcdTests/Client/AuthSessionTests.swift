@@ -82,6 +82,41 @@ struct AuthSessionTests {
         #expect(try await session.token().metadata.isEmpty)
     }
 
+    @Test(
+        "Without a token, a missing right or user also leads to a login",
+        arguments: [
+            (EtcdError.Code.unauthenticated, true, true), (.permissionDenied, true, false),
+            (.authPrecondition, true, false), (.timeout, false, false), (.compacted, false, false),
+        ])
+    func refusals(_ code: EtcdError.Code, withoutToken: Bool, withToken: Bool) async throws {
+        let off = AuthSession { () async throws(EtcdError) in
+            throw EtcdError(.authNotEnabled, "off", endpoint: "http://m0")
+        }
+        #expect(try await off.token().isRefused(by: code) == withoutToken)
+        #expect(try await AuthSession { "abc" }.token().isRefused(by: code) == withToken)
+    }
+
+    @Test("A token without answers stays in use until the member has issued another one")
+    func doubt() async throws {
+        let server = Server()
+        let session = makeSession(server)
+        async let first = session.token()
+        try await eventually("the server gets a request") { await server.asked == 1 }
+        await server.answer(.success("old"))
+        let old = try await first
+        for _ in 0..<5 { await session.doubt(old) }
+        try await eventually("the server gets a second request") { await server.asked == 2 }
+        #expect(try await session.token() == old)
+        await server.answer(.failure(EtcdError(.noLeader, "no leader", endpoint: "http://m0")))
+        try await eventually("the server gets a third request") {
+            await session.doubt(old)
+            return await server.asked == 3
+        }
+        #expect(try await session.token() == old)
+        await server.answer(.success("new"))
+        try await eventually("the token is new") { try await session.token().metadata.map(\.value) == ["new"] }
+    }
+
     @Test("No text form of credentials shows the password")
     func secrecy() {
         let credentials = EtcdCredentials(user: "root", password: "hunter2")

@@ -44,6 +44,7 @@ extension WatchStream {
             group.cancelAll()
             return failure
         }
+        await client.note(failure, of: token)
         let brought = state.withLock { $0.heard } > heardBefore
         return Connection(failure: failure, token: token, doubtsToken: doubtsToken, brought: brought)
     }
