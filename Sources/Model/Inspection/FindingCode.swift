@@ -103,6 +103,8 @@ public struct FindingCode: OpenName {
     public static let backupKeyMissing: FindingCode = "BackupKeyMissing"
     /// The newest backup is of a member whose data differed from the others.
     public static let backupInDoubt: FindingCode = "BackupInDoubt"
+    /// Backups are in a directory that not all controllers have.
+    public static let backupStorageNotShared: FindingCode = "BackupStorageNotShared"
     /// A scheduled backup is overdue.
     public static let backupOverdue: FindingCode = "BackupOverdue"
     /// Several backups in a row failed.
@@ -122,6 +124,14 @@ public struct FindingCode: OpenName {
 
     /// A machine that runs members does not answer.
     public static let hostSilent: FindingCode = "HostSilent"
+    /// One of several controllers does not run, or cannot reach the records.
+    public static let controllerMissing: FindingCode = "ControllerMissing"
+    /// One of several controllers runs, but cannot work as the leader.
+    public static let controllerUnfit: FindingCode = "ControllerUnfit"
+    /// The etcd with the records has reached its quota, and stores nothing.
+    public static let recordsFull: FindingCode = "RecordsFull"
+    /// The etcd with the records is close to its quota.
+    public static let recordsNearlyFull: FindingCode = "RecordsNearlyFull"
     /// Members run or have data on a machine, but no record exists for them.
     public static let orphanMembers: FindingCode = "OrphanMembers"
     /// The files of the API's certificate or of a client authority cannot be used.

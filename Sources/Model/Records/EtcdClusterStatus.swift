@@ -42,6 +42,8 @@ public struct EtcdClusterStatus: Structure {
     public var readyMembers = 0
     /// The members, by name.
     public var members: [MemberStatus] = []
+    /// The client ports that members have had, as `MACHINE:PORT` in the order of their first use.
+    public var clientPorts: [String] = []
     /// The active alarms.
     public var alarms: [ClusterAlarm] = []
     /// When the members were last observed.
@@ -91,6 +93,10 @@ public struct EtcdClusterStatus: Structure {
         Field("revision", \.revision, "The newest revision observed."),
         Field("readyMembers", \.readyMembers, "The number of voting members that serve linearizable reads."),
         Field("members", \.members, "The members, by name."),
+        Field(
+            "clientPorts", \.clientPorts,
+            "The client ports that members have had, as MACHINE:PORT. A member that returns to a machine gets one again."
+        ),
         Field("alarms", \.alarms, "The active alarms."),
         Field("observedTime", \.observedTime, "When the members were last observed."),
         Field("backup", \.backup, "The state of backups."),
@@ -232,6 +238,8 @@ public struct ClusterBackupStatus: Structure {
     public var recoverableTo: Timestamp?
     /// The state of the change log.
     public var log: ChangeLogStatus?
+    /// The controllers that do not have the directory with the newest good backup.
+    public var notSharedWith: [String] = []
 
     /// Creates an empty status.
     public init() {}
@@ -251,5 +259,8 @@ public struct ClusterBackupStatus: Structure {
             "The earliest point in time that can be restored: the completion of the oldest good backup."),
         Field("recoverableTo", \.recoverableTo, "The latest point in time that can be restored."),
         Field("log", \.log, "The state of the change log."),
+        Field(
+            "notSharedWith", \.notSharedWith,
+            "The controllers that do not have the directory with the newest good backup."),
     ]
 }
