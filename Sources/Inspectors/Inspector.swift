@@ -43,7 +43,7 @@ public struct Judgement: Sendable, Equatable {
     ///   - reason: Why not, as a sentence.
     ///   - remedy: What to do about it.
     /// - Returns: the verdict Unknown with one finding.
-    public static func unobserved(_ reason: String, remedy: String) -> Judgement {
+    public static func unobserved(_ reason: String, remedy: Remedy) -> Judgement {
         Judgement(
             verdict: .unknown, message: reason,
             findings: [Finding(.notObserved, .warning, reason, remedy: remedy)])

@@ -37,7 +37,7 @@ struct PlannedWork {
         var finding = finding
         finding.severity = .info
         finding.message += "; \(name)"
-        finding.remedy = "Wait until the member serves again."
+        finding.remedySteps = "Wait until the member serves again."
         return finding
     }
 }

@@ -18,23 +18,23 @@ struct Remedies {
     private var isLocal: Bool { cluster?.spec.provider == .local }
 
     /// `lodestone VERB ec NAME`; nil without a record.
-    private func onCluster(_ verb: String) -> String? {
+    private func onCluster(_ verb: ShellCommand) -> ShellCommand? {
         cluster.map { $0.metadata.command("\(verb) ec \($0.metadata.name)") }
     }
 
     /// `lodestone VERB NAME MEMBERS`; nil without a record.
-    private func onMembers(_ verb: String, _ names: [String] = []) -> String? {
-        cluster.map { $0.metadata.command(([verb, $0.metadata.name] + names).joined(separator: " ")) }
+    private func onMembers(_ verb: ShellCommand, _ names: [String] = []) -> ShellCommand? {
+        cluster.map { $0.metadata.command("\(verb) \($0.metadata.name) \(names)") }
     }
 
     /// Where the log of members is read.
-    func readLog(of names: [String]) -> String {
+    func readLog(of names: [String]) -> Remedy {
         if isLocal, let logs = onMembers("logs", names) { return "Run \(logs) for the cause." }
         return "Read the log of etcd on \(names.listed) for the cause."
     }
 
     /// Commands of etcdctl with the members' client URLs, and what else has to be set for them.
-    private func etcdctl(_ commands: String..., at urls: [String]? = nil) -> String {
+    private func etcdctl(_ commands: ShellCommand..., at urls: [String]? = nil) -> Remedy {
         // A member that has never started has no client URL.
         let urls = urls ?? members.map(\.endpoint).filter { !$0.isEmpty }
         var secrets: [String] = []
@@ -43,26 +43,23 @@ struct Remedies {
         }
         if cluster?.spec.auth != nil { secrets.append("ETCDCTL_USER") }
         let list = urls.joined(separator: ",")
-        let line =
-            commands.count == 1
-            ? "etcdctl --endpoints=\(list) \(commands[0])"
-            : "export ETCDCTL_ENDPOINTS=\(list); " + commands.map { "etcdctl \($0)" }.joined(separator: "; ")
-        return secrets.isEmpty ? "`\(line)`" : "`\(line)` (needs \(secrets.listed))"
+        let steps = Remedy(inOrder: commands.map { "etcdctl --endpoints=\(list) \($0)" })
+        return secrets.isEmpty ? steps : "\(steps) (needs \(secrets.listed))"
     }
 
     /// Saves a snapshot of a member, with the options that the command also needs.
-    private func save(_ file: String, of url: String) -> String {
+    private func save(_ file: String, of url: String) -> Remedy {
         var options: [String] = []
         if url.hasPrefix("https://") { options += ["--cacert", "--cert", "--key"] }
         if cluster?.spec.auth != nil { options.append("--user") }
-        let command = "`lodestone snapshot save --endpoints \(url) \(file)`"
+        let command: Remedy = "`lodestone snapshot save --endpoints \(url) \(file)`"
         return options.isEmpty ? command : "\(command) (needs \(options.listed))"
     }
 
     // MARK: The way to the members
 
     /// For endpoints that lead to no member, or to members of another cluster.
-    var correctEndpoints: String {
+    var correctEndpoints: Remedy {
         if isLocal, let describe = onCluster("describe") { return "Run \(describe) to see the state of each member." }
         guard let edit = onCluster("edit") else {
             return "Check that every endpoint is the client URL of a member of this cluster."
@@ -74,7 +71,7 @@ struct Remedies {
     static let emptyStart = "A member that starts with an empty directory may form its own cluster."
 
     /// For rejected users, passwords and certificates.
-    var correctAccess: String {
+    var correctAccess: Remedy {
         let spec = cluster?.spec
         guard let cluster, let secret = spec?.auth?.secretRef.name ?? spec?.tls?.secretRef?.name else {
             return "Use certificates that the members accept and an etcd user with the role root."
@@ -85,7 +82,7 @@ struct Remedies {
     }
 
     /// For members that do not run, or cannot be reached.
-    func start(_ names: [String]) -> String {
+    func start(_ names: [String]) -> Remedy {
         if isLocal, let describe = onCluster("describe") {
             return "The controller restarts members that end. Run \(describe) to see the state and the last error of "
                 + "\(names.listed)."
@@ -101,7 +98,7 @@ struct Remedies {
     }
 
     /// For members that advertise the same URL as another one.
-    func reachEach(_ names: [String]) -> String {
+    func reachEach(_ names: [String]) -> Remedy {
         let endpoints = cluster == nil ? "--endpoints" : "spec.endpoints"
         return
             "Add a URL at which only \(names.listed) answers to \(endpoints), or start it with its own "
@@ -109,7 +106,7 @@ struct Remedies {
     }
 
     /// For members that accept connections but do not answer.
-    func wake(_ names: [String]) -> String {
+    func wake(_ names: [String]) -> Remedy {
         if isLocal, let restart = onMembers("restart", names) {
             return "The controller restarts \(names.listed) after a minute. To do it now, run \(restart)."
         }
@@ -117,21 +114,21 @@ struct Remedies {
     }
 
     /// For member lists that differ.
-    var compareMemberLists: String {
+    var compareMemberLists: Remedy {
         if isLocal, let describe = onCluster("describe") { return "Run \(describe) to see the members." }
-        let urls = members.map(\.endpoint).joined(separator: " ")
-        return "Compare the lists: `for url in \(urls); do etcdctl --endpoints=$url member list; done`."
+        let urls = members.map(\.endpoint).filter { !$0.isEmpty }
+        return "Compare the lists: \(Remedy(inOrder: urls.map { "etcdctl --endpoints=\($0) member list" }))."
     }
 
     /// Shows the members with their peer URLs.
-    var listMembers: String { (isLocal ? onCluster("describe") : nil) ?? etcdctl("member list") }
+    var listMembers: Remedy { (isLocal ? onCluster("describe") : nil).map { "\($0)" } ?? etcdctl("member list") }
 
     /// For members that could not be compared, which proves no difference.
-    var restoreComparison: String {
-        let health = onCluster("describe").map {
+    var restoreComparison: Remedy {
+        let health: Remedy? = onCluster("describe").map {
             " If this persists, run \($0) and fix what the health inspection reports."
         }
-        return "No difference in the data is known. The next inspection compares again.\(health ?? "")"
+        return "No difference in the data is known. The next inspection compares again." + (health ?? "")
     }
 
     // MARK: Space, speed and alarms
@@ -140,19 +137,19 @@ struct Remedies {
     private static let patience = "--command-timeout=10m"
 
     /// For a slow member.
-    func checkDisk(of names: [String]) -> String {
+    func checkDisk(of names: [String]) -> Remedy {
         // 10 ms is the limit that etcd's documentation gives for the 99th percentile.
         "Check the disk latency and the CPU load of \(names.listed): 99 % of the writes in "
             + "etcd_disk_wal_fsync_duration_seconds must take less than 10 ms."
     }
 
     /// For a database that is at its quota, or close to it.
-    func freeSpace(compactingTo revision: Int64, clearingAlarms: Bool) -> String {
+    func freeSpace(compactingTo revision: Int64, clearingAlarms: Bool) -> Remedy {
         guard let cluster, let compact = onMembers("compact"), let defragment = onMembers("defrag"),
             let disarm = onMembers("alarm disarm"), let edit = onCluster("edit")
         else {
-            let compaction = "compaction \(revision) --physical \(Self.patience)"
-            let defragmentation = "defrag \(Self.patience)"
+            let compaction: ShellCommand = "compaction \(revision) --physical \(Self.patience)"
+            let defragmentation: ShellCommand = "defrag \(Self.patience)"
             let commands =
                 clearingAlarms
                 ? etcdctl(compaction, defragmentation, "alarm disarm") : etcdctl(compaction, defragmentation)
@@ -160,28 +157,28 @@ struct Remedies {
                 "Remove old revisions: \(commands). If that does not free enough space, delete unneeded keys and repeat."
         }
         let steps = [compact, defragment] + (clearingAlarms ? [disarm] : [])
-        let more =
+        let more: Remedy =
             cluster.spec.provider == .local
             ? "run \(edit) and raise spec.storage.quota" : "delete unneeded keys and repeat"
-        return "Remove old revisions: run \(steps.listed). If that does not free enough space, \(more)."
+        return "Remove old revisions: run \(Remedy(inOrder: steps)). If that does not free enough space, \(more)."
     }
 
     /// For database files with much free space.
-    var defragment: String {
+    var defragment: Remedy {
         onMembers("defrag").map { "Run \($0): it defragments one member after the other." }
             ?? "Defragment one member after the other: \(etcdctl("defrag \(Self.patience)"))."
     }
 
     /// For members that should run another version.
-    func upgrade(to version: EtcdVersion) -> String {
-        if isLocal, let upgrade = onMembers("upgrade", ["--to \(version)"]) {
+    func upgrade(to version: EtcdVersion) -> Remedy {
+        if isLocal, let upgrade = onMembers("upgrade", ["--to", "\(version)"]) {
             return "Run \(upgrade) to upgrade one member after the other."
         }
         return "Upgrade one member after the other to etcd \(version)."
     }
 
     /// For members that were added and have never started, by their IDs.
-    func startAdded(_ ids: [String]) -> String {
+    func startAdded(_ ids: [String]) -> Remedy {
         if isLocal, let describe = onCluster("describe") { return "Run \(describe) to see why it does not start." }
         return
             "Start member \(ids.listed) with --initial-cluster-state=existing, or remove it: "
@@ -189,20 +186,21 @@ struct Remedies {
     }
 
     /// For flags of members.
-    func changeFlags(of names: [String]) -> String {
+    func changeFlags(of names: [String]) -> Remedy {
         if isLocal, let edit = onCluster("edit") { return "Run \(edit) and correct spec.args." }
         return "Restart \(names.listed), one after the other, with corrected flags."
     }
 
     /// Ends a freeze that no known migration has made.
-    var endFreeze: String {
-        onMembers("alarm disarm") ?? "\(etcdctl("alarm disarm")), which clears all alarms of the cluster"
+    var endFreeze: Remedy {
+        onMembers("alarm disarm").map { "\($0)" }
+            ?? "\(etcdctl("alarm disarm")), which clears all alarms of the cluster"
     }
 
     // MARK: Wrong data
 
     /// For members that hold other data than the majority, or whose database is damaged.
-    func replace(_ names: [String]) -> String {
+    func replace(_ names: [String]) -> Remedy {
         let replacement = "replace \(names.listed) with an empty member and keep the old data directory."
         guard let cluster else {
             let healthy = members.first { !names.contains($0.name) }?.endpoint ?? "URL"
@@ -222,9 +220,9 @@ struct Remedies {
     }
 
     /// For members that differ while no majority shows which of them is right; `examples` hold different data.
-    func compareData(of examples: [String]) -> String {
+    func compareData(of examples: [String]) -> Remedy {
         let urls = examples.prefix(2).compactMap { name in members.first { $0.name == name }?.endpoint }
-        let warning = "Do not remove a member or its data."
+        let warning: Remedy = "Do not remove a member or its data."
         guard urls.count == 2 else { return warning }
         let (first, second) = (save("1.db", of: urls[0]), save("2.db", of: urls[1]))
         return "\(warning) List the keys that differ: \(first), \(second), then `lodestone snapshot diff 1.db 2.db`."

@@ -91,7 +91,7 @@ struct Majority {
     }
 
     /// What to do about the members that differ.
-    func remedy(_ remedies: Remedies) -> String {
+    func remedy(_ remedies: Remedies) -> Remedy {
         minority.map(remedies.replace) ?? remedies.compareData(of: examples)
     }
 }

@@ -87,7 +87,8 @@ public enum ExitReason: String, Sendable, CaseIterable {
         case .invalidDowngrade:
             "Restore the data into a new cluster with the newer etcd version: "
                 + member.record.command(
-                    "restore \(name)-restored --source-cluster \(name) --latest --etcd-version VERSION") + "."
+                    "restore \(name)-restored --source-cluster \(name) --latest --etcd-version VERSION"
+                ).description + "."
         case .invalidFlag:
             "Run \(member.record.command("edit ec \(name)")) and correct spec.args."
         case .membershipMismatch: "Compare the members in \(describe) with `etcdctl member list`."

@@ -227,6 +227,12 @@ public struct ReportedFinding: Structure {
     /// The severity of the finding.
     public var severity: Severity { finding.severity }
 
+    /// The steps of the remedy; a reader gets them from the field `remedy`.
+    private var steps: [Remedy.Step] {
+        get { finding.remedySteps.steps }
+        set {}
+    }
+
     /// The fields: those of a finding, and the inspection.
     public static let fields: [Field<ReportedFinding>] = [
         Field("code", \.finding.code, "The type of finding, for programs; it does not change between versions."),
@@ -234,6 +240,7 @@ public struct ReportedFinding: Structure {
         Field("members", \.finding.members, "The affected members."),
         Field("message", \.finding.message, "The problem, with figures."),
         Field("remedy", \.finding.remedy, "The remedy: a command, or one step."),
+        Field("steps", \.steps, "The remedy as data: texts, and commands as lists of arguments."),
         Field("since", \.finding.since, "Since when the problem has been reported without interruption."),
         Field("inspection", \.inspection, "The EtcdInspection that found it; empty if the report itself did."),
         Field("cause", \.cause, "The code of the cluster's finding that explains this one; missing if none does."),

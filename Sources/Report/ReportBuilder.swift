@@ -165,7 +165,8 @@ public struct ReportBuilder: Sendable {
         if code == .clusterQuorumLost, !message.contains("quorum") {
             message = "no quorum, so the cluster rejects all writes: \(message)"
         }
-        var remedy = "Run \(cluster.metadata.command("describe ec \(name)")) to see the members, conditions and events."
+        var remedy: Remedy =
+            "Run \(cluster.metadata.command("describe ec \(name)")) to see the members, conditions and events."
         if code == .clusterQuorumLost, cluster.spec.provider == .local {
             remedy +=
                 " If the majority of the members lost their data, run "
@@ -180,7 +181,7 @@ public struct ReportBuilder: Sendable {
     private func pauseFindings(_ cluster: EtcdCluster) -> [Finding] {
         guard cluster.spec.paused else { return [] }
         let edit = cluster.metadata.command("edit ec \(cluster.metadata.name)")
-        let remedy = "To resume, run \(edit) and set spec.paused to false."
+        let remedy: Remedy = "To resume, run \(edit) and set spec.paused to false."
         let down = cluster.status.members.filter { $0.pid == nil && $0.phase != .running }.map(\.name)
         guard cluster.spec.provider == .local, !down.isEmpty else {
             return [
@@ -267,7 +268,7 @@ public struct ReportBuilder: Sendable {
 
 extension ReportBuilder {
     /// The remedy for records that the controller no longer updates.
-    fileprivate static let controllerRemedy =
+    fileprivate static let controllerRemedy: Remedy =
         "Run `lodestone wait --for ready`. If the controller is not ready, read its log."
 }
 

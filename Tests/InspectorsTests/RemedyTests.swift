@@ -52,8 +52,8 @@ struct RemedyTests {
         let alarm = RaisedAlarm(kind: .noSpace, memberID: 1)
         let judgement = HealthInspectorTests.judge([HealthInspectorTests.member(1, .serving, alarms: [alarm])])
         let remedy = try #require(judgement.findings.first?.remedy)
-        #expect(remedy.contains("etcdctl compaction 5 --physical --command-timeout=10m; "))
-        #expect(remedy.contains("etcdctl defrag --command-timeout=10m; "))
+        #expect(remedy.contains(" compaction 5 --physical --command-timeout=10m`"))
+        #expect(remedy.contains(" defrag --command-timeout=10m`"))
     }
 
     @Test("A member that was added and never started has no URL to test; its remedy starts or removes it")

@@ -109,7 +109,7 @@ struct Connection: Sendable {
     let namespace: String
 
     /// Returns a `lodestone` command in backticks that works on records of this namespace.
-    func command(_ words: String) -> String { ObjectMeta(name: "", namespace: namespace).command(words) }
+    func command(_ words: ShellCommand) -> String { "\(ObjectMeta(name: "", namespace: namespace).command(words))" }
 }
 
 extension RegisteredKind {

@@ -23,7 +23,7 @@ struct MigrateCancelCommand: Command {
             guard record.status.phase != .completed else {
                 throw CommandFailure(
                     "etcdmigration/\(change.name) is completed and cannot be cancelled; use "
-                        + record.metadata.command("migrate rollback \(change.name)"))
+                        + "\(record.metadata.command("migrate rollback \(change.name)"))")
             }
             record.spec.goal = .cancelled
         }

@@ -25,7 +25,7 @@ struct MigrateRollbackCommand: Command {
             guard record.status.phase == .completed else {
                 throw CommandFailure(
                     "etcdmigration/\(change.name) is not completed; use "
-                        + record.metadata.command("migrate cancel \(change.name)"))
+                        + "\(record.metadata.command("migrate cancel \(change.name)"))")
             }
             guard isSure else {
                 throw CommandFailure(

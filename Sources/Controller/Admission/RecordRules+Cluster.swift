@@ -60,7 +60,7 @@ extension RecordRules {
                 FieldProblem(
                     "spec.version", .forbidden,
                     "etcd \(wanted) cannot read the data of etcd \(present); to copy the data to a new cluster, run "
-                        + command))
+                        + "\(command)"))
         }
         let quota = new.spec.storage.quota ?? .gibibytes(2)
         let largest = old.status.members.compactMap(\.dbSize).max() ?? ByteCount(0)

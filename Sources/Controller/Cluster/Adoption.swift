@@ -41,7 +41,7 @@ struct Adoption: Equatable {
         guard wish != "true" || incarnations.count == 1 else {
             throw refuse(
                 "several earlier clusters had this name: \(known). Name one of them: "
-                    + metadata.command("adopt \(metadata.name) --incarnation \(first)"))
+                    + "\(metadata.command("adopt \(metadata.name) --incarnation \(first)"))")
         }
         let incarnation = wish == "true" ? first : wish
         guard incarnations.contains(incarnation) else {

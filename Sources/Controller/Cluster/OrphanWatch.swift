@@ -57,7 +57,7 @@ final class OrphanBoard: Sendable {
         // The controller's own machine needs no name.
         let there = LocalProvider.isController(machine) ? "" : " on machine \"\(machine)\""
         let metadata = ObjectMeta(name: parts.count > 1 ? parts[1] : "", namespace: parts.first ?? "")
-        let adoption =
+        let adoption: Remedy =
             "Restore the controller's record store, or apply the manifest of the cluster again and run "
             + "\(metadata.command("adopt \(metadata.name)"))."
         guard !running.isEmpty else {
@@ -73,7 +73,7 @@ final class OrphanBoard: Sendable {
             "no record exists for \(what) of cluster \(name)\(there); running processes: "
                 + "\(pids.joined(separator: ", ")). The controller does not inspect, restart or back them up. "
                 + "Data: \(paths)",
-            remedy: "\(adoption) If the cluster is not needed, run `kill \(pids.joined(separator: " "))`\(there).")
+            remedy: "\(adoption) If the cluster is not needed, run `kill \(ShellCommand(arguments: pids))`\(there).")
     }
 
     /// Metrics for Prometheus; none before the first search.

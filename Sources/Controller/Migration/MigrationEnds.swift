@@ -145,7 +145,7 @@ struct MigrationEnds {
             throw MigrationFailure(
                 "ClusterUnavailable",
                 "no member of EtcdCluster \"\(cluster.metadata.name)\" serves; run "
-                    + cluster.metadata.command("describe ec \(cluster.metadata.name)"), .again)
+                    + "\(cluster.metadata.command("describe ec \(cluster.metadata.name)"))", .again)
         }
         let leader = serving.compactMap { $0.status.answer?.answer.leader }.first
         let ordered = serving.sorted { ($0.id == leader ? 0 : 1, $0.name) < ($1.id == leader ? 0 : 1, $1.name) }

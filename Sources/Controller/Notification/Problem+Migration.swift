@@ -21,7 +21,7 @@ extension Problem {
         let report = MigrationReport(migration, at: now)
         guard report.state == .critical || report.state == .attention else { return nil }
         let (metadata, name) = (migration.metadata, migration.metadata.name)
-        var remedy = "Run \(metadata.command("describe em \(name)")) to see its conditions and events."
+        var remedy: Remedy = "Run \(metadata.command("describe em \(name)")) to see its conditions and events."
         if report.phase == .failed {
             remedy += " If you do not need the migration any more, run \(metadata.command("delete em \(name)"))."
         }

@@ -37,7 +37,7 @@ extension EtcdCluster {
         return "\(start). To create a cluster with the data from before the change, run \(restore)"
     }
 
-    private func upgrade(to version: String) -> String {
+    private func upgrade(to version: String) -> ShellCommand {
         metadata.command("upgrade \(metadata.name) --to \(version)")
     }
 }

@@ -23,10 +23,11 @@ const verbs = { "backup drill": "Trial restore", backup: "Back up", inspect: "In
 const edits = { Paused: "Resume", MembersDownWhilePaused: "Resume", AlarmNoSpace: "Change the quota", QuotaNearlyUsed: "Change the quota", QuotaFillsUp: "Change the quota" };
 
 /** The label and the values of the change that a command in the remedy of a finding makes; null if this page does not have it. */
-export function changeOf(text, name, code) {
-  if (text.startsWith(`lodestone edit ec ${name}`)) return { label: edits[code] };
-  const verb = Object.keys(verbs).find((one) => text.startsWith(`lodestone ${one} `));
-  const [first, ...rest] = verb ? text.slice(`lodestone ${verb} `.length).split(" ") : [];
+export function changeOf(command, name, code) {
+  const startsWith = (words) => ["lodestone", ...words].every((word, i) => command[i] === word);
+  if (startsWith(["edit", "ec", name])) return { label: edits[code] };
+  const verb = Object.keys(verbs).find((one) => startsWith(one.split(" ")));
+  const [first, ...rest] = verb ? command.slice(1 + verb.split(" ").length) : [];
   if (first?.replace(/^ec\//, "") !== name) return null;
   const option = (flag) => rest[rest.indexOf(flag) + 1 || rest.length];
   return { label: verbs[verb], preset: { member: rest[0]?.startsWith("-") ? "" : rest[0], size: option("--size"), version: option("--to"), keep: option("--keep") } };

@@ -3,7 +3,7 @@ import { ask, askAll, recordPath, records } from "./api.js";
 import { feed } from "./feed.js";
 import { age, clock, now, stamp } from "./time.js";
 import { actions, changeOf, silencesOf } from "./actions.js";
-import { badge, bytes, command, count, gauge, mark, meaning, num, oldRecords, prose, size, stateOf, words } from "./parts.js";
+import { badge, bytes, command, count, gauge, mark, meaning, num, oldRecords, remedy, size, stateOf, words } from "./parts.js";
 import { changeButtons } from "./menu.js";
 import { act } from "./propose.js";
 import { recovery } from "./recovery.js";
@@ -20,8 +20,8 @@ export function clusterPage(namespace, name) {
       h("span.aside", `${cluster.provider}, etcd ${cluster.version || "unknown"}, ${words(cluster.phase)}`), cluster.observedTime && h("span.aside", "checked ", age(cluster.observedTime, { suffix: " ago", limit: state === "Hibernated" ? 0 : 120e3 })),
       h("a", { href: `#/clusters/${encodeURIComponent(namespace)}/${encodeURIComponent(name)}/keys` }, "Keys")]);
   const article = (finding, offers) => h("article", { class: finding.severity.toLowerCase() },
-    h("h2", mark(finding.severity === "Critical" ? "Critical" : finding.severity === "Info" ? "OK" : "Attention"), h("span", prose(finding.message))),
-    finding.remedy && h("p", h("b", "Remedy: "), prose(finding.remedy, (text) => button(text, offers, finding.code))),
+    h("h2", mark(finding.severity === "Critical" ? "Critical" : finding.severity === "Info" ? "OK" : "Attention"), h("span", finding.message)),
+    finding.remedy && h("p", h("b", "Remedy: "), remedy(finding.steps, (step) => button(step, offers, finding.code))),
     h("p.aside", words(finding.code), finding.since && [", since ", clock(finding.since), " UTC, ", age(finding.since)]));
   let isOpen = false; // Symptoms stay unfolded when their figures change.
   const findings = part("section.findings", (all = [], offers) => {
@@ -32,8 +32,8 @@ export function clusterPage(namespace, name) {
   const start = (label, preset) => offered().find(([one]) => one === label)?.[3](preset);
   const acts = changeButtons(start);
   /** The button that makes the change of a command in a remedy. */
-  const button = (text, offers, code) => {
-    const change = changeOf(text, name, code), offer = offers.find(([label]) => label === change?.label);
+  const button = (step, offers, code) => {
+    const change = changeOf(step, name, code), offer = offers.find(([label]) => label === change?.label);
     return offer && act("Run…", offer[1], () => start(change.label, change.preset));
   };
   const jobs = workList();

@@ -90,12 +90,12 @@ export function command(text) {
   return h("span.command", code, button);
 }
 
-/** A text of the controller, in which commands stand between backticks; each can be copied, and `more` adds to it. */
-export const prose = (text, more = () => null) => text.split("`").map((piece, i) => {
-  if (i % 2 === 0) return piece;
-  const code = h("code", piece);
-  const button = h("button.quiet.copy", { type: "button", "aria-label": `Copy: ${piece}`, onclick: () => copy(piece, code, button) });
-  return h("span.inline", code, button, more(piece));
+/** The steps of a remedy. Only their commands can be copied, and `more` adds to each; no text becomes a command. */
+export const remedy = (steps = [], more = () => null) => steps.map(({ text = "", command, line }) => {
+  if (!command) return text;
+  const code = h("code", line);
+  const button = h("button.quiet.copy", { type: "button", "aria-label": `Copy: ${line}`, onclick: () => copy(line, code, button) });
+  return [text, h("span.inline", code, button, more(command))];
 });
 
 /** A drawing in real pixels, drawn again when its width changes, with its content as text. */

@@ -128,7 +128,7 @@ struct CertificateCheck: Check {
         }
     }
 
-    private static func remedy(_ cluster: EtcdCluster?, _ first: End) -> String {
+    private static func remedy(_ cluster: EtcdCluster?, _ first: End) -> Remedy {
         if let cluster, let secret = first.secret {
             let edit = cluster.metadata.command("edit secret \(secret)")
             guard first.isAuthority else { return "Run \(edit) and replace the certificate." }

@@ -54,7 +54,7 @@ struct ConfigurationCheck: Check {
     }
 
     /// The remedy for different quotas; a Local cluster has no flag for them, but a field of its record.
-    private static func alignQuotas(_ evidence: CheckupEvidence, _ member: String) -> String {
+    private static func alignQuotas(_ evidence: CheckupEvidence, _ member: String) -> Remedy {
         guard let cluster = evidence.cluster, cluster.spec.provider == .local else {
             return evidence.remedies.changeFlags(of: [member])
         }

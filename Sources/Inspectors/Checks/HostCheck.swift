@@ -100,7 +100,7 @@ private struct HostFindings {
     /// One finding that names all machines with the same problem; none if no machine has it.
     private func finding(
         _ code: FindingCode, _ severity: Severity = .warning, on affected: [EtcdHost], _ problem: (EtcdHost) -> String,
-        effect: String, remedy: (String) -> String
+        effect: String, remedy: (String) -> Remedy
     ) -> [Finding] {
         guard !affected.isEmpty else { return [] }
         let names = affected.map(\.metadata.name)

@@ -127,7 +127,7 @@ struct LatencyCheck: Check {
 
     private func finding(
         _ code: FindingCode, _ slow: [Slow], _ limit: Double, _ evidence: CheckupEvidence, _ problem: String,
-        remedy: String
+        remedy: Remedy
     ) -> Finding {
         // Four times the limit makes clients time out.
         let share = evidence.edge(0.01, of: code, as: .critical)

@@ -60,23 +60,37 @@ public struct Finding: Structure {
     public var members: [String] = []
     /// The check of the checkup that found it; empty for other inspections.
     public var check = ""
-    /// The problem, with figures, and what it means.
-    public var message = ""
-    /// The remedy: a command, or one step.
-    public var remedy = ""
+    /// The problem, with figures, and what it means: one line of text without commands, whatever names it contains.
+    public var message = "" {
+        didSet { message = Self.plain(message) }
+    }
+    /// The remedy as data.
+    public var remedySteps: Remedy = Remedy()
     /// Since when the problem has been reported without interruption.
     public var since: Timestamp?
+
+    /// The remedy as it is stored and printed: one line, in which exactly the commands stand between backticks.
+    public var remedy: String {
+        get { remedySteps.description }
+        set { remedySteps = Remedy(stored: newValue) }
+    }
 
     /// Creates an empty finding.
     public init() {}
 
     /// Creates a finding.
-    public init(_ code: FindingCode, _ severity: Severity, members: [String] = [], _ message: String, remedy: String) {
+    public init(_ code: FindingCode, _ severity: Severity, members: [String] = [], _ message: String, remedy: Remedy) {
         self.code = code
         self.severity = severity
         self.members = members
-        self.message = message
-        self.remedy = remedy
+        self.message = Self.plain(message)
+        remedySteps = remedy
+    }
+
+    /// Messages quote errors and conditions, in which a command and a name look alike; they get plain quotes.
+    private static func plain(_ message: String) -> String {
+        guard message.unicodeScalars.contains(where: \.isActive) else { return message }
+        return String(String.UnicodeScalarView(message.unicodeScalars.map { $0 == "`" ? "'" : $0 })).inert
     }
 
     /// The fields.

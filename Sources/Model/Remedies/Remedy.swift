@@ -1,0 +1,143 @@
+/// What to do about a finding: steps of text, each with at most one command.
+///
+/// A remedy is written as a literal: ``"Run `lodestone host drain \(name)`."`` Only a backtick of the literal itself
+/// opens or ends a command, and both stand in the same literal. An interpolated `ShellCommand` or `Remedy` keeps its
+/// commands. Any other value is text, or a part of one argument, whatever characters it has.
+public struct Remedy: Equatable, Sendable, ExpressibleByStringInterpolation, CustomStringConvertible {
+    /// Text, and the command that follows it.
+    public struct Step: Structure {
+        /// The text before the command.
+        public var text: String = ""
+        /// The program and its arguments; empty if no command follows the text.
+        public var command: [String] = []
+
+        /// Creates an empty step.
+        public init() {}
+
+        /// The command as one line for a shell.
+        private var line: String {
+            get { ShellCommand(arguments: command).line }
+            set {}
+        }
+
+        /// The fields.
+        public static let fields: [Field<Step>] = [
+            Field("text", \.text, "The text before the command; it is never a command itself."),
+            Field("command", \.command, "The program and its arguments; missing if no command follows the text."),
+            Field("line", \.line, "The same command as one line, quoted for a shell."),
+        ]
+    }
+
+    /// Collects the steps of a literal.
+    public struct StringInterpolation: StringInterpolationProtocol {
+        private var done: Remedy = Remedy()
+        /// The command whose closing backtick is still to come.
+        private var open: ShellCommand.StringInterpolation?
+
+        /// Starts without steps.
+        public init(literalCapacity: Int = 0, interpolationCount: Int = 0) {}
+
+        fileprivate var remedy: Remedy {
+            var remedy = done
+            remedy.append(command: open?.arguments ?? [])
+            return remedy
+        }
+
+        /// Adds text in which commands stand between backticks.
+        public mutating func appendLiteral(_ literal: String) {
+            for (index, piece) in literal.split(separator: "`", omittingEmptySubsequences: false).enumerated() {
+                if index > 0 { (done, open) = (remedy, open == nil ? ShellCommand.StringInterpolation() : nil) }
+                if open == nil { done.append(text: String(piece)) } else { open?.appendLiteral(String(piece)) }
+            }
+        }
+
+        /// Adds a value as text, or to the current argument of a command.
+        public mutating func appendInterpolation(_ value: some CustomStringConvertible) {
+            if open == nil { done.append(text: value.description) } else { open?.appendInterpolation(value) }
+        }
+
+        /// Adds a command, or its arguments to the current command.
+        public mutating func appendInterpolation(_ command: ShellCommand) {
+            if open == nil { done.append(command: command.arguments) } else { open?.appendInterpolation(command) }
+        }
+
+        /// Adds the steps of another remedy.
+        public mutating func appendInterpolation(_ remedy: Remedy) { done += remedy }
+    }
+
+    /// The steps; only the last one can be without a command.
+    public private(set) var steps: [Step] = []
+
+    /// Creates a remedy without steps.
+    public init() {}
+
+    /// Creates a remedy from a literal without values.
+    public init(stringLiteral literal: String) {
+        var interpolation = StringInterpolation()
+        interpolation.appendLiteral(literal)
+        self = interpolation.remedy
+    }
+
+    /// Creates a remedy from a literal with values.
+    public init(stringInterpolation: StringInterpolation) { self = stringInterpolation.remedy }
+
+    /// Reads a remedy from its `description`, as records store it; never use it for text with names in it.
+    ///
+    /// Text between backticks that is not one plain command stays text.
+    public init(stored text: String) {
+        let pieces = text.unicodeScalars.split(separator: "`", omittingEmptySubsequences: false).map { String($0) }
+        for (index, piece) in pieces.enumerated() {
+            let isClosed = !index.isMultiple(of: 2) && index < pieces.count - 1
+            if isClosed, let command = ShellCommand(line: piece) {
+                append(command: command.arguments)
+            } else {
+                append(text: piece)
+            }
+        }
+    }
+
+    /// Lists commands in a sentence: "A, B, then C".
+    public init(inOrder commands: [ShellCommand]) {
+        for (index, command) in commands.enumerated() {
+            append(text: index == 0 ? "" : index == commands.count - 1 ? ", then " : ", ")
+            append(command: command.arguments)
+        }
+    }
+
+    /// The commands, in order.
+    public var commands: [ShellCommand] {
+        steps.filter { !$0.command.isEmpty }.map { ShellCommand(arguments: $0.command) }
+    }
+
+    /// The remedy as one line, in which exactly the commands stand between backticks.
+    public var description: String {
+        steps.map { $0.command.isEmpty ? $0.text : "\($0.text)\(ShellCommand(arguments: $0.command))" }.joined()
+    }
+
+    /// Joins two remedies.
+    public static func + (left: Remedy, right: Remedy) -> Remedy {
+        var sum = left
+        sum += right
+        return sum
+    }
+
+    /// Appends a remedy.
+    public static func += (left: inout Remedy, right: Remedy) {
+        for step in right.steps {
+            left.append(text: step.text)
+            left.append(command: step.command)
+        }
+    }
+
+    private mutating func append(text: String) {
+        guard !text.isEmpty else { return }
+        if steps.last?.command.isEmpty != true { steps.append(Step()) }
+        steps[steps.count - 1].text += text.inert
+    }
+
+    private mutating func append(command: [String]) {
+        guard !command.isEmpty else { return }
+        if steps.last?.command.isEmpty != true { steps.append(Step()) }
+        steps[steps.count - 1].command = command
+    }
+}
