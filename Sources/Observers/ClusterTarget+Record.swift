@@ -35,6 +35,7 @@ extension ClusterTarget {
                 endpoints: cluster.spec.endpoints, endpointMap: Dictionary(map) { first, _ in first },
                 tls: try Self.tls(of: cluster, secrets), credentials: try Self.credentials(of: cluster, secrets))
         }
+        metricsURLs = cluster.spec.metricsURLs
         lagLimit = cluster.spec.inspections.consistency.thresholds.lag
         let accepted = cluster.metadata.annotations[EtcdCluster.acceptedClusterID]
         expectedClusterID = UInt64(accepted ?? cluster.status.clusterID, radix: 16)

@@ -25,6 +25,8 @@ public struct ClusterTarget: Sendable, Equatable {
     public var endpoints: [String]
     /// The client URLs to use in place of advertised ones.
     public var endpointMap: [String: String]
+    /// URLs at which members serve `/metrics`, if their client ports do not.
+    public var metricsURLs: [String] = []
     /// The certificates for TLS; nil for connections without TLS.
     public var tls: TLSOptions?
     /// The user for requests; nil if none is needed.

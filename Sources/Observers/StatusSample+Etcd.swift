@@ -12,6 +12,7 @@ extension StatusSample {
             alarms: status.errors.compactMap(RaisedAlarm.init(statusError:)),
             // The field `leader` already shows a missing leader, and alarms are listed separately.
             errors: status.errors.filter { RaisedAlarm(statusError: $0) == nil && !$0.contains("no leader") })
+        quota = status.databaseQuota
     }
 }
 

@@ -148,7 +148,7 @@ struct RandomRecords {
             ["name": .string("\(kind.singular)-\(Int.random(in: 0...latest, using: &random))")]
         }
         switch field {
-        case "endpoints": return [closed]
+        case "endpoints", "metricsURLs": return [closed]
         case "endpointMap": return [["advertised": closed, "reachable": closed]]
         case "serverName": return "localhost"
         case "version": return .string(["3.4.99", "3.5.99", "3.6.99"].randomElement(using: &random) ?? "3.4.99")

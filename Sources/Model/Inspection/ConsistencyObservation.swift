@@ -19,6 +19,8 @@ public struct ConsistencyObservation: Sendable, Equatable {
     public var comparedAt: Timestamp?
     /// The newest revision when the last round was made, if its hashes are those of a compaction and so end earlier.
     public var pendingRevision: Int64?
+    /// The comparisons of users, roles and leases; further ones confirm a difference.
+    public var inventories: [InventoryRound] = []
 
     /// Creates an observation.
     public init(

@@ -75,6 +75,10 @@ public struct FindingCode: OpenName {
     public static let hashesDiffer: FindingCode = "HashesDiffer"
     /// Members have different numbers of keys at one revision.
     public static let keyCountsDiffer: FindingCode = "KeyCountsDiffer"
+    /// Members have different users, roles or auth revisions.
+    public static let usersDiffer: FindingCode = "UsersDiffer"
+    /// Members have different leases.
+    public static let leasesDiffer: FindingCode = "LeasesDiffer"
 
     // MARK: The report on a cluster
 
@@ -97,6 +101,8 @@ public struct FindingCode: OpenName {
 
     // MARK: Backups and trial restores
 
+    /// A cluster has no backup.
+    public static let noBackup: FindingCode = "NoBackup"
     /// The files of the newest backup are missing or damaged.
     public static let backupLost: FindingCode = "BackupLost"
     /// Backups cannot be read, because their Secret does not contain their key.

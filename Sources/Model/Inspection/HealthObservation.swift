@@ -149,6 +149,8 @@ public struct StatusSample: Sendable, Equatable {
     public var alarms: [RaisedAlarm]
     /// Other errors that the member reports, except a missing leader.
     public var errors: [String]
+    /// The quota of its database in bytes; nil before etcd 3.6.6.
+    public var quota: Int64?
 
     /// Creates a sample.
     public init(

@@ -16,6 +16,8 @@ public struct ClusterMaintenanceStatus: Structure {
     public var compactionTime: Timestamp?
     /// The revisions of the cluster at earlier times, the oldest first.
     public var revisions: [RevisionSample] = []
+    /// The largest database file since the alarm NOSPACE was raised, if the quota is unknown.
+    public var sizeAtAlarm: ByteCount?
 
     /// Creates an empty status.
     public init() {}
@@ -30,6 +32,9 @@ public struct ClusterMaintenanceStatus: Structure {
         Field("compactedRevision", \.compactedRevision, "The revision up to which Lodestone last removed old ones."),
         Field("compactionTime", \.compactionTime, "When Lodestone last removed old revisions."),
         Field("revisions", \.revisions, "The revisions of the cluster at earlier times, the oldest first."),
+        Field(
+            "sizeAtAlarm", \.sizeAtAlarm,
+            "The largest database file since the alarm NOSPACE was raised, if the quota is unknown."),
     ]
 }
 

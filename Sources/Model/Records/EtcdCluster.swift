@@ -116,6 +116,8 @@ public struct EtcdClusterSpec: Structure {
     public var endpoints: [String] = []
     /// Addresses to use instead of advertised client URLs, as behind address translation; Imported only.
     public var endpointMap: [EndpointMapping] = []
+    /// URLs at which the members serve `/metrics`, if their client ports do not; Imported only.
+    public var metricsURLs: [String] = []
     /// How connections to the members are encrypted.
     public var tls: ClusterTLS?
     /// The etcd user for requests and, for Local clusters, all users and roles.
@@ -160,6 +162,10 @@ public struct EtcdClusterSpec: Structure {
             "endpointMap", \.endpointMap,
             "Addresses to use instead of advertised client URLs, as behind address translation.", .atMost(64),
             .keyed(by: "advertised")),
+        Field(
+            "metricsURLs", \.metricsURLs,
+            "URLs at which the members serve /metrics (--listen-metrics-urls), if their client ports do not, as with "
+                + "k3s and RKE2. One for each member, in any order. Imported only.", .atMost(64)),
         Field("tls", \.tls, "How connections to the members are encrypted."),
         Field(
             "auth", \.auth, "The etcd user for requests, and the users and roles of a Local cluster."),
@@ -212,6 +218,7 @@ public struct EtcdClusterSpec: Structure {
             }
             refuse(!endpoints.isEmpty, "endpoints")
             refuse(!endpointMap.isEmpty, "endpointMap")
+            refuse(!metricsURLs.isEmpty, "metricsURLs")
             refuse(tls?.serverName != nil, "tls.serverName")
             refuse(tls?.insecureSkipVerify ?? false, "tls.insecureSkipVerify")
             if let tls, tls.automatic == (tls.secretRef != nil) {
@@ -240,6 +247,12 @@ public struct EtcdClusterSpec: Structure {
                 FieldProblem(
                     path.appending("endpoints").appending(index), .invalid,
                     "\"\(endpoint)\" is not a client URL; write it like \"https://10.0.0.5:2379\""))
+        }
+        for (index, url) in metricsURLs.enumerated() where !Self.isURL(url) {
+            problems.append(
+                FieldProblem(
+                    path.appending("metricsURLs").appending(index), .invalid,
+                    "\"\(url)\" is not a metrics URL; write it without a path, like \"http://10.0.0.5:2381\""))
         }
         for (index, mapping) in endpointMap.enumerated() {
             for (field, url) in [("advertised", mapping.advertised), ("reachable", mapping.reachable)]
