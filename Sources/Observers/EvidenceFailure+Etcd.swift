@@ -14,6 +14,7 @@ extension EvidenceFailure {
             case .compacted: .compacted
             case .futureRevision: .futureRevision
             case .corrupt: .corrupt
+            case .otherMember: .otherMember
             case .unavailable: error.wasSent == .no ? .unreachable : .other
             default: .other
             }

@@ -230,11 +230,7 @@ public final class MemberFinder: Sendable {
         let ambiguous = lists.ambiguous.filter { !known.contains($0.name) }
         return await withTaskGroup(of: (UInt64, String?).self) { group in
             for member in ambiguous {
-                let endpoint = lists.endpoint(of: member)
-                group.addTask {
-                    if let endpoint { return (member.id, endpoint) }
-                    return (member.id, await self.address(of: member, target, timeout: timeout))
-                }
+                group.addTask { (member.id, await self.address(of: member, lists, target, timeout: timeout)) }
             }
             // The members that Lodestone runs have the names of their record.
             var list = known.isEmpty ? lists.distinctMembers : lists.members
@@ -247,10 +243,18 @@ public final class MemberFinder: Sendable {
         }
     }
 
-    private func address(of member: EtcdMember, _ target: ClusterTarget, timeout: Duration) async -> String? {
+    private func address(
+        of member: EtcdMember, _ lists: MemberLists, _ target: ClusterTarget, timeout: Duration
+    ) async -> String? {
+        let (given, exclusive) = (lists.endpoint(of: member), lists.exclusiveURLs(of: member))
+        // The only endpoint of a record, and one that several members advertise, may be a load balancer.
+        if let given, exclusive.contains(given) || target.endpoints.count > 1 && !member.clientURLs.contains(given) {
+            return given
+        }
         // URLs that the record maps or names are known to be reachable.
         let named = member.clientURLs.filter { target.endpoints.contains(target.reachable($0)) }
-        let urls = named + member.clientURLs.filter { !named.contains($0) }
+        let all = named + member.clientURLs.filter { !named.contains($0) }
+        let urls = all.filter(exclusive.contains) + (given == nil ? all.filter { !exclusive.contains($0) } : [])
         var answers: [(url: String, respondent: MemberAddress.Respondent)] = []
         for url in urls {
             guard let client = try? client(for: target.reachable(url), of: target) else { continue }
@@ -258,6 +262,7 @@ public final class MemberFinder: Sendable {
             answers.append((url, respondent))
             if respondent == .member(member.id) { break }
         }
+        if let given { answers.append((given, .member(member.id))) }
         return MemberAddress.choose(for: member.id, from: answers)
     }
 

@@ -73,6 +73,14 @@ struct MemberLists {
     /// The endpoint at which a member answered; nil if there is none.
     func endpoint(of member: EtcdMember) -> String? { own.first { $0.memberID == member.id }?.endpoint }
 
+    /// The URLs that only this member advertises.
+    ///
+    /// Any other URL may be that of a load balancer, which leads to another member with the next connection.
+    func exclusiveURLs(of member: EtcdMember) -> [String] {
+        let others = members.filter { $0.id != member.id }.flatMap(\.clientURLs)
+        return member.clientURLs.filter { !others.contains($0) }
+    }
+
     /// The endpoints of other clusters; all that answered if the cluster is undecided.
     var strangers: [ForeignEndpoint] {
         answers.filter { $0.clusterID != clusterID }.map {

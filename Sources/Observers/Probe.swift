@@ -16,7 +16,7 @@ struct Probe: Sendable {
     func one<Answer>(
         _ index: Int, limit: Duration = patience, _ question: (EtcdClient, Duration) async -> Evidence<Answer>
     ) async -> Evidence<Answer> {
-        guard let client = members[index].client else {
+        guard var client = members[index].client else {
             return .failed(
                 EvidenceFailure(
                     .unreachable, "the client URL of \(members[index].name) is unknown because it has not started yet"))
@@ -26,6 +26,9 @@ struct Probe: Sendable {
             return .failed(
                 EvidenceFailure(
                     .timeout, "the time limit of the inspection passed before \(members[index].name) was asked"))
+        }
+        if let clusterID, let id = members[index].id {
+            client.member = MemberKey(clusterID: clusterID, memberID: id)
         }
         return await question(client, min(left, limit))
     }

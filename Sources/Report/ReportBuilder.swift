@@ -76,7 +76,7 @@ public struct ReportBuilder: Sendable {
         let own =
             phaseFindings(cluster, report) + pauseFindings(cluster) + hibernationFindings(cluster) + backup.findings
             + drill.findings
-            + restartFindings(cluster)
+            + restartFindings(cluster) + FailingChange.findings(of: cluster, at: now)
         let all = own.map { ReportedFinding($0) } + inspected.flatMap(\.findings)
         report.findings = Self.inOrder(Self.withoutDuplicates(all))
         report.state = Self.state(report)

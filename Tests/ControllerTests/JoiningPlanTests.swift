@@ -1,5 +1,6 @@
 import Model
 import Nodes
+import Report
 import Testing
 
 @testable import Controller
@@ -185,5 +186,38 @@ struct JoiningPlanTests {
         #expect(Self.action("", size: 3) == "Retire m-3 Size")
         #expect(Self.action("4", size: 3) == "Remove m-3 Size")
         #expect(Self.action("4", size: 1) { $0.status.members[3].joiningFor = .repair } == "Remove m-3 Size")
+    }
+
+    @Test("An operation does not wait behind a promotion that fails, and the report shows the failures")
+    func failingPromotion() {
+        func next(after stored: ClusterAction?) -> String? {
+            Self.action("4") { situation in
+                ClusterPlanTests.observe("m-3", in: &situation, learner: true)
+                var operation = ClusterOperation()
+                (operation.type, operation.state, operation.members) = (.moveLeader, .running, ["m-1"])
+                (situation.status.operation, situation.status.action) = (operation, stored)
+            }
+        }
+        var promotion = ClusterAction(.promote, "m-3", id: "4", for: .size, because: "")
+        #expect(next(after: nil) == "Promote m-3 Size")
+        #expect(next(after: promotion) == "Promote m-3 Size")
+        (promotion.failures, promotion.message) = (3, "no answer in time")
+        #expect(next(after: promotion) == "MoveLeader m-0 Operation")
+        let move = ClusterAction(.moveLeader, "m-0", id: "1", for: .operation, because: "")
+        #expect(next(after: move) == "MoveLeader m-0 Operation")
+
+        func findings(_ action: ClusterAction) -> [String] {
+            var cluster = EtcdCluster()
+            cluster.status.action = action
+            let report = ReportBuilder(at: Timestamp(secondsSinceEpoch: 0))
+                .report([cluster], inspections: [], backups: [])
+            return report.clusters.flatMap(\.findings).map(\.finding).filter { $0.code == .changeFailing }.map(
+                \.message)
+        }
+        #expect(
+            findings(promotion)
+                == ["the step Promote of m-3 failed 3 times, and later changes wait for it: no answer in time"])
+        promotion.failures = 1
+        #expect(findings(promotion).isEmpty)
     }
 }

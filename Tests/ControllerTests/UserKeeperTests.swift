@@ -58,4 +58,34 @@ struct UserKeeperTests {
             #expect(cluster.status.conditions[.usersReady]?.reason == "Preparing")
         }
     }
+
+    @Test(
+        "Users wait while members of two lines run, and during any upgrade that continues",
+        arguments: [
+            (["3.4.23", "3.4.23"], "", "Preparing"), (["3.5.30", "3.4.23"], "", "Upgrading"),
+            (["3.5.30", "3.4.23"], "SlowReads", "Upgrading"), (["3.5.30", "3.5.16"], "", "Upgrading"),
+            (["3.5.30", "3.5.16"], "SlowReads", "Preparing"), (["3.5.30", "3.5.30"], "", "Preparing"),
+        ])
+    func upgrade(versions: [String], stopReason: String, reason: String) async throws {
+        try await ControllerParts.run { parts in
+            var cluster = try await Self.cluster(in: parts)
+            cluster.status.members = versions.map { version in
+                var member = MemberStatus()
+                (member.peerURL, member.version) = ("http://127.0.0.1:1", version)
+                return member
+            }
+            cluster.status.rollout = ClusterRolloutStatus()
+            cluster.status.rollout?.stopReason = stopReason
+            _ = try await UserKeeper(services: parts.services).advance(&cluster, at: .now)
+            #expect(cluster.status.conditions[.usersReady]?.reason == reason)
+        }
+    }
+
+    @Test("A version that a member is about to get already counts")
+    func plannedVersion() {
+        var status = ClusterPlanTests.situation().status
+        #expect(UserTiming.mixedVersions(in: status).isEmpty)
+        status.members[1].settings?.version = "3.5.30"
+        #expect(UserTiming.mixedVersions(in: status).map(\.description) == ["3.4.23", "3.5.30"])
+    }
 }

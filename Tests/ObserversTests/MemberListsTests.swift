@@ -84,6 +84,8 @@ struct MemberListsTests {
         answer.memberID = 2
         let lists = MemberLists(answers: [answer], silent: [], expected: nil)
         #expect(lists.ambiguous.map(\.id) == [1, 2])
+        #expect(lists.exclusiveURLs(of: members[0]).isEmpty)
+        #expect(lists.exclusiveURLs(of: members[2]) == members[2].clientURLs)
         #expect(members.map(lists.endpoint) == [nil, "http://h2:1", nil])
     }
 }

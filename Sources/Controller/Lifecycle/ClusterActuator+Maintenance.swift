@@ -9,7 +9,7 @@ extension ClusterActuator {
         guard let id = UInt64(action.memberID, radix: 16) else { return Result() }
         // A member answers nothing while it is defragmented.
         try QuorumGuard.checkDefragmentation(of: id, among: membership.voters, isFull: membership.isFull)
-        let before = try await client.status()
+        let before = try await withMember(id, at: client) { try await $0.status() }
         // The disk of a member that others run is unknown.
         if let member = cluster.plannedMembers.first(where: { $0.name == action.member }) {
             let free = try await services.local.freeSpace(of: member)
@@ -23,9 +23,11 @@ extension ClusterActuator {
         }
         _ = try await handOver(from: id, in: membership)
         let start = ContinuousClock.now
-        try await client.defragment(timeout: .seconds(60 + before.databaseSize >> 24))
+        let after = try await withMember(id, at: client) { member in
+            try await member.defragment(timeout: .seconds(60 + before.databaseSize >> 24))
+            return try await member.status()
+        }
         let time = ContinuousClock.now - start
-        let after = try await client.status()
         _ = try await client.memberList(linearizable: true)
         return Result(
             message: "defragmented \(action.member) in \(Duration.milliseconds(Int64(time.seconds * 1000)).goText): "
@@ -62,7 +64,9 @@ extension ClusterActuator {
         guard let target = membership.voters.first(where: { $0.name == name }), target.isServing else {
             throw ChangeRefusal(reason: "MemberMissing", description: "\(name) does not serve, so it cannot lead")
         }
-        try await leader.moveLeader(to: target.id)
+        try await withMember(UInt64(action.memberID, radix: 16) ?? 0, at: leader) {
+            try await $0.moveLeader(to: target.id)
+        }
         return Result(message: "\(name) leads instead of \(action.member)")
     }
 

@@ -1,6 +1,7 @@
 import Etcd
 import Model
 import Observers
+import Threads
 
 extension ClusterActuator {
     /// The member list of a cluster, which a quorum has just confirmed, and which members serve.
@@ -88,13 +89,23 @@ extension ClusterActuator {
     /// Transfers the leadership from a member to the one with the newest data.
     ///
     /// - Returns: The name of the new leader; nil if the member does not lead or no other member can.
-    func handOver(from member: UInt64?, in membership: Membership) async throws(EtcdError) -> String? {
+    func handOver(from member: UInt64?, in membership: Membership) async throws -> String? {
         guard let member, membership.leader == member, let leader = membership.clients[member] else { return nil }
         let others = membership.voters.filter { $0.id != member && $0.isServing }
         guard let next = others.max(by: { membership.applied[$0.id] ?? 0 < membership.applied[$1.id] ?? 0 }) else {
             return nil
         }
-        try await leader.moveLeader(to: next.id)
+        try await withMember(member, at: leader) { try await $0.moveLeader(to: next.id) }
         return next.name
+    }
+
+    /// Does work on one member, over a connection on which the member has proven its ID.
+    func withMember<Answer: Sendable>(
+        _ id: UInt64, at client: EtcdClient, _ work: @escaping @Sendable (MemberConnection) async throws -> Answer
+    ) async throws -> Answer {
+        let member = MemberKey(clusterID: UInt64(cluster.status.clusterID, radix: 16) ?? 0, memberID: id)
+        return try await BlockingTask.run {
+            try await work(try await MemberConnection.open(to: member, through: client))
+        }
     }
 }

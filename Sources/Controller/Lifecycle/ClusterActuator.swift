@@ -59,7 +59,13 @@ struct ClusterActuator: Sendable {
         guard let member = membership.members.first(where: { $0.idText == action.memberID }) else {
             throw ChangeRefusal(reason: "MemberMissing", description: "\(action.member) is not in the member list")
         }
-        if member.isLearner { try await membership.client.memberPromote(member.id) }
+        if member.isLearner {
+            // A follower forwards the call without the token, so with users only the leader can answer it.
+            guard let leader = membership.clients[membership.leader] else {
+                throw ChangeRefusal(reason: "NoLeader", description: "the leader does not answer")
+            }
+            try await leader.memberPromote(member.id)
+        }
         return Result(message: "\(action.member) has a vote")
     }
 

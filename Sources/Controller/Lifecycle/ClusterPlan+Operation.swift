@@ -25,6 +25,22 @@ extension ClusterPlan {
         }
     }
 
+    /// The step of an operation that comes before a failing addition or promotion, which may fail for ever.
+    ///
+    /// No learner copies its snapshot at these two steps, so the operation disturbs none.
+    func operation(before change: Decision) -> Decision? {
+        guard case .act(let action) = change, [.join, .promote].contains(action.type), let next = operation else {
+            return nil
+        }
+        switch next {
+        case .complete: return next
+        case .act:
+            guard let stored = situation.status.action else { return nil }
+            return stored.cause == .operation || stored.isSame(as: action) && stored.failures > 0 ? next : nil
+        default: return nil
+        }
+    }
+
     private func memberByMember(_ operation: ClusterOperation) -> Decision {
         let isRestart = operation.type == .restart
         let order = situation.leaderLast(operation.members)

@@ -58,7 +58,7 @@ struct ClusterPlan {
         let steps: [Decision?] = [retirement, replacement, arrival ?? addition, restart ?? repair, vacancy]
         let changes = steps.compactMap(\.self)
         // A change that is blocked does not hold up those of other members.
-        if let change = changes.first(where: { !$0.isBlocked }) { return change }
+        if let change = changes.first(where: { !$0.isBlocked }) { return operation(before: change) ?? change }
         if let blocked = changes.first { return bypass(of: blocked) }
         let wish = operation ?? resize ?? relocation ?? unfitQuota ?? rollout
         // A wish that waits for a person does not hold up the maintenance.

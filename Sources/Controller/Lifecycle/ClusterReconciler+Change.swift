@@ -191,7 +191,12 @@ extension ClusterReconciler {
         case .requireTLS(let reason):
             cluster.requireTLS()
             begin(.certificates, &cluster, "the members get TLS before one runs on another machine: \(reason)", at: now)
-        case .configure(let name, let settings, let cause): configure(name, settings, cause, &cluster, at: now)
+        case .configure(let name, let settings, let cause):
+            if cause == .version, await UserKeeper(services: services).isWorking(on: cluster) {
+                progress(&cluster, "UsersChanging", "\(name) gets its version when the users are applied", at: now)
+                return Self.changeInterval
+            }
+            configure(name, settings, cause, &cluster, at: now)
         case .endMaintenance(let reason, let message): endMaintenance(reason, message, &cluster, at: now)
         case .complete(let state, let message): endOperation(state, message, &cluster, at: now)
         case .accept(let name): update(name, &cluster) { $0.formerSettings = nil }

@@ -56,6 +56,14 @@ struct UserKeeper {
         }
     }
 
+    /// Whether users are being changed; no member gets another version meanwhile.
+    func isWorking(on cluster: EtcdCluster) async -> Bool {
+        switch await services.changes.state(of: Self.job, for: cluster) {
+        case .waiting, .running: true
+        case .finished, nil: false
+        }
+    }
+
     private func apply(
         _ wanted: WantedUsers, _ book: UserBook?, _ cluster: inout EtcdCluster, at now: Timestamp
     ) async throws -> Bool {
@@ -63,6 +71,14 @@ struct UserKeeper {
             set(
                 &cluster, .false, "Frozen",
                 "a migration has frozen the cluster; users and roles are applied when it accepts writes again", at: now)
+            return false
+        }
+        let versions = UserTiming.mixedVersions(in: cluster.status)
+        if book?.applied != wanted.fingerprint, !versions.isEmpty {
+            set(
+                &cluster, .false, "Upgrading",
+                "the members run etcd \(versions.map(\.description).joined(separator: " and ")); users and roles are "
+                    + "applied when the upgrade has ended, and the former passwords are valid until then", at: now)
             return false
         }
         guard let book else {

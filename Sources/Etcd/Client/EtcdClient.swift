@@ -23,6 +23,11 @@ public struct EtcdClient: Sendable {
     /// together with that flag.
     public let maximumRequestByteCount: Int
 
+    /// The member whose answers count; nil for any member that answers at the endpoint.
+    ///
+    /// The answer of another member is the error `otherMember`. For calls that change a member, use `MemberConnection`.
+    public var member: MemberKey?
+
     /// Whether all small idempotent calls use one connection.
     private let sharesConnection: Bool
 
@@ -90,6 +95,7 @@ public struct EtcdClient: Sendable {
             timeout: timeout ?? self.timeout, isIdempotent: isIdempotent ?? method.isIdempotent,
             lane: lane == .unary && sharesConnection ? .shared : lane)
         let message = try await unary(method, writer.bytes, options)
+        try member?.requireOwn(message, from: endpoint.url)
         do {
             return try decode(message)
         } catch {

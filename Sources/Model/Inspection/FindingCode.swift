@@ -96,6 +96,8 @@ public struct FindingCode: OpenName {
     public static let paused: FindingCode = "Paused"
     /// Members are down, and `spec.paused` keeps the controller from starting them.
     public static let membersDownWhilePaused: FindingCode = "MembersDownWhilePaused"
+    /// A change of the members fails again and again.
+    public static let changeFailing: FindingCode = "ChangeFailing"
     /// The members still run although `spec.hibernated` is set.
     public static let notHibernated: FindingCode = "NotHibernated"
 

@@ -94,6 +94,8 @@ extension EtcdError {
         case unimplemented
         /// The answer belongs to another cluster than earlier answers.
         case otherCluster
+        /// Another member answers than the one that the call is for.
+        case otherMember
         /// The answer does not follow the protocol.
         case malformedResponse
         /// The state of the member does not allow this call.
@@ -190,6 +192,7 @@ extension EtcdError.Code {
         case .corrupt: "the cluster's data is corrupt"
         case .unimplemented: "this etcd release does not support the request"
         case .otherCluster: "another cluster answers at this endpoint"
+        case .otherMember: "another member answers at this endpoint"
         case .malformedResponse: "the answer is not valid"
         case .failedPrecondition: "the member cannot do this now"
         case .unknown: "the call failed"

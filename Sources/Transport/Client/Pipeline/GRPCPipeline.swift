@@ -74,11 +74,7 @@ public final class GRPCPipeline {
         sigemptyset(&pipe)
         sigaddset(&pipe, SIGPIPE)
         pthread_sigmask(SIG_BLOCK, &pipe, nil)
-        guard let head = HTTP2RequestHead(endpoint, path: method, metadata: metadata) else {
-            throw GRPCError(
-                code: .invalidArgument, message: "the metadata is not valid in a header", endpoint: endpoint.url,
-                wasSent: .no, isTransport: true, isIdempotent: false)
-        }
+        let head = try Self.head(endpoint, method, metadata)
         guard let connection = CurlConnection() else { throw Self.error(.noDescriptors, endpoint.url, wasSent: .no) }
         do throws(TransferFailure) {
             try connection.open(endpoint, milliseconds: Int(Self.milliseconds(timeout)))
@@ -112,6 +108,25 @@ public final class GRPCPipeline {
     public func send(_ messages: [[UInt8]]) throws(GRPCError) {
         for message in messages { session.send(RequestBody(framing: message), head) }
         try flush()
+    }
+
+    /// Sends one call of another method over the same connection.
+    ///
+    /// - Throws: `GRPCError` if the metadata is invalid or the connection broke.
+    public func send(_ message: [UInt8], method: String, metadata: [(name: String, value: String)]) throws(GRPCError) {
+        session.send(RequestBody(framing: message), try Self.head(endpoint, method, metadata))
+        try flush()
+    }
+
+    private static func head(
+        _ endpoint: Endpoint, _ method: String, _ metadata: [(name: String, value: String)]
+    ) throws(GRPCError) -> HTTP2RequestHead {
+        guard let head = HTTP2RequestHead(endpoint, path: method, metadata: metadata) else {
+            throw GRPCError(
+                code: .invalidArgument, message: "the metadata is not valid in a header", endpoint: endpoint.url,
+                wasSent: .no, isTransport: true, isIdempotent: false)
+        }
+        return head
     }
 
     /// Waits until answers arrive, the bell rings or the time is over, and returns all answers.

@@ -1,0 +1,37 @@
+import Transport
+
+/// A member of a cluster, by the IDs that the header of every answer contains.
+public struct MemberKey: Sendable, Hashable {
+    /// The ID of the cluster.
+    public let clusterID: UInt64
+    /// The ID of the member.
+    public let memberID: UInt64
+
+    /// Creates an identity.
+    public init(clusterID: UInt64, memberID: UInt64) {
+        (self.clusterID, self.memberID) = (clusterID, memberID)
+    }
+
+    /// The member that sent an answer.
+    init(_ header: ResponseHeader) {
+        self.init(clusterID: header.clusterID, memberID: header.memberID)
+    }
+
+    /// Rejects an answer that another member of the same cluster sent.
+    ///
+    /// An answer of another cluster passes, because callers report it as such.
+    func requireOwn(_ answer: GRPCMessage, from url: String) throws(EtcdError) {
+        guard let header = try? answer.decode(HeaderResponse.init(decoding:)).header,
+            header.clusterID == clusterID, header.memberID != memberID
+        else { return }
+        throw mistaken(for: header, at: url, wasSent: .yes)
+    }
+
+    /// The error for a URL at which another member answers.
+    func mistaken(for other: ResponseHeader, at url: String, wasSent: Sent) -> EtcdError {
+        EtcdError(
+            .otherMember,
+            "member \(String(other.memberID, radix: 16)) answers instead of \(String(memberID, radix: 16)); use a URL "
+                + "that leads to one member alone", endpoint: url, wasSent: wasSent, isIdempotent: true)
+    }
+}
