@@ -35,6 +35,10 @@ struct Remedies {
 
     /// Commands of etcdctl with the members' client URLs, and what else has to be set for them.
     private func etcdctl(_ commands: ShellCommand..., at urls: [String]? = nil) -> Remedy {
+        etcdctl(each: commands, at: urls)
+    }
+
+    private func etcdctl(each commands: [ShellCommand], at urls: [String]? = nil) -> Remedy {
         // A member that has never started has no client URL.
         let urls = urls ?? members.map(\.endpoint).filter { !$0.isEmpty }
         var secrets: [String] = []
@@ -83,6 +87,10 @@ struct Remedies {
 
     /// For members that do not run, or cannot be reached.
     func start(_ names: [String]) -> Remedy {
+        if let removal = removeStrays(among: names) {
+            let own = names.filter { !isStray($0) }
+            return own.isEmpty ? removal : "\(start(own)) \(removal)"
+        }
         if isLocal, let describe = onCluster("describe") {
             return "The controller restarts members that end. Run \(describe) to see the state and the last error of "
                 + "\(names.listed)."
@@ -145,7 +153,7 @@ struct Remedies {
 
     /// For a database that is at its quota, or close to it.
     func freeSpace(compactingTo revision: Int64, clearingAlarms: Bool) -> Remedy {
-        guard let cluster, let compact = onMembers("compact"), let defragment = onMembers("defrag"),
+        guard let cluster, let compact = onMembers("compact", ["--all"]), let defragment = onMembers("defrag"),
             let disarm = onMembers("alarm disarm"), let edit = onCluster("edit")
         else {
             let compaction: ShellCommand = "compaction \(revision) --physical \(Self.patience)"
@@ -160,7 +168,9 @@ struct Remedies {
         let more: Remedy =
             cluster.spec.provider == .local
             ? "run \(edit) and raise spec.storage.quota" : "delete unneeded keys and repeat"
-        return "Remove old revisions: run \(Remedy(inOrder: steps)). If that does not free enough space, \(more)."
+        return
+            "Remove all old revisions: run \(Remedy(inOrder: steps)). Clients that are behind then read all keys again. "
+            + "If that does not free enough space, \(more)."
     }
 
     /// For database files with much free space.
@@ -179,10 +189,27 @@ struct Remedies {
 
     /// For members that were added and have never started, by their IDs.
     func startAdded(_ ids: [String]) -> Remedy {
+        if let removal = removeStrays(among: ids) { return removal }
         if isLocal, let describe = onCluster("describe") { return "Run \(describe) to see why it does not start." }
         return
             "Start member \(ids.listed) with --initial-cluster-state=existing, or remove it: "
-            + "\(etcdctl("member remove \(ids.first ?? "ID")"))."
+            + "\(etcdctl(each: ids.map { "member remove \($0)" }))."
+    }
+
+    /// Whether a Local cluster has a member of this name or ID that the controller has not added.
+    private func isStray(_ name: String) -> Bool {
+        guard let members = cluster?.status.members, isLocal else { return false }
+        return members.contains { $0.name == name && $0.peerURL.isEmpty }
+            || !members.isEmpty && !members.contains { $0.name == name || $0.id == name || $0.id.isEmpty }
+    }
+
+    /// For members of a Local cluster that were added by hand; nil if there is none among the names.
+    func removeStrays(among names: [String]) -> Remedy? {
+        let strays = names.filter(isStray)
+        guard !strays.isEmpty else { return nil }
+        let commands = strays.compactMap { onMembers("remove-member", [$0]) }
+        return
+            "The controller has not added \(strays.listed). To return to its own members, run \(Remedy(inOrder: commands))."
     }
 
     /// For flags of members.

@@ -15,7 +15,8 @@ struct EncryptionPlanTests {
             (spec.version, spec.size) = ("3.5.30", 3)
             spec.tls = encrypted ? ClusterTLS() : nil
             situation = ClusterSituation(
-                spec: spec, generation: 1, status: EtcdClusterStatus(), health: nil, installed: ["3.5.30"],
+                spec: spec, generation: 1, status: EtcdClusterStatus(), health: nil,
+                installed: MachineVersions(byMachine: ["local": ["3.5.30"]]),
                 now: Timestamp(secondsSinceEpoch: 1_000_000))
             situation.status.tls = ClusterTLSStatus()
             situation.status.tls?.trust = "t1"

@@ -96,14 +96,51 @@ struct UpgradePlanTests {
 
     @Test("A version that cannot be reached stops the change before a member is touched")
     func refused() {
-        #expect(Self.reason(Self.decision { $0.installed = ["3.4.23"] }) == "stop: VersionMissing")
+        #expect(Self.reason(Self.decision { $0.installed.byMachine["h1"] = ["3.4.23"] }) == "stop: VersionMissing")
         let unsafe = Self.decision {
             $0.spec.version = "3.5.1"
-            $0.installed.append("3.5.1")
+            $0.installed.byMachine["local"]?.append("3.5.1")
         }
         #expect(Self.reason(unsafe) == "stop: VersionUnsafe")
         let back = Self.decision(upgraded: 3) { $0.spec.version = "3.4.23" }
         #expect(Self.reason(back) == "stop: DowngradeRefused")
+    }
+
+    @Test("A version must be on the machine of every member, and a refusal names the machine that lacks it")
+    func machines() throws {
+        let (old, new) = ([EtcdVersion(3, 4, 23)], EtcdVersion(3, 6, 14))
+        var installed = MachineVersions(byMachine: ["h1": ["3.5.30", "3.5.33", "3.6.14"], "h2": ["3.5.30", "3.6.14"]])
+        #expect(try installed.path(from: old, to: new).steps == [EtcdVersion(3, 5, 30), new])
+        installed.byMachine["h3"] = ["3.5.30"]
+        let refusal = #expect(throws: ChangeRefusal.self) { try installed.path(from: old, to: new) }
+        #expect(refusal?.description.hasPrefix("machine \"h3\": etcd 3.6.14 is not installed") == true)
+    }
+
+    @Test("Each member writes a raft snapshot before it gets etcd 3.6, and v2 keys stop the change before that")
+    func raftSnapshot() {
+        func decision(_ change: (inout ClusterSituation) -> Void) -> ClusterPlan.Decision {
+            Self.decision(upgraded: 3) {
+                $0.spec.version = "3.6.14"
+                $0.status.rollout?.next = "3.6.14"
+                $0.installed.byMachine["local"]?.append("3.6.14")
+                change(&$0)
+            }
+        }
+        #expect(decision { _ in } == .rollout(.snapshot("m-1", before: "3.6.14")))
+        #expect(
+            decision { $0.status.members[1].settings?.version = "3.6.14" }
+                == .rollout(.snapshot("m-2", before: "3.6.14")))
+        var settings = MemberSettings()
+        settings.version = "3.6.14"
+        #expect(
+            decision { $0.status.members[1].settings?.forcesRaftSnapshot = true }
+                == .configure("m-1", settings, for: .version))
+        let blocked = decision {
+            $0.status.rollout?.readMicroseconds = nil
+            Self.check()(&$0)
+            $0.upgrade.check?.v2Keys = ["/old"]
+        }
+        #expect(Self.reason(blocked) == "stop: V2DataPresent")
     }
 
     /// The decision after a number of members have the version and the last of them has just started.

@@ -22,7 +22,7 @@ enum Route {
     case findings
     /// The version of the API (`/version`).
     case version
-    /// The etcd versions that are installed on the controller's machine (`/etcd-versions`).
+    /// The etcd versions that are installed on any machine (`/etcd-versions`).
     case etcdVersions
     /// The deleted clusters whose data is still there (`/deleted-clusters?namespace=NAME`).
     case deletedClusters

@@ -12,7 +12,7 @@ public struct Program: Sendable {
         ApplyCommand.self, GetCommand.self, DescribeCommand.self, DeleteCommand.self, WatchCommand.self,
         EndpointsCommand.self, EditCommand.self, DiffCommand.self, ScaleCommand.self, UpgradeCommand.self,
         EventsCommand.self, ExplainCommand.self, LogsCommand.self, KeysCommand.self, ValueCommand.self,
-        RestartCommand.self, MoveLeaderCommand.self,
+        RestartCommand.self, MoveLeaderCommand.self, RemoveMemberCommand.self,
         DefragCommand.self, CompactCommand.self, AlarmListCommand.self, AlarmDisarmCommand.self,
         BackupCommand.self, BackupPruneCommand.self, BackupVerifyCommand.self,
         BackupDrillCommand.self, BackupKeyCommand.self, RestoreCommand.self, RecoverCommand.self,

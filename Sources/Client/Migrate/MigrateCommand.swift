@@ -30,7 +30,8 @@ struct MigrateCommand: Command {
         changes, verifies both clusters again and opens the destination for clients.
 
         Method Exact creates the destination with the revisions, versions, leases and users of the source, so watches
-        and resource versions stay valid. Method Copy writes into a cluster that is already in use.
+        and resource versions stay valid. Method Copy writes into a cluster that is already in use; with --etcd-version
+        or --size it creates a missing destination, also with an older version of etcd.
 
         The migration continues if you interrupt the command: "lodestone migrate watch" shows it again, and
         "lodestone migrate cancel" cancels it. The migration writes nothing to the source, except the alarm that freezes

@@ -54,8 +54,11 @@ extension RecordRules {
             let present,
             (wanted.major, wanted.minor) < (present.major, present.minor)
         {
+            let (name, line) = (old.metadata.name, "\(wanted.major)-\(wanted.minor)")
+            // A cluster with users cannot be frozen.
+            let freeze = old.spec.auth == nil ? [] : ["--freeze", "None"]
             let command = old.metadata.command(
-                "migrate \(old.metadata.name) \(old.metadata.name)2 --etcd-version \(wanted)")
+                "migrate \(name) \(name)-v\(line) --method Copy --pad-revisions --etcd-version \(wanted) \(freeze)")
             problems.append(
                 FieldProblem(
                     "spec.version", .forbidden,

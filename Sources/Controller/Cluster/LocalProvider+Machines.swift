@@ -84,13 +84,11 @@ extension LocalProvider {
         (try? await home.installedVersions()) ?? []
     }
 
-    /// The etcd versions that are installed on every machine of a cluster.
-    func installedVersions(for cluster: EtcdCluster) async -> [String] {
-        let names = Set(cluster.plannedMembers.map(\.machine))
-        guard names != [hosts.own.name] else { return await installedVersions() }
-        let known = hosts.machines(at: .now).filter { names.contains($0.name) }.map { Set($0.versions) }
-        guard let first = known.first else { return [] }
-        return known.dropFirst().reduce(first) { $0.intersection($1) }.sorted()
+    /// The etcd versions that are installed on any machine, the oldest first.
+    func versionsOfFleet() async -> [String] {
+        let others = hosts.machines(at: .now).filter { !$0.isOwn }.flatMap(\.versions)
+        return Set(await installedVersions() + others).compactMap { text in EtcdVersion(text).map { ($0, text) } }
+            .sorted { $0.0 < $1.0 }.map(\.1)
     }
 
     /// The homes of all members on a machine, whichever cluster they belong to; nil if it does not answer.

@@ -275,7 +275,7 @@ public actor LocalProvider {
             peerURL: member.peerURL,
             initialCluster: member.isJoining && !peers.isEmpty ? peers : planned,
             initialState: member.isJoining ? .existing : .new,
-            quotaBytes: settings.quota.map { Int($0.bytes) }, extraArguments: settings.args,
+            quotaBytes: settings.quota.map { Int($0.bytes) }, extraArguments: settings.flags,
             // After the cluster has formed, an empty directory means lost data. A restored cluster never starts with
             // one.
             mustHoldData: !member.isJoining && (!cluster.status.clusterID.isEmpty || cluster.spec.restore != nil))

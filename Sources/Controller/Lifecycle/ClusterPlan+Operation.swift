@@ -21,8 +21,30 @@ extension ClusterPlan {
         case .moveLeader: return newLeader(operation)
         case .compact: return compaction(operation)
         case .disarm: return disarming(operation)
+        case .removeMember: return strayRemoval
         case .survey, .recover: return nil
         }
+    }
+
+    /// The requested removal of a member that the controller has not added.
+    ///
+    /// It comes before repairs, because etcd accepts no new member beside a learner or a voter that never started.
+    var strayRemoval: Decision? {
+        guard let operation = situation.status.operation, operation.state == .running, operation.type == .removeMember
+        else { return nil }
+        if let action = situation.status.action, action.cause == .operation, action.failures >= Self.operationAttempts {
+            return .complete(.failed, action.message)
+        }
+        guard let name = operation.members.first else { return .complete(.succeeded, operation.message) }
+        guard let id = situation.health?.members.first(where: { $0.name == name })?.id else {
+            return .complete(.succeeded, "\(name) is no longer a member of the cluster")
+        }
+        let (hex, why) = (String(id, radix: 16), "a user requested the removal of \(name)")
+        // A change of the leader for an operation would make the named member lead.
+        guard name != situation.leader else {
+            return .act(ClusterAction(.moveLeader, name, id: hex, for: .size, because: why))
+        }
+        return .act(ClusterAction(.remove, name, id: hex, for: .operation, because: why))
     }
 
     /// The step of an operation that comes before a failing addition or promotion, which may fail for ever.
@@ -106,7 +128,14 @@ extension ClusterPlan {
     }
 
     private func compaction(_ operation: ClusterOperation) -> Decision {
-        guard let revision = operation.revision else { return .complete(.failed, "no revision was given") }
+        // The newest revision grows with every write, so the stored change keeps the one that it was decided with.
+        let stored = situation.status.action.flatMap {
+            $0.type == .compact && $0.cause == .operation ? $0.revision : nil
+        }
+        let newest = situation.voters.compactMap { $0.status.answer?.answer.revision }.max()
+        guard let revision = operation.all == true ? stored ?? newest : operation.revision else {
+            return .complete(.failed, "no revision was given")
+        }
         guard operation.done.isEmpty else { return .complete(.succeeded, operation.message) }
         return .act(
             ClusterAction(

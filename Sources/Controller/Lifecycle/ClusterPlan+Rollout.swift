@@ -97,7 +97,8 @@ extension ClusterPlan {
             return .wait(
                 reason: "MembersMissing", "\(name) gets its new settings when all members serve\(situation.missing)")
         }
-        return preparation(for: target.version) ?? .configure(name, target, for: target.cause(of: member.settings))
+        return preparation(for: target.version) ?? raftSnapshot(of: member, before: target.version)
+            ?? .configure(name, target, for: target.cause(of: member.settings))
     }
 
     /// Gives the next member new certificates while the change of its other settings is stopped, because the old ones end.

@@ -54,7 +54,7 @@ struct ClusterPlan {
         guard situation.voters.contains(where: \.isServing) else {
             return undoing ?? .wait(reason: "NoQuorum", "the members are not changed while no quorum serves")
         }
-        if let freeze = frozen { return freeze }
+        if let urgent = frozen ?? strayRemoval { return urgent }
         let steps: [Decision?] = [retirement, replacement, arrival ?? addition, restart ?? repair, vacancy]
         let changes = steps.compactMap(\.self)
         // A change that is blocked does not hold up those of other members.

@@ -72,7 +72,7 @@ extension ClusterReconciler {
             spec: cluster.spec, generation: cluster.metadata.generation, status: cluster.status,
             health: builder.health, processes: builder.processes, accused: Set(accused.map(\.name)),
             isUndecided: voters.count > 1 && voters.allSatisfy(suspicion.accuses),
-            installed: await services.local.installedVersions(for: cluster),
+            installed: await InstalledEtcd(services).versions(for: cluster),
             upgrade: try await upgradeEvidence(of: cluster),
             oldClients: services.oldClients.verdict(on: cluster, at: builder.now),
             placement: services.local.placement(for: cluster, at: builder.now), now: builder.now)

@@ -22,11 +22,13 @@ extension ClusterReconciler {
         if !operation.id.isEmpty, operation.id == cluster.status.operation?.id { return false }
         operation.startTime = now.wholeSeconds
         var problem = operation.problem(for: cluster)
-        if problem == nil, operation.type == .compact, operation.revision == nil {
+        if problem == nil, operation.type == .compact, operation.revision == nil, operation.all != true {
             let keep = operation.keep ?? cluster.spec.maintenance?.compaction?.keep ?? CompactionRule().keep
             operation.revision = try await history(of: cluster).revision(at: now - keep)
             if operation.revision == nil {
-                problem = "the revision of \(keep.goText) ago is unknown; use a shorter time, or give a revision"
+                problem =
+                    "the revision of \(keep.goText) ago is unknown; use a shorter time, or give a revision. "
+                    + "To keep only the newest one, run \(cluster.metadata.command("compact \(cluster.metadata.name) --all"))"
             }
         }
         if operation.members.isEmpty, [.restart, .defragment].contains(operation.type) {

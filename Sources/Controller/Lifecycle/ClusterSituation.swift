@@ -16,8 +16,8 @@ struct ClusterSituation {
     var accused: Set<String> = []
     /// Whether all voting members are accused, so that nothing shows which data is right.
     var isUndecided = false
-    /// The etcd versions that are installed.
-    var installed: [String] = []
+    /// The etcd versions that are installed on the members' machines.
+    var installed: MachineVersions = MachineVersions()
     /// What is known for a change of the etcd version.
     var upgrade = UpgradeEvidence()
     /// The clients that still connect in the old way while `spec.tls` is being applied.

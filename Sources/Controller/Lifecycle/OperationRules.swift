@@ -15,12 +15,16 @@ extension ClusterOperation {
             return "Lodestone does not run the members of an Imported cluster; restart them where they run"
         }
         let names = cluster.status.members.map(\.name)
-        let takesMembers = [.restart, .moveLeader, .defragment].contains(type)
+        let takesMembers = [.restart, .moveLeader, .defragment, .removeMember].contains(type)
         if !takesMembers, !members.isEmpty { return "\(type.rawValue) applies to the cluster; remove members" }
         if let unknown = members.first(where: { !names.contains($0) }) {
             return "the cluster has no member \"\(unknown)\"; its members are \(names.joined(separator: ", "))"
         }
         if type != .compact, revision != nil || keep != nil { return "revision and keep apply only to Compact" }
+        if all == true, type != .compact || revision != nil || keep != nil {
+            return "all applies only to Compact, without revision and keep"
+        }
+        if type == .removeMember { return removalProblem(in: cluster) }
         return type == .moveLeader ? leadershipProblem(in: cluster) : type == .compact ? revisionProblem : nil
     }
 
@@ -32,6 +36,15 @@ extension ClusterOperation {
             return "\(target) is a learner and cannot lead; use one of \(voters.joined(separator: ", "))"
         }
         return nil
+    }
+
+    private func removalProblem(in cluster: EtcdCluster) -> String? {
+        guard cluster.spec.provider == .local else {
+            return "Lodestone does not change the members of an Imported cluster; remove the member with etcdctl"
+        }
+        guard members.count == 1 else { return "name exactly one member" }
+        guard cluster.plannedMembers.contains(where: { members == [$0.name] }) else { return nil }
+        return "the controller runs \(members[0]) and would add it again; to have fewer members, lower spec.size"
     }
 
     private var revisionProblem: String? {

@@ -166,7 +166,7 @@ struct MigrationJobs {
             } ?? source.cluster.spec.auth
         var restore = ClusterRestore()
         restore.migrationRef = LocalReference(name: migration.metadata.name)
-        cluster.spec.restore = restore
+        cluster.spec.restore = migration.spec.method.restoresDestination ? restore : nil
         cluster.succeed(source.cluster)
         // Otherwise a record would be stored that cannot be read.
         if let problem = cluster.validate().first {

@@ -144,6 +144,9 @@ enum MigrationPlan {
         switch facts.check {
         case .none: return .check
         case .underway: return .wait("checking source and destination")
+        // The check has not seen the destination of a copy yet: it is missing, or it starts.
+        case .done(.fit(_, destination: "")) where spec.createsEmptyDestination:
+            return facts.hasDestination ? .check : .makeDestination
         case .done(.fit(let source, let destination)): return .begin(source: source, destination: destination)
         case .done: return .check
         case .failed(let failure): return .retry(failure)

@@ -20,11 +20,12 @@ struct MigrationPreflight {
         try requireNoAlarm(at: source)
         if migration.spec.method != .v2ToV3 { try await requireFreeze(at: source) }
         guard let record = try await ends.destinationRecord() else {
-            guard migration.spec.method.restoresDestination else {
+            guard migration.spec.method.restoresDestination || migration.spec.createsEmptyDestination else {
                 throw MigrationFailure(
                     "ClusterMissing",
                     "spec.destinationRef: EtcdCluster \"\(migration.spec.destinationRef.name)\" does not exist; "
-                        + "method \(migration.spec.method.rawValue) needs an existing cluster",
+                        + "method \(migration.spec.method.rawValue) needs an existing cluster"
+                        + (migration.spec.method == .copy ? ", or spec.destination to create one" : ""),
                     .again)
             }
             try await requireVersion(migration.spec.destination?.version ?? source.copyVersion, from: source)
@@ -45,6 +46,9 @@ struct MigrationPreflight {
             warnOfLimits(await source.flags().args, record.spec.args, Self.changeFlags(of: record))
             return .fit(source: source.clusterID, destination: "")
         case .copy, .v2ToV3:
+            if migration.spec.createsEmptyDestination, record.isStarting(at: .now) {
+                return .fit(source: source.clusterID, destination: "")
+            }
             let destination = try await ends.destination()
             try requireHealth(of: destination, "the destination")
             try requireNoAlarm(at: destination)
@@ -170,7 +174,7 @@ struct MigrationPreflight {
             throw refusal("VersionUnknown", "no member of the source reported its version")
         }
         guard let text = wanted, let version = EtcdVersion(text) else { return }
-        guard (version.major, version.minor) >= (newest.major, newest.minor) else {
+        guard migration.spec.method == .copy || (version.major, version.minor) >= (newest.major, newest.minor) else {
             throw refusal(
                 "VersionTooOld",
                 "the source runs etcd \(newest), whose data etcd \(version) cannot read; set spec.destination.version "
@@ -284,4 +288,9 @@ extension EtcdVersion {
         default: (major, minor) < (3, 4)
         }
     }
+}
+
+extension EtcdMigrationSpec {
+    /// Whether a missing destination is created empty, so that the keys can be copied into it.
+    var createsEmptyDestination: Bool { method == .copy && destination != nil }
 }

@@ -63,6 +63,7 @@ struct DeclaredWork: Sendable, Equatable {
         case .restart: "the requested restart"
         case .moveLeader: "the requested change of the leader"
         case .defragment: "the requested defragmentation"
+        case .removeMember: "the requested removal of a member"
         case .compact: "the requested compaction"
         case .disarm, .survey, .recover: "the requested recovery"
         }

@@ -23,6 +23,8 @@ enum RolloutStep: Equatable {
     case backUp
     /// Note the backup.
     case backedUp(String)
+    /// Restart a member so that it writes a raft snapshot, before it gets a version.
+    case snapshot(String, before: String)
     /// Let a member keep its new settings, although something is worse, and change no other member.
     case halt(String, reason: String, String)
 }
@@ -45,8 +47,7 @@ extension ClusterPlan {
         let members = situation.planned.compactMap { $0.settings.flatMap { EtcdVersion($0.version) } }
         guard let target = EtcdVersion(wanted), let present = members.min(), members.contains(where: { $0 != target })
         else { return wanted }
-        let path = try UpgradePath(
-            from: members, to: target, installed: situation.installed.compactMap { EtcdVersion($0) })
+        let path = try situation.installed.path(from: members, to: target)
         if let refusal = UpgradeReview(of: path, from: present, for: situation.spec).refusal { throw refusal }
         return path.steps.first?.description ?? wanted
     }
@@ -62,10 +63,26 @@ extension ClusterPlan {
         return rollout.backup.isEmpty ? backup : nil
     }
 
+    /// What must happen to one member before it gets a version; nil if it can get it now.
+    func raftSnapshot(of member: MemberStatus, before version: String) -> Decision? {
+        guard let settings = member.settings, settings.forcesRaftSnapshot != true,
+            let present = EtcdVersion(settings.version), let next = EtcdVersion(version),
+            present.needsRaftSnapshot(before: next)
+        else { return nil }
+        return .rollout(.snapshot(member.name, before: version))
+    }
+
     /// Proves that the members hold the same data and accept the flags.
     private var comparison: Decision? {
         guard let check = check(since: situation.status.rollout?.startTime) else { return .rollout(.check) }
         if let objection = check.objection { return .stop(reason: "FlagRefused", objection.description) }
+        guard check.v2Keys.isEmpty else {
+            return .stop(
+                reason: "V2DataPresent",
+                "etcd 3.6 does not start with keys of the API v2, and the cluster has \(check.v2Keys.prefix(5).joined(separator: ", ")); "
+                    + "copy those that you need with the migration method V2ToV3, then delete all of them. The change then continues"
+            )
+        }
         switch check.verdict {
         case .consistent: return .rollout(.measured(check.reads.values.max() ?? 0))
         case .diverged:
@@ -150,6 +167,13 @@ extension ClusterPlan {
                 other.name != member.name && other.settings.flatMap { EtcdVersion($0.version) }?.line == former.line
             }
     }
+}
+
+extension EtcdVersion {
+    /// Whether the next version would misread the raft log that this one has written since its last raft snapshot.
+    ///
+    /// etcd 3.6 applies that log again: it ends at a write of the API v2, and makes former learners learners again.
+    func needsRaftSnapshot(before next: EtcdVersion) -> Bool { (major, minor, next.major, next.minor) == (3, 5, 3, 6) }
 }
 
 extension EtcdBackup {

@@ -40,6 +40,12 @@ extension ClusterReconciler {
             try await backUp(&cluster, at: now)
             return Self.changeInterval * 2
         case .backedUp(let name): cluster.status.rollout?.backup = name
+        case .snapshot(let name, let version):
+            guard var settings = cluster.status.members.first(where: { $0.name == name })?.settings else { break }
+            settings.forcesRaftSnapshot = true
+            cluster.continueRollout(to: version, at: now)
+            configure(name, settings, .settings, &cluster, at: now)
+            begin(.version, &cluster, "\(name) writes a raft snapshot before it gets etcd \(version)", at: now)
         case .halt(let name, let reason, let message):
             update(name, &cluster) { $0.formerSettings = nil }
             stopRollout(&cluster, reason, message, cluster.adviceWithoutReturn, at: now)
@@ -93,14 +99,12 @@ extension ClusterReconciler {
         _ name: String, _ settings: MemberSettings, _ cause: ClusterAction.Cause, _ cluster: inout EtcdCluster,
         at now: Timestamp
     ) {
-        if cluster.status.rollout?.generation != cluster.metadata.generation
-            || cluster.status.rollout?.completionTime != nil
-        {
-            cluster.status.rollout = ClusterRolloutStatus(of: cluster, to: settings.version, at: now)
-        }
+        cluster.continueRollout(to: settings.version, at: now)
         cluster.status.rollout?.memberTime = now.wholeSeconds
         update(name, &cluster) { member in
             member.formerSettings = member.settings
+            // A member that gets its former version back must not keep writing snapshots.
+            member.formerSettings?.forcesRaftSnapshot = nil
             member.settings = settings
         }
         let what = cause == .version ? "\(name) gets etcd \(settings.version)" : "\(name) gets new settings"
@@ -132,6 +136,14 @@ extension ClusterReconciler {
         cluster.status.rollout?.message = message
         cluster.status.lastErrors.record(RecordedError(code: reason, description: message, at: now))
         services.events.warning(cluster, reason, message)
+    }
+}
+
+extension EtcdCluster {
+    /// Begins a change of the members, unless one for the present spec is under way.
+    fileprivate mutating func continueRollout(to version: String, at now: Timestamp) {
+        guard status.rollout?.generation != metadata.generation || status.rollout?.completionTime != nil else { return }
+        status.rollout = ClusterRolloutStatus(of: self, to: version, at: now)
     }
 }
 

@@ -1,37 +1,35 @@
 import Model
 import Nodes
 
-/// The etcd binaries with which members can run.
+/// The etcd binaries with which the members of a cluster can run: those on their machines.
 public struct InstalledEtcd: Sendable {
-    /// Returns the installed versions.
-    var versions: @Sendable () async -> [EtcdVersion]
-    /// Returns why a version rejects flags; nil if it accepts them, or if that cannot be tested.
-    var objection: @Sendable (_ flags: [String: String], _ version: EtcdVersion) async -> FlagObjection?
+    private let local: LocalProvider
     /// How long the first member with a new version is watched.
-    var watch: Duration
-
-    init(
-        watch: Duration, versions: @escaping @Sendable () async -> [EtcdVersion],
-        objection: @escaping @Sendable (_ flags: [String: String], _ version: EtcdVersion) async -> FlagObjection?
-    ) {
-        (self.watch, self.versions, self.objection) = (watch, versions, objection)
-    }
+    let watch: Duration
 
     /// The binaries that the controller's services use.
     public init(_ services: ControllerServices) {
-        self.init(watch: services.upgradeWatch) {
-            await services.local.installedVersions().compactMap { EtcdVersion($0) }
-        } objection: { flags, version in
-            // A binary that cannot be started is reported when a member needs it.
-            let words = try? await services.local.objection(to: flags, by: version.description)
-            return words.flatMap { $0 }.map { FlagObjection($0, of: version.description) }
-        }
+        (local, watch) = (services.local, services.upgradeWatch)
     }
-}
 
-extension LocalProvider {
-    /// Why an etcd version rejects flags, in etcd's words; nil if it accepts them.
-    func objection(to flags: [String: String], by version: String) async throws -> String? {
-        try await home.objection(to: flags, by: version)
+    /// The versions on each machine of a cluster.
+    func versions(for cluster: EtcdCluster) async -> MachineVersions {
+        var installed: [String: [String]] = [:]
+        let machines = local.hosts.machines(at: .now)
+        for name in Set(cluster.plannedMembers.map(\.machine)) {
+            installed[name] =
+                name == local.hosts.own.name
+                ? await local.installedVersions() : machines.first { $0.name == name }?.versions
+        }
+        return MachineVersions(byMachine: installed)
+    }
+
+    /// Why a version rejects the flags of a cluster; nil if it accepts them, or if no machine of the cluster answers.
+    func objection(toFlagsOf cluster: EtcdCluster, by version: String) async throws -> FlagObjection? {
+        for (name, _) in local.byMachine(cluster.plannedMembers) {
+            let answer = try await local.reach(name) { try await $0.objection(to: cluster.spec.args, by: version) }
+            if let answer { return answer.map { FlagObjection($0, of: version) } }
+        }
+        return nil
     }
 }

@@ -4,15 +4,18 @@ public import Model
 extension RecordAdmission {
     /// The problems that forbid a change, found before any member is restarted.
     func upgradeProblems(_ new: EtcdCluster, replacing old: EtcdCluster) async -> [FieldProblem] {
-        guard let etcd, let change = UpgradeOutline(new, replacing: old, installed: await etcd.versions()) else {
+        guard let etcd, let change = UpgradeOutline(new, replacing: old, installed: await etcd.versions(for: old))
+        else {
             return []
         }
         if let refusal = change.refusal {
             return [FieldProblem("spec.version", .forbidden, refusal.description)]
         }
-        // The controller tests the versions in between.
+        var changed = old
+        changed.spec = new.spec
+        // The controller tests the versions in between, and reports a binary that cannot be started.
         guard let version = change.path.steps.last ?? old.memberVersions.max(),
-            let objection = await etcd.objection(new.spec.args, version)
+            let objection = try? await etcd.objection(toFlagsOf: changed, by: version.description)
         else { return [] }
         let field = objection.flag.isEmpty ? FieldPath("spec.args") : FieldPath("spec.args").appending(objection.flag)
         return [FieldProblem(field, .invalid, objection.description)]
@@ -29,7 +32,7 @@ extension RecordAdmission {
         }
         guard kind == EtcdCluster.kind, let etcd, let new = try? EtcdCluster(document: new),
             let old = try? EtcdCluster(document: old),
-            let change = UpgradeOutline(new, replacing: old, installed: await etcd.versions())
+            let change = UpgradeOutline(new, replacing: old, installed: await etcd.versions(for: old))
         else { return [] }
         return (isTrial ? change.plan(watch: etcd.watch) : []) + change.warnings
     }

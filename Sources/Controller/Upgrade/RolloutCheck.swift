@@ -16,8 +16,11 @@ struct RolloutCheck: Sendable, Equatable {
     /// Why a version on the way rejects the flags of the cluster.
     var objection: FlagObjection?
 
-    /// Whether the members hold the same data and accept the flags.
-    var isGood: Bool { verdict == .consistent && objection == nil }
+    /// The keys at the top of the v2 store, if the next version does not start with any.
+    var v2Keys: [String] = []
+
+    /// Whether the members hold the same data, and the next version accepts the flags and the data.
+    var isGood: Bool { verdict == .consistent && objection == nil && v2Keys.isEmpty }
 
     /// The longest time of reads that is still good after a change: three times that of before, and 50 ms more.
     ///
@@ -87,14 +90,34 @@ struct RolloutChecker: Sendable {
             let client = try services.members.client(for: member.endpoint, of: target)
             check.reads[member.name] = await time(through: client, before)
         }
+        if let next = versions.first.flatMap({ EtcdVersion($0) }) {
+            check.v2Keys = try await v2Keys(before: next, of: target)
+        }
         return check
+    }
+
+    /// The keys at the top of the v2 store that stop a version; only members with `--enable-v2` show them.
+    private func v2Keys(before next: EtcdVersion, of target: ClusterTarget) async throws -> [String] {
+        let member = cluster.plannedMembers.first { ($0.settings?.args["enable-v2"] ?? "false") != "false" }
+        // The flag is removed with the first version on the way, and later ones do not show the keys any more.
+        guard let member, let wanted = EtcdVersion(cluster.spec.version ?? ""),
+            max(next, wanted) >= EtcdVersion(3, 6, 0)
+        else { return [] }
+        let endpoint = try services.members.client(for: member.endpoint, of: target).endpoint
+        let client = EtcdV2Client(engine: services.engine, endpoint)
+        defer { client.close() }
+        do {
+            return try await client.get(.root).node.children.map { "\($0.path)".inert }
+        } catch {
+            // The v2 store has users of its own. If it has keys, the first member gets its former version back.
+            guard [.unauthorized, .disabled].contains(error.code) else { throw error }
+            return []
+        }
     }
 
     private func objection(of versions: [String]) async throws -> FlagObjection? {
         for version in versions {
-            if let words = try await services.local.objection(to: cluster.spec.args, by: version) {
-                return FlagObjection(words, of: version)
-            }
+            if let found = try await InstalledEtcd(services).objection(toFlagsOf: cluster, by: version) { return found }
         }
         return nil
     }

@@ -16,7 +16,7 @@ struct UpgradeOutline {
     /// Compares a new record with the stored one.
     ///
     /// - Returns: nil if no member must be restarted.
-    init?(_ new: EtcdCluster, replacing old: EtcdCluster, installed: [EtcdVersion]) {
+    init?(_ new: EtcdCluster, replacing old: EtcdCluster, installed: MachineVersions) {
         guard new.spec.provider == .local, !old.status.clusterID.isEmpty, let target = new.spec.version,
             let version = EtcdVersion(target), let present = old.memberVersions.min()
         else { return nil }
@@ -30,7 +30,7 @@ struct UpgradeOutline {
         path = UpgradePath(steps: [])
         if isNewVersion {
             do throws(ChangeRefusal) {
-                path = try UpgradePath(from: old.memberVersions, to: version, installed: installed)
+                path = try installed.path(from: old.memberVersions, to: version)
                 let review = UpgradeReview(of: path, from: present, for: new.spec)
                 (refusal, warnings) = (review.refusal, review.warnings)
             } catch {
@@ -62,6 +62,9 @@ struct UpgradeOutline {
         ]
         guard !cluster.memberVersions.contains(last) else { return lines + [state] }
         lines.append("plan: first compare all members and make a backup; continue only if both are good")
+        if zip([present] + path.steps, path.steps).contains(where: { $0.needsRaftSnapshot(before: $1) }) {
+            lines.append("plan: before etcd 3.6, restart each member once more, so that it writes a raft snapshot")
+        }
         if let canary = others.first {
             lines.append(
                 "plan: watch \(canary) for \(watch.goText); compare data and reads after each member; stop if worse")

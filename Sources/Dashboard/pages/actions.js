@@ -30,7 +30,7 @@ export function changeOf(command, name, code) {
   const [first, ...rest] = verb ? command.slice(1 + verb.split(" ").length) : [];
   if (first?.replace(/^ec\//, "") !== name) return null;
   const option = (flag) => rest[rest.indexOf(flag) + 1 || rest.length];
-  return { label: verbs[verb], preset: { member: rest[0]?.startsWith("-") ? "" : rest[0], size: option("--size"), version: option("--to"), keep: option("--keep") } };
+  return { label: verbs[verb], preset: { member: rest[0]?.startsWith("-") ? "" : rest[0], size: option("--size"), version: option("--to"), keep: rest.includes("--all") ? "none" : option("--keep") } };
 }
 
 /**
@@ -89,9 +89,9 @@ export function actions({ report, record, backups, inspections, notifiers, versi
       steps: ({ member }) => [request("Defragment", member ? { members: [member] } : {})],
     })],
     runs && ["Compact", "patch", "etcdclusters", open({
-      title: `Remove old revisions of ${name}`, action: "Compact", inputs: { keep: entry("Keep the revisions of the last", spec.maintenance?.compaction?.keep ?? "1h") }, text: ({ keep }) => `lodestone compact ${name} --keep ${keep}${scope}`,
-      facts: ({ keep }) => [`Revisions that are older than ${keep} are removed. The newest value of every key stays.`, "Watches and reads that need a removed revision fail."],
-      steps: ({ keep }) => [request("Compact", { keep })],
+      title: `Remove old revisions of ${name}`, action: "Compact", inputs: { keep: entry("Keep the revisions of the last (a time, or none)", spec.maintenance?.compaction?.keep ?? "1h") }, text: ({ keep }) => `lodestone compact ${name} ${keep === "none" ? "--all" : `--keep ${keep}`}${scope}`,
+      facts: ({ keep }) => [`${keep === "none" ? "All old revisions" : `Revisions that are older than ${keep}`} are removed. The newest value of every key stays.`, "Watches and reads that need a removed revision fail."],
+      steps: ({ keep }) => [request("Compact", keep === "none" ? { all: true } : { keep })],
     })],
     runs && status.alarms?.some((alarm) => alarm.type === "NOSPACE") && ["Disarm alarms", "patch", "etcdclusters", open({
       title: `Disarm the alarms NOSPACE of ${name}`, action: "Disarm", text: () => `lodestone alarm disarm ${name}${scope}`,
@@ -167,7 +167,7 @@ function upgrade(changing, report, spec, versions, scope, preset) {
   changing(`Change the etcd version of ${report.name}`, "Upgrade", ({ version }) => ({ version }),
     (values) => [`All members change from etcd ${report.version} to ${isSame(values) ? "another version" : values.version}, one after the other, the leader last.`, "The controller makes a backup before, and stops if something is worse than before."],
     ({ version }) => `lodestone upgrade ${report.name} --to ${version}${scope}`,
-    { inputs: { version: others.length ? choice("Version", others, others.at(-1)) : entry("Version", spec.version ?? "") }, obstacle: (values) => (isSame(values) ? `The controller has no other version than ${versions.join(", ")}. Install one, or enter it if another machine has it.` : "") })(preset);
+    { inputs: { version: others.length ? choice("Version", others, others.at(-1)) : entry("Version", spec.version ?? "") }, obstacle: (values) => (isSame(values) ? `No machine has another version than ${versions.join(", ")}. Install one, or enter it if another machine has it.` : "") })(preset);
 }
 
 /** Proposes a migration to a new cluster; its page shows the progress, and nothing is cut over without approval. */

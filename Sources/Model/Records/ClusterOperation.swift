@@ -15,6 +15,8 @@ public struct ClusterOperation: Structure {
         case compact = "Compact"
         /// Disarm all alarms NOSPACE.
         case disarm = "Disarm"
+        /// Remove a member that the controller has not added.
+        case removeMember = "RemoveMember"
         /// Compare the data that is left of a cluster without quorum.
         case survey = "Survey"
         /// Create the cluster again from a member's data.
@@ -43,6 +45,8 @@ public struct ClusterOperation: Structure {
     public var revision: Int64?
     /// How long old revisions are kept, instead of `revision`.
     public var keep: Duration?
+    /// Whether all old revisions are removed, instead of `revision` and `keep`.
+    public var all: Bool?
     /// The state.
     public var state = State.running
     /// The progress or the result.
@@ -63,6 +67,7 @@ public struct ClusterOperation: Structure {
         Field("done", \.done, "The names of the members that are done."),
         Field("revision", \.revision, "The revision up to which old ones are removed."),
         Field("keep", \.keep, "How long old revisions are kept, instead of a revision."),
+        Field("all", \.all, "Whether only the newest revision is kept, instead of a revision or a time."),
         Field("state", \.state, "Running, Succeeded or Failed."),
         Field("message", \.message, "The progress or the result."),
         Field("startTime", \.startTime, "When the operation began."),
@@ -77,7 +82,7 @@ public struct InvalidRequest: Error, Equatable, CustomStringConvertible {
 }
 
 extension ClusterOperation {
-    private static let requestFields = ["id", "type", "members", "revision", "keep"]
+    private static let requestFields = ["id", "type", "members", "revision", "keep", "all"]
 
     /// Reads the annotation of a request.
     public init(request text: String) throws(InvalidRequest) {
@@ -118,8 +123,8 @@ extension ClusterOperation {
 }
 
 extension EtcdCluster {
-    /// The annotation that requests an operation: a JSON object with the fields `id`, `type`, `members`, `revision`
-    /// and `keep` of a `ClusterOperation`.
+    /// The annotation that requests an operation: a JSON object with the fields `id`, `type`, `members`, `revision`,
+    /// `keep` and `all` of a `ClusterOperation`.
     ///
     /// The controller removes it when the operation begins.
     public static let operationKey = "lodestone.dev/operation"

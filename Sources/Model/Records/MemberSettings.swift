@@ -23,6 +23,15 @@ public struct MemberSettings: Structure {
     public var tls = MemberTLS.off
     /// The fingerprint of the authorities that the member trusts; empty without TLS.
     public var trust = ""
+    /// Whether the member writes a raft snapshot at once, as it must before it gets etcd 3.6.
+    public var forcesRaftSnapshot: Bool?
+
+    /// The additional flags with which the member starts.
+    ///
+    /// With a `snapshot-count` of 1, a member that serves has applied at most its own announcement since the snapshot.
+    public var flags: [String: String] {
+        forcesRaftSnapshot == true ? args.merging(["snapshot-count": "1"]) { $1 } : args
+    }
 
     /// Creates empty settings.
     public init() {}
@@ -34,5 +43,8 @@ public struct MemberSettings: Structure {
         Field("args", \.args, "Additional etcd flags."),
         Field("tls", \.tls, "Which connections the member accepts: Off, Optional or Required (TLS)."),
         Field("trust", \.trust, "The fingerprint of the authorities that the member trusts."),
+        Field(
+            "forcesRaftSnapshot", \.forcesRaftSnapshot,
+            "Whether the member writes a raft snapshot at once, as it must before it gets etcd 3.6."),
     ]
 }
