@@ -16,7 +16,7 @@ struct CertificateIssuer {
     /// A member that needs a certificate.
     struct Subject {
         var name: String
-        /// The hosts of its URLs.
+        /// The hosts of its URLs, and the addresses from which it connects.
         var hosts: [String]
         /// The fingerprint of the authorities that it trusts; nil if it runs without TLS.
         var trust: String?

@@ -24,7 +24,6 @@ struct CertificateKeeper {
         }
         do {
             try await keep(&cluster, login, isEncrypted, at: now)
-            cluster.status.tls?.message = ""
         } catch  where error is AccessProblem || error is CryptoError {
             var status = cluster.status.tls ?? ClusterTLSStatus()
             let isNews = status.message != "\(error)"
@@ -42,14 +41,20 @@ struct CertificateKeeper {
     ) async throws {
         let secrets = OwnedSecrets(store: services.store, cluster: cluster)
         var status = cluster.status.tls ?? ClusterTLSStatus()
+        var objection = ""
         var texts = ["endpoints": cluster.plannedMembers.map(\.endpoint).joined(separator: ",")]
         if let login { (texts["username"], texts["password"]) = (login.user, login.password) }
         if isEncrypted {
             var book = try await read(cluster) ?? CertificateBook()
+            let peers = await PeerSources(of: cluster, services.store)
             let issuer = CertificateIssuer(
-                source: try await source(of: cluster), members: subjects(of: cluster), clients: clients(of: cluster),
+                source: try await source(of: cluster), members: subjects(of: cluster, peers),
+                clients: clients(of: cluster),
                 organization: String(cluster.metadata.name.prefix(64)), lifetimes: CertificateSchedule.lifetimes,
                 now: now)
+            if case .supplied(_, let own) = issuer.source {
+                objection = peers.objection(to: own.certificatePEM, of: cluster.plannedMembers) ?? ""
+            }
             let former = Set(book.clients.keys)
             let news = try issuer.update(&book)
             for user in former.subtracting(book.clients.keys) {
@@ -85,6 +90,10 @@ struct CertificateKeeper {
             // The recording holds connections with the former addresses and certificates.
             await services.logs.cancel(ChangeLogKeeper.job, for: cluster)
         }
+        if !objection.isEmpty, objection != status.message {
+            services.events.warning(cluster, "CertificatesMissing", objection)
+        }
+        status.message = objection
         status.clientSecret = cluster.clientSecret
         cluster.status.tls = status
     }
@@ -151,10 +160,11 @@ struct CertificateKeeper {
             authorities: PEM.certificates(authorities), IssuedCertificate(certificatePEM: own, privateKeyPEM: key))
     }
 
-    private func subjects(of cluster: EtcdCluster) -> [CertificateIssuer.Subject] {
+    private func subjects(of cluster: EtcdCluster, _ peers: PeerSources = PeerSources()) -> [CertificateIssuer.Subject]
+    {
         cluster.plannedMembers.map { member in
             let urls = [member.endpoint, member.peerURL, member.otherPeerURL].filter { !$0.isEmpty }
-            let hosts = urls.compactMap { MemberStatus.host(of: $0) } + ["localhost"]
+            let hosts = urls.compactMap { MemberStatus.host(of: $0) } + peers[member] + ["localhost"]
             // Until it serves with new settings, a member may still run with the former ones.
             let settings = member.formerSettings ?? member.settings
             let trust = settings?.tls == .off ? "" : settings?.trust ?? ""

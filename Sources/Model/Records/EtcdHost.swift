@@ -94,6 +94,8 @@ public struct EtcdHostSpec: Structure {
 public struct EtcdHostStatus: Structure {
     /// The address at which the members listen.
     public var address = ""
+    /// The addresses from which the machine's connections can come.
+    public var sourceAddresses: [String] = []
     /// The version of `lodestone` there.
     public var version = ""
     /// The installed etcd versions.
@@ -127,6 +129,7 @@ public struct EtcdHostStatus: Structure {
     /// The fields.
     public static let fields: [Field<EtcdHostStatus>] = [
         Field("address", \.address, "The address at which the members listen."),
+        Field("sourceAddresses", \.sourceAddresses, "The addresses from which the machine's connections can come."),
         Field("version", \.version, "The version of `lodestone` on the machine."),
         Field("etcdVersions", \.etcdVersions, "The installed etcd versions."),
         Field("members", \.members, "The number of members on the machine."),

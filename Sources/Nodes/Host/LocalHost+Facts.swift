@@ -9,6 +9,7 @@ extension LocalHost {
     public func facts() async throws -> EtcdHostStatus {
         var facts = EtcdHostStatus()
         facts.address = address
+        facts.sourceAddresses = InterfaceAddress.sources(for: address, among: InterfaceAddress.all)
         facts.version = version
         facts.etcdVersions = await installedVersions()
         facts.members = Int64(try await homes().count)
