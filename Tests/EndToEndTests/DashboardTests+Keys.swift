@@ -15,7 +15,21 @@ extension DashboardTests {
         try await client.put(
             "/registry/secrets/default/db",
             #"{"apiVersion":"v1","kind":"Secret","metadata":{"name":"db"},"data":{"password":"\#(password)"}}"#)
+        let long = "/long/" + String(repeating: "k", count: 6000)
+        try await client.put(long, "far away")
+        try await client.put("/empty", "")
+        let written = try await client.put("/gone", "1").header.revision
+        try await client.delete(.key("/gone"))
         client.close()
+        #expect(try await fixture.succeed("value", "orders", long) == "far away")
+        #expect(try await fixture.succeed("value", "orders", "/empty").isEmpty)
+        let history = try await fixture.succeed("value", "orders", "/gone", "--history")
+        #expect(
+            history.split(whereSeparator: \.isWhitespace).dropFirst(2) == [
+                "deleted", "\(written + 1)", "1", "\(written)",
+            ])
+        try await browser.run("location.hash = '#/clusters/default/orders/keys?prefix=/long/&key=\(long)'")
+        try await browser.wait(for: "far away")
         #expect(try await fixture.succeed("value", "orders", "/app/\(hostile)", "-o", "raw") == "limits: 2")
 
         try await browser.run("location.hash = '#/clusters/default/orders/keys?prefix=/app/'")

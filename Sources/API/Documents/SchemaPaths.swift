@@ -116,6 +116,7 @@ struct SchemaPaths {
                     ["type": "string", "enum": .array(formats)]),
                 Self.inQuery("offset", "The position of the part.", ["type": "integer", "minimum": 0]),
                 Self.inQuery("history", "The largest number of earlier versions to list.", ["type": "integer"]),
+                Self.inQuery("deleted", "Whether to return the last value of a deleted key.", ["type": "boolean"]),
                 Self.inQuery(
                     "reveal", "Whether to show the values of Secrets. It needs the right reveal.",
                     ["type": "boolean"]),

@@ -51,6 +51,7 @@ struct KeyEndpoint: Sendable {
         }
         query.prefix = key
         query.limit = Int(try Self.number("history", in: 0...Int64(Self.mostVersions), request) ?? 0)
+        query.findsDeleted = request.isOn("deleted")
         let stored = try await Self.answering(query, keys.value)
         let decoded = StoredValue(stored.value, of: key)
         var content = KeyContent()
@@ -60,6 +61,7 @@ struct KeyEndpoint: Sendable {
         content.type = decoded.type
         content.history = stored.history
         content.historyEnd = stored.historyEnd
+        content.deleteRevision = stored.deleteRevision
         let isRevealed = request.isOn("reveal")
         content.isMasked = decoded.isSecret && !isRevealed
         content.format = try Self.format(request) ?? (decoded.document == nil ? .raw : .yaml)

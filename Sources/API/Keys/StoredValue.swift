@@ -30,7 +30,7 @@ struct StoredValue {
         } else if let encryption = Self.encryption(of: bytes) {
             (type, document, isSecret) = (encryption, nil, isNamedSecret)
         } else if let first = bytes.first, first == UInt8(ascii: "{") || first == UInt8(ascii: "["),
-            let value = try? Value(json: bytes)
+            let value = try? Value(exactJSON: bytes)
         {
             document = value
             let kind = value["kind"]?.string

@@ -195,7 +195,7 @@ struct JSONPatchState {
         while let next = waiting.popLast(), weight < limit {
             switch next {
             case .null, .bool, .integer, .double: weight += 8
-            case .string(let text): weight += text.utf8.count + 2
+            case .string(let text), .numeral(let text): weight += text.utf8.count + 2
             case .array(let elements):
                 weight += 2 + elements.count
                 waiting += elements

@@ -84,6 +84,7 @@ package struct APIHandler: Sendable {
     /// Returns the response to a request; an error is also a response.
     package func respond(to request: HTTPServerRequest) async -> HTTPServerResponse {
         let start = ContinuousClock.now
+        let request = PostedKeyRequest.resolving(request, kinds: kinds)
         var entry = AuditEntry(request, at: now())
         var response: HTTPServerResponse
         do throws(APIStatus) {

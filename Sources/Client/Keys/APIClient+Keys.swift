@@ -29,7 +29,7 @@ extension APIClient {
     ///   - format: The form of the value; nil for YAML if it is a document, else the stored bytes.
     ///   - offset: The position of the part.
     ///   - revision: The revision to read; nil for the latest.
-    ///   - history: The largest number of earlier versions to list.
+    ///   - history: The largest number of earlier versions to list; with any, a deleted key is found too.
     ///   - isRevealed: Whether to show the values of Secrets.
     /// - Returns: The part, with the key's revisions.
     /// - Throws: `APIError`.
@@ -40,7 +40,7 @@ extension APIClient {
         let parameters: [(String, String?)] = [
             ("key", key.text), ("format", format?.rawValue), ("offset", offset > 0 ? "\(offset)" : nil),
             ("revision", revision.map { "\($0)" }), ("history", history > 0 ? "\(history)" : nil),
-            ("reveal", isRevealed ? "true" : nil),
+            ("deleted", history > 0 ? "true" : nil), ("reveal", isRevealed ? "true" : nil),
         ]
         return try await decoded(KeyContent.self, at: cluster.path + "/value", parameters)
     }
@@ -48,7 +48,12 @@ extension APIClient {
     private func decoded<Answer: Structure>(
         _ type: Answer.Type, at path: String, _ parameters: [(String, String?)]
     ) async throws -> Answer {
-        let document = try await json("GET", path, parameters.compactMap { name, text in text.map { (name, $0) } })
+        let given = parameters.compactMap { name, text in text.map { (name, $0) } }
+        var body = Value.Members()
+        for (name, text) in given { body.append(name, .string(text)) }
+        // Long keys do not fit into a URL.
+        let isLong = given.reduce(0) { $0 + $1.1.utf8.count } > 2000
+        let document = try await isLong ? json("POST", path, body: .object(body)) : json("GET", path, given)
         var decoding = Decoding()
         guard let answer = Answer.decode(document, &decoding) else {
             throw APIError.unintelligible(

@@ -48,7 +48,7 @@ struct ValueCommand: Command {
         [
             CommandOption("output", short: "o", \.output, "Output format"),
             CommandOption("revision", \.revision, placeholder: "NUMBER", "Revision to read; the latest if not given"),
-            CommandOption("history", \.showsHistory, "List the stored versions of the key instead of its value"),
+            CommandOption("history", \.showsHistory, "List the stored versions of the key, also of a deleted one"),
             CommandOption("reveal", \.isRevealed, "Show the values of Kubernetes' Secrets"),
         ] + ConnectionOptions.options.map { $0.within(\.connection) }
     static let examples = [
@@ -73,7 +73,7 @@ struct ValueCommand: Command {
             of: key, in: query, as: output?.format, revision: revision.map { Int64($0) },
             history: showsHistory ? 50 : 0, isRevealed: isRevealed)
         if showsHistory { return try showHistory(part, session.console) }
-        guard part.text != nil || part.bytes != nil else {
+        guard !part.isMasked || part.text != nil || part.bytes != nil else {
             throw CommandFailure("the value of \(key.argument) is masked because it is a Secret; show it with --reveal")
         }
         // Long values arrive in parts, all of the same revision.
@@ -95,13 +95,17 @@ struct ValueCommand: Command {
                 of: key, in: query, as: part.format, from: next, revision: part.revision, isRevealed: isRevealed)
         }
         // On a terminal the prompt begins on its own line.
-        if session.console.isTerminal, !isHex, part.content.last != UInt8(ascii: "\n") { try session.console.print() }
+        if session.console.isTerminal, !isHex, let last = part.content.last, last != UInt8(ascii: "\n") {
+            try session.console.print()
+        }
+        if part.size == 0 { try session.console.note("the value is empty") }
         if part.isMasked { try session.console.note("the values are masked because this is a Secret; see --reveal") }
         return .success
     }
 
     private func showHistory(_ content: KeyContent, _ console: Console) throws -> ExitCode {
         var table = TextTable(["VERSION", "REVISION"], rightAligned: [0, 1])
+        if let deleted = content.deleteRevision { table.add([.init("deleted"), .init("\(deleted)")]) }
         for version in content.history { table.add([.init("\(version.version)"), .init("\(version.modRevision)")]) }
         for line in table.lines(console.paint) { try console.print(line) }
         if !content.historyEnd.isEmpty { try console.note(content.historyEnd) }

@@ -45,25 +45,41 @@ public final class KeyBrowser: Sendable {
             }
             var answer = KeyPage()
             answer.revision = page.revision
-            answer.keys = page.keys.map(KeyEntry.init)
+            let isWhole = Self.listsLeases(cluster.status.members) || page.keys.contains { $0.lease != 0 }
+            answer.keys = (isWhole ? page.keys : try await reader.keysWithLeases(of: page)).map(KeyEntry.init)
             answer.hasMore = page.hasMore
             return answer
         }
+    }
+
+    /// Whether all members are known to send leases in a list of keys without values, as etcd does before 3.7.
+    static func listsLeases(_ members: [MemberStatus]) -> Bool {
+        !members.isEmpty
+            && members.allSatisfy { member in EtcdVersion(member.version).map { ($0.major, $0.minor) < (3, 7) } ?? false
+            }
     }
 
     /// Reads a key with its value, and with up to `limit` earlier versions.
     public func value(_ query: KeyQuery) async throws(KeyReadingError) -> StoredKey {
         try await reading(query) { _, members in
             let reader = KeyPageReader(members)
-            let revision = if let revision = query.revision { revision } else { try await reader.latestRevision() }
-            let found = try await members.perform(rounds: 2) { (client) throws(EtcdError) in
-                try await client.get(query.prefix, revision: revision, isSerializable: true)
+            var revision = if let revision = query.revision { revision } else { try await reader.latestRevision() }
+            func read(at revision: Int64) async throws(EtcdError) -> KeyValue? {
+                try await members.perform(rounds: 2) { (client) throws(EtcdError) in
+                    try await client.get(query.prefix, revision: revision, isSerializable: true)
+                }
+            }
+            var answer = StoredKey()
+            var found = try await read(at: revision)
+            if found == nil, query.findsDeleted {
+                let deletion = try await Self.deletion(of: query.prefix, before: revision, members)
+                (answer.deleteRevision, revision) = (deletion, deletion - 1)
+                found = try await read(at: revision)
             }
             guard let found else {
                 throw KeyReadingError(
                     .notFound, "the key \(EtcdKey(query.prefix)) does not exist at revision \(revision)")
             }
-            var answer = StoredKey()
             answer.entry = KeyEntry(found)
             answer.value = found.value
             answer.revision = revision
@@ -71,6 +87,24 @@ public final class KeyBrowser: Sendable {
                 (answer.history, answer.historyEnd) = try await Self.history(of: found, query.limit, members)
             }
             return answer
+        }
+    }
+
+    /// The revision that deleted a key.
+    ///
+    /// - Throws: `KeyReadingError` with the revisions that were searched.
+    private static func deletion(of key: [UInt8], before revision: Int64, _ members: EtcdEndpoints) async throws
+        -> Int64
+    {
+        switch try await DeletedKeySearch(for: key, in: members).run(before: revision) {
+        case .deleted(let deletion): return deletion
+        case .absent(let since, let isComplete):
+            let earlier =
+                isComplete ? "earlier revisions were compacted" : "search earlier ones with --revision \(since)"
+            throw KeyReadingError(
+                .notFound,
+                "the key \(EtcdKey(key)) does not exist at revisions \(since) to \(revision)"
+                    + (since > 1 ? "; \(earlier)" : ""))
         }
     }
 

@@ -47,6 +47,12 @@ export async function send(method, path, body, signal, type = "application/json"
 /** Sends a request and returns the document of the answer. */
 export const ask = async (method, path, body, signal) => (await send(method, path, body, signal)).json();
 
+/** Reads keys or a value; the parameters are in the body if they do not fit into a URL, as a long key does not. */
+export function askKeys(path, selection) {
+  const query = String(new URLSearchParams(selection));
+  return query.length > 1000 ? ask("POST", path, selection) : ask("GET", `${path}?${query}`);
+}
+
 /**
  * Loads lists of records: paths by name, null for none. Returns {found, problem}.
  *

@@ -1,5 +1,5 @@
 import { h, fill } from "./h.js";
-import { ask, records } from "./api.js";
+import { ask, askKeys, records } from "./api.js";
 import { age, duration, now } from "./time.js";
 import { bytes, command, count, num, size } from "./parts.js";
 import { decodeBytes, encodeKey, keyBytes, keyText } from "./keytext.js";
@@ -40,7 +40,7 @@ export function keysPage(query, namespace, name) {
     else fill(list, h("p.aside", "Loading"));
     let page;
     try {
-      page = await ask("GET", `${path}/keys?${new URLSearchParams(selection)}`);
+      page = await askKeys(`${path}/keys`, selection);
     } catch (error) {
       if (own === turn) fill(list, h("p.problem", error.status ? error.message : "The controller does not answer."), again());
       return;

@@ -1,5 +1,5 @@
 import { h, fill } from "./h.js";
-import { ask } from "./api.js";
+import { askKeys } from "./api.js";
 import { bytes, num } from "./parts.js";
 import { decodeBytes, encodeKey, hexLines, keyBytes } from "./keytext.js";
 import { changes } from "./changes.js";
@@ -12,7 +12,7 @@ export function keyValue(path, namespace, name) {
   const node = h("article.value", { "aria-label": "Value", "aria-live": "polite" }), body = h("div.content");
   let key = null, tab = "value", first = null, isRevealed = false, turn = 0;
 
-  const read = (selection) => ask("GET", `${path}/value?${new URLSearchParams({ key: encodeKey(keyBytes(key)), ...(isRevealed && { reveal: true }), ...selection })}`);
+  const read = (selection) => askKeys(`${path}/value`, { key: encodeKey(keyBytes(key)), ...(isRevealed && { reveal: true }), ...selection });
 
   /** Shows a key; nothing if there is none. */
   async function open(next) {
@@ -23,7 +23,7 @@ export function keyValue(path, namespace, name) {
   async function load() {
     const own = ++turn;
     try {
-      const content = await read({ history: 20 });
+      const content = await read({ history: 20, deleted: true });
       if (own !== turn) return;
       first = content;
     } catch (error) {
@@ -37,6 +37,7 @@ export function keyValue(path, namespace, name) {
     const { entry, revision } = first;
     const facts = [["Changed at", num(entry.modRevision)], ["Writes", num(entry.version)], ["Created at", num(entry.createRevision)], ["Lease", entry.lease || "none"], ["Size", bytes(first.size ?? 0)]];
     fill(node, h("h2", key), h("dl.entry", facts.flatMap(([title, text]) => [h("dt", title), h("dd", text)])), first.masked && masked(),
+      first.deleteRevision && h("p.problem", `This key was deleted at revision ${num(first.deleteRevision)}. The page shows its last value.`),
       h("div.tabs", { role: "tablist", onkeydown: turnTab }, tabs.map(([id, text]) => h("button", { type: "button", role: "tab", "aria-selected": String(id === tab), tabindex: id === tab ? 0 : -1, onclick: () => select(id) }, text))),
       body, h("p.aside", `${first.type}, at revision ${num(revision)}`));
     show();
@@ -66,6 +67,7 @@ export function keyValue(path, namespace, name) {
   async function show() {
     const own = turn;
     if (tab === "changes") return fill(body, changes(first, (selection) => read(selection)));
+    if (!first.size) return fill(body, h("p.aside", "The value is empty."));
     if (tab === "value" && (first.text != null || first.masked)) return fill(body, text(first));
     if (first.masked) return fill(body, h("p.aside", "The bytes of a Secret are masked."));
     fill(body, h("p.aside", "Loading"));

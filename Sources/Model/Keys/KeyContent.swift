@@ -22,6 +22,8 @@ public struct KeyContent: Structure {
     public var history: [KeyVersion] = []
     /// Why the history ends; empty at the creation of the key.
     public var historyEnd = ""
+    /// The revision that deleted the key; nil if the key exists.
+    public var deleteRevision: Int64?
 
     /// Creates empty content.
     public init() {}
@@ -34,11 +36,13 @@ public struct KeyContent: Structure {
         Field("type", \.type, "What the stored value is, such as \"Pod (v1), Kubernetes protobuf\"."),
         Field("format", \.format, "The form of this content."),
         Field("masked", \.isMasked, "Whether values are masked."),
-        Field("text", \.text, "The content as text."),
+        Field("text", \.text, "The content as text.", keepsEmpty: true),
         Field("bytes", \.bytes, "The content as bytes in base64."),
         Field("next", \.next, "The offset of the next part. It is missing at the end."),
         Field("history", \.history, "The versions of the key, newest first."),
         Field("historyEnd", \.historyEnd, "Why the history ends before the creation of the key."),
+        Field(
+            "deleteRevision", \.deleteRevision, "The revision that deleted the key. It is missing if the key exists."),
     ]
 }
 

@@ -12,6 +12,8 @@ public struct KeyQuery: Sendable, Equatable {
     public var revision: Int64?
     /// The largest number of keys, or of earlier versions.
     public var limit = 100
+    /// Whether a key that does not exist is looked for at earlier revisions.
+    public var findsDeleted: Bool = false
 
     /// Selects all keys of no cluster.
     public init() {}
@@ -29,6 +31,8 @@ public struct StoredKey: Sendable, Equatable {
     public var history: [KeyVersion] = []
     /// Why the history ends; empty at the creation of the key.
     public var historyEnd = ""
+    /// The revision that deleted the key; nil if the key exists.
+    public var deleteRevision: Int64?
 
     /// Creates an empty key.
     public init() {}

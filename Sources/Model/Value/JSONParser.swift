@@ -17,15 +17,18 @@ struct JSONParser {
     static let maximumDepth = 200
 
     private let bytes: UnsafeBufferPointer<UInt8>
+    /// Whether numbers other than 64-bit integers keep their digits.
+    private let isExact: Bool
     private var position = 0
     private var depth = 0
 
-    private init(_ bytes: UnsafeBufferPointer<UInt8>) {
+    private init(_ bytes: UnsafeBufferPointer<UInt8>, isExact: Bool) {
         self.bytes = bytes
+        self.isExact = isExact
     }
 
-    static func parse(_ bytes: UnsafeBufferPointer<UInt8>) throws(JSONError) -> Value {
-        var parser = JSONParser(bytes)
+    static func parse(_ bytes: UnsafeBufferPointer<UInt8>, isExact: Bool = false) throws(JSONError) -> Value {
+        var parser = JSONParser(bytes, isExact: isExact)
         parser.skipSpace()
         let value = try parser.value()
         parser.skipSpace()
@@ -172,6 +175,7 @@ struct JSONParser {
         }
         let text = String(decoding: bytes[start..<position], as: UTF8.self)
         if isInteger, let integer = Int64(text) { return .integer(integer) }
+        if isExact, Double(text) != nil { return .numeral(text) }
         guard let double = Double(text), double.isFinite else { throw error("the number \(text) is too large") }
         return .double(double)
     }
@@ -258,6 +262,13 @@ extension Value {
     /// - Throws: `JSONError` with line and column where the text is not strict JSON.
     public init(json bytes: [UInt8]) throws(JSONError) {
         self = try bytes.withUnsafeBufferPointer { (all) throws(JSONError) in try JSONParser.parse(all) }
+    }
+
+    /// Parses a JSON document of another program, to show it without rounding any number.
+    ///
+    /// - Throws: `JSONError` with line and column where the text is not strict JSON.
+    public init(exactJSON bytes: [UInt8]) throws(JSONError) {
+        self = try bytes.withUnsafeBufferPointer { (all) throws(JSONError) in try JSONParser.parse(all, isExact: true) }
     }
 
     /// Parses a JSON document.

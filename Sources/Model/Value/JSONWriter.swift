@@ -14,6 +14,7 @@ struct JSONWriter {
         case .bool(let flag): append(flag ? "true" : "false")
         case .integer(let number): append(String(number))
         case .double(let number): append(number.isFinite ? Self.text(of: number) : "null")
+        case .numeral(let text): append(text)
         case .string(let text): write(text)
         case .array(let elements):
             list(elements.count, open: "[", close: "]") { writer, index in writer.write(elements[index]) }

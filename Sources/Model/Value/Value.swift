@@ -10,6 +10,8 @@ public enum Value: Sendable, Equatable {
     case integer(Int64)
     /// Any other JSON number.
     case double(Double)
+    /// A JSON number as it was written; only ``init(exactJSON:)`` creates it.
+    case numeral(String)
     /// A JSON string.
     case string(String)
     /// A JSON array.
@@ -206,7 +208,7 @@ extension Value {
         switch self {
         case .null: "null"
         case .bool: "a boolean"
-        case .integer, .double: "a number"
+        case .integer, .double, .numeral: "a number"
         case .string: "a string"
         case .array: "a list"
         case .object: "an object"
@@ -220,7 +222,7 @@ extension Value {
         case .string(let text): text.isEmpty
         case .array(let elements): elements.isEmpty
         case .object(let members): members.isEmpty
-        case .bool, .integer, .double: false
+        case .bool, .integer, .double, .numeral: false
         }
     }
 

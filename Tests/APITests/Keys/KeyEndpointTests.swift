@@ -107,4 +107,32 @@ struct KeyEndpointTests {
             #expect(found == whole)
         }
     }
+
+    @Test("An empty value is empty text, and numbers keep their digits")
+    func exactness() async throws {
+        let document = #"{"id":18446744073709551615,"price":0.10000000000000000001,"far":1e400}"#
+        let api = try await APIFixture { $0.keys = Self.source(["/lock": [], "/ids": Array(document.utf8)]) }
+        let empty = try await api.call("GET", "\(Self.path)/value?key=\(Self.code("/lock"))").json
+        #expect(empty["text"] == "" && empty["masked"] != true)
+        let yaml = try await api.call("GET", "\(Self.path)/value?key=\(Self.code("/ids"))").json["text"]
+        #expect(yaml == "id: 18446744073709551615\nprice: 0.10000000000000000001\nfar: 1e400\n")
+        let json = try await api.call("GET", "\(Self.path)/value?key=\(Self.code("/ids"))&format=json").json["text"]
+        #expect(json?.string?.filter { !$0.isWhitespace } == document)
+    }
+
+    @Test("Parameters in the body of a POST read a long key, with the rights of the GET")
+    func longKey() async throws {
+        let key = "/registry/secrets/" + String(repeating: "k", count: 10_000)
+        let api = try await APIFixture { $0.keys = Self.source([key: Array("hunter2".utf8)]) }
+        let reader = try await api.makeToken(
+            "rita", user: "rita", rules: [RoleRule([.get], on: ["etcdclusters/keys", "etcdclusters/values"])])
+        let vera = try await api.makeToken("vera", user: "vera", role: "viewer")
+        let (path, code) = ("\(Self.path)/value", Value.string(Self.code(key)))
+        #expect(try await api.call("POST", path, ["key": code, "reveal": true]).json["text"] == "hunter2")
+        #expect(try await api.call("POST", path, ["key": code], token: reader).json["masked"] == true)
+        #expect(try await api.call("POST", path, ["key": code, "reveal": true], token: reader).status == 403)
+        #expect(try await api.call("POST", path, ["key": code], token: vera).status == 403)
+        let page = try await api.call("POST", "\(Self.path)/keys", ["prefix": code, "limit": 1], token: reader)
+        #expect(page.json["keys"]?.array?.map { $0["key"] } == [code])
+    }
 }

@@ -34,4 +34,47 @@ struct KeyPageReaderTests {
             #expect(error?.code == .compacted)
         }
     }
+
+    @Test("A page that has no leases, as from etcd 3.7, gets them without values")
+    func leases() async throws {
+        try await withRealEtcd { etcd in
+            let client = try etcd.client()
+            let lease = try await client.leaseGrant(timeToLive: .seconds(600)).id
+            for number in 10..<30 {
+                try await client.put("/a/\(number)", "v", lease: number % 3 == 0 ? .id(lease) : .none)
+            }
+            let reader = KeyPageReader(EtcdEndpoints(client))
+            var page = try await reader.page(of: .prefix("/a/"), limit: 19)
+            for index in page.keys.indices { page.keys[index].lease = 0 }
+            try await client.delete(.key("/a/12"))
+            let keys = try await reader.keysWithLeases(of: page)
+            #expect(keys.map(\.lease) == (10..<29).map { $0 % 3 == 0 ? lease : 0 })
+            #expect(keys.allSatisfy { $0.value.isEmpty })
+        }
+    }
+
+    @Test("The deletion of a key is found until it is compacted, also from samples")
+    func deletion() async throws {
+        try await withRealEtcd { etcd in
+            let client = try etcd.client()
+            func search(_ key: String, _ patience: Duration = .seconds(60)) async throws -> DeletedKeySearch.Result {
+                try await DeletedKeySearch(for: Array(key.utf8), in: EtcdEndpoints(client), patience: patience)
+                    .run(before: client.latestRevision())
+            }
+            try await client.put("long", "1")
+            try await client.put("short", "1")
+            let short = try await client.delete(.key("short")).header.revision
+            for _ in 0..<70 { try await client.put("other", "") }
+            let long = try await client.delete(.key("long")).header.revision
+            for _ in 0..<70 { try await client.put("other", "") }
+            #expect(try await search("short") == .deleted(at: short))
+            #expect(try await search("long") == .deleted(at: long))
+            #expect(try await search("long", .zero) == .deleted(at: long))
+            #expect(try await search("never") == .absent(since: 1, isComplete: true))
+            #expect(try await search("never", .zero) == .absent(since: long + 70, isComplete: false))
+            try await client.compact(at: short)
+            #expect(try await search("short") == .absent(since: short, isComplete: true))
+            #expect(try await search("long") == .deleted(at: long))
+        }
+    }
 }

@@ -91,6 +91,23 @@ public struct KeyPageReader: Sendable {
         return page
     }
 
+    /// The keys of a page with their leases, which etcd 3.7 and later send only together with the values.
+    public func keysWithLeases(of page: Page) async throws(EtcdError) -> [KeyValue] {
+        var keys = page.keys
+        // Few keys for each request, because each value can have more than a megabyte.
+        for start in stride(from: 0, to: keys.count, by: 8) {
+            let part = start..<min(start + 8, keys.count)
+            let request = RangeRequest(
+                .range(keys[start].key, before: keys[part.upperBound - 1].key + [0]), revision: page.revision,
+                isSerializable: true)
+            let answer = try await endpoints.perform(rounds: 2) { (client) throws(EtcdError) in
+                try await client.range(request, timeout: timeout)
+            }
+            for (index, found) in zip(part, answer.keyValues) { keys[index].lease = found.lease }
+        }
+        return keys
+    }
+
     /// The latest revision of the cluster, from a linearizable read of a key that does not exist.
     public func latestRevision() async throws(EtcdError) -> Int64 {
         let request = RangeRequest(.key([0]), content: .countOnly)

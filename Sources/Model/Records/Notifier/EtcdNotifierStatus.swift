@@ -52,6 +52,10 @@ public struct NotifierAlert: Structure {
     public var code: FindingCode = ""
     /// The machine or migration that has the problem; empty if the cluster or the controller has it.
     public var object = ""
+    /// The EtcdInspection that reports the problem; empty if the report itself does.
+    public var inspection: String = ""
+    /// The check of the checkup that reports the problem; empty for other inspections.
+    public var check: String = ""
     /// The severity that the receiver knows or is to get.
     public var severity = Severity.info
     /// The severity that the receiver, or a replica of it, still has to replace by the present one.
@@ -64,6 +68,8 @@ public struct NotifierAlert: Structure {
     public var deliveredTime: Timestamp?
     /// When the problem ended; its message waits.
     public var endTime: Timestamp?
+    /// Why the problem is no longer followed although no repair was seen; empty if it is open or resolved.
+    public var closure: String = ""
     /// When the first replicas of an Alertmanager got the end, which others lack; nil if none got it.
     public var endDeliveredTime: Timestamp?
 
@@ -78,6 +84,8 @@ public struct NotifierAlert: Structure {
         Field(
             "object", \.object,
             "The machine or migration that has the problem; missing if the cluster or the controller has it."),
+        Field("inspection", \.inspection, "The EtcdInspection that reports the problem."),
+        Field("check", \.check, "The check of the checkup that reports the problem."),
         Field("severity", \.severity, "The severity that the receiver knows or is to get."),
         Field(
             "formerSeverity", \.formerSeverity,
@@ -88,6 +96,7 @@ public struct NotifierAlert: Structure {
             "When the problem was first seen, which can be later; missing once the receiver knows it."),
         Field("deliveredTime", \.deliveredTime, "When the receiver last got it; missing if its message waits."),
         Field("endTime", \.endTime, "When the problem ended; this message waits."),
+        Field("closure", \.closure, "Why the problem is no longer followed although no repair was seen."),
         Field(
             "endDeliveredTime", \.endDeliveredTime,
             "When the first replicas of an Alertmanager got the end, which others lack."),

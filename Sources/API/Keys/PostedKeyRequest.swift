@@ -1,0 +1,24 @@
+import Model
+import Transport
+
+/// A read of keys whose parameters are in the body of a POST, because a long key does not fit into a URL.
+enum PostedKeyRequest {
+    /// The largest body, in bytes; it is read before the user is known.
+    private static let limit: Int = 256 << 10
+
+    /// The GET that a request stands for; other requests stay unchanged.
+    ///
+    /// Rights, limits and the audit log then treat both forms alike.
+    static func resolving(_ request: HTTPServerRequest, kinds: KindIndex) -> HTTPServerRequest {
+        guard request.method == "POST", request.body.count <= limit else { return request }
+        switch try? Route(path: request.path, kinds: kinds) {
+        case .keys?, .value?: break
+        default: return request
+        }
+        guard let members = (try? Value(json: request.body))?.members else { return request }
+        let parameters = members.map { HTTPServerField($0.key, $0.value.string ?? $0.value.json) }
+        return HTTPServerRequest(
+            method: "GET", path: request.path, rawPath: request.rawPath, query: parameters + request.query,
+            headers: request.headers, client: request.client)
+    }
+}
