@@ -111,7 +111,8 @@ public struct HealthInspector: Inspector {
         let rest = voters.count - down.count
         // Members that reject the credentials prove nothing about the quorum; they have a finding of their own.
         if serving == 0, !voters.allSatisfy({ $0.1.isRefused }) {
-            findings.append(outage(voters, quorum: quorum, remedies))
+            let outage = outage(voters, quorum: quorum, remedies)
+            findings.append(work?.explaining(outage) ?? outage)
         } else if !down.isEmpty, rest == quorum, voters.count > 1, down != work.map({ [$0.member] }) {
             findings.append(
                 Finding(
@@ -156,7 +157,7 @@ public struct HealthInspector: Inspector {
         return Finding(
             .quorumLost, .critical, members: names,
             "the cluster has no quorum and rejects all writes: 0 of \(voters.count) voting members serve linearizable "
-                + "reads, \(quorum) are needed",
+                + "reads, \(quorum) are needed" + (silent.isEmpty ? "" : "; no answer from \(silent.listed)"),
             remedy: "Do not remove members or data. \(remedies.start(silent.isEmpty ? names : silent))")
     }
 

@@ -19,7 +19,20 @@ extension EvidenceFailure {
             default: .other
             }
         // The finding already names the member and its URL.
-        self.init(failureClass, error.message + Self.missingRight(error))
+        let isOfConnection = error.code == .unavailable || error.code == .timeout
+        self.init(
+            failureClass, isOfConnection ? Self.ownWords(of: error.message) : error.message + Self.missingRight(error))
+    }
+
+    /// Creates the failure for a connection that could not be opened.
+    init(connecting error: HTTPClientError) {
+        self.init(.unreachable, Self.ownWords(of: error.message))
+    }
+
+    /// A message without the text of libcurl in brackets at its end, which repeats it with an address and a duration.
+    private static func ownWords(of message: String) -> String {
+        guard message.hasSuffix(")"), let bracket = message.firstRange(of: " (") else { return message }
+        return String(message[..<bracket.lowerBound])
     }
 
     /// The right that a request needs.

@@ -134,7 +134,7 @@ public struct HealthObserver: Sendable {
         do {
             return .answered(try await TCPProbe.connect(to: endpoint, timeout: timeout, on: finder.engine))
         } catch {
-            return .failed(EvidenceFailure(.unreachable, error.description))
+            return .failed(EvidenceFailure(connecting: error))
         }
     }
 

@@ -222,6 +222,9 @@ public struct ReportedFinding: Structure {
     public init(_ finding: Finding, by inspection: String = "") {
         self.finding = finding
         self.inspection = inspection
+        if finding.isUnconfirmed {
+            self.finding.message += "; these are earlier figures, which the last run did not confirm"
+        }
     }
 
     /// The severity of the finding.

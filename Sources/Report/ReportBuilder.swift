@@ -74,7 +74,8 @@ public struct ReportBuilder: Sendable {
         let drill = drillReport(cluster)
         report.drill = drill.report
         let own =
-            phaseFindings(cluster, report) + pauseFindings(cluster) + hibernationFindings(cluster) + backup.findings
+            phaseFindings(cluster, report, inspected.flatMap(\.findings).map(\.finding)) + pauseFindings(cluster)
+            + hibernationFindings(cluster) + backup.findings
             + drill.findings
             + restartFindings(cluster) + FailingChange.findings(of: cluster, at: now)
         let all = own.map { ReportedFinding($0) } + inspected.flatMap(\.findings)
@@ -140,8 +141,7 @@ public struct ReportBuilder: Sendable {
         return .ok
     }
 
-    private func phaseFindings(_ cluster: EtcdCluster, _ report: ClusterReport) -> [Finding] {
-        let name = cluster.metadata.name
+    private func phaseFindings(_ cluster: EtcdCluster, _ report: ClusterReport, _ found: [Finding]) -> [Finding] {
         if report.isStale {
             let phase = cluster.status.phase.rawValue
             let message =
@@ -153,28 +153,7 @@ public struct ReportBuilder: Sendable {
                     .statusStale, .warning, "\(message); its state is now unknown", remedy: Self.controllerRemedy)
             ]
         }
-        let code: FindingCode
-        let severity: Severity
-        switch cluster.status.phase {
-        case .failed: (code, severity) = (.clusterFailed, .critical)
-        case .quorumLost: (code, severity) = (.clusterQuorumLost, .critical)
-        case .degraded: (code, severity) = (.clusterDegraded, .warning)
-        default: return []
-        }
-        var message = report.message.isEmpty ? "the cluster is \(cluster.status.phase.rawValue)" : report.message
-        if code == .clusterQuorumLost, !message.contains("quorum") {
-            message = "no quorum, so the cluster rejects all writes: \(message)"
-        }
-        var remedy: Remedy =
-            "Run \(cluster.metadata.command("describe ec \(name)")) to see the members, conditions and events."
-        if code == .clusterQuorumLost, cluster.spec.provider == .local {
-            remedy +=
-                " If the majority of the members lost their data, run "
-                + "\(cluster.metadata.command("recover \(name)")) to see what is left."
-        }
-        var finding = Finding(code, severity, message, remedy: remedy)
-        finding.since = cluster.status.conditions[.ready]?.lastTransitionTime
-        return [finding]
+        return PhaseFinding(cluster: cluster, found: found, now: now).finding.map { [$0] } ?? []
     }
 
     /// Reports that `spec.paused` is set, and which members stay down because of it.

@@ -202,7 +202,7 @@ struct NotificationTests {
                 finding: Finding(.quorumLost, .critical, text, remedy: "Run `lodestone report`."))
             var alert = NotifierAlert(problem, at: now)
             if ended {
-                alert.endTime = now + .seconds(60)
+                (alert.deliveredTime, alert.endTime) = (now, now + .seconds(60))
                 batch.ended.append(alert)
             } else {
                 open[problem.id] = problem

@@ -8,6 +8,10 @@ struct NotifierDesk {
 
     var spec = EtcdNotifierSpec()
     var status = EtcdNotifierStatus()
+    /// What exists; nil if that is unknown.
+    var inventory: FleetInventory?
+    /// The last message.
+    var message: Notification?
 
     init(_ change: (inout EtcdNotifierSpec) -> Void = { _ in }) {
         spec.webhook = WebhookReceiver()
@@ -24,10 +28,13 @@ struct NotifierDesk {
         var fleet = FleetProblems(at: Self.start + .seconds(seconds))
         (fleet.problems, fleet.explained, fleet.unknown) = (problems, Set(explained.map(\.id)), unknown)
         fleet.uncertain = Set(uncertain.map { FleetProblems.Cluster(namespace: "default", name: $0) })
+        fleet.inventory = inventory
         var plan = NotifierPlan(spec, status, fleet)
         defer { (status.alerts, status.waiting) = (plan.alerts, Int64(plan.waiting)) }
         let batch = plan.batch
         guard !batch.isEmpty, plan.earliestTime(status) <= fleet.time else { return nil }
+        status.failures = accepts ? 0 : status.failures + 1
+        message = Notification(batch, of: "on-call", plan.open, at: fleet.time)
         guard accepts else { return "refused" }
         plan.noteDelivery(of: batch, toAll: toAll)
         status.deliveredTime = fleet.time

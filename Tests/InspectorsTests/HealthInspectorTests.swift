@@ -166,7 +166,7 @@ struct HealthInspectorTests {
         }
         let short = judge([.serving, .serving, .dead], after: 20)
         #expect(short.findings.map(\.severity) == [.info] && short.findings.map(\.code) == [.memberUnreachable])
-        #expect(short.verdict == .degraded && short.message.hasSuffix("; the controller is restarting it"))
+        #expect(short.verdict == .degraded && short.message == "the controller is restarting m3 as planned")
         let codes = { (judgement: Judgement) in Set(judgement.findings.filter { $0.severity > .info }.map(\.code)) }
         #expect(codes(judge([.serving, .serving, .dead], after: 200)) == [.memberUnreachable, .quorumAtRisk])
         #expect(codes(judge([.serving, .dead, .serving], after: 20)) == [.memberUnreachable, .quorumAtRisk])

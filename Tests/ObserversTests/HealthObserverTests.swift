@@ -50,6 +50,8 @@ struct HealthObserverTests {
                     return judgement.verdict == .degraded
                         && judgement.findings.contains { $0.code == .memberUnreachable && $0.members == ["m2"] }
                 }
+                let messages = await judge(target, observer).1.findings.map(\.message)
+                #expect(!messages.contains { $0.contains("Failed to connect") }, "\(messages)")
                 try await etcd.restart(2)
                 etcd.pause(0)
                 defer { etcd.resume(0) }

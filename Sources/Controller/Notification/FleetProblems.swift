@@ -21,6 +21,10 @@ struct FleetProblems: Sendable, Equatable {
     var unknown: Set<Problem.ID> = []
     /// Open problems that others explain: they get no message, but they have not ended.
     var explained: Set<Problem.ID> = []
+    /// What exists; nil if that is unknown.
+    var inventory: FleetInventory?
+    /// The problems whose cause has ended and whose inspection has not run since, each with the time of that end.
+    private var leftOver: [Problem.ID: Timestamp] = [:]
 
     /// Creates a fleet without problems.
     init(at time: Timestamp) { self.time = time }
@@ -28,6 +32,7 @@ struct FleetProblems: Sendable, Equatable {
     /// Collects the problems that the report of the fleet shows.
     init(_ records: FleetRecords, at now: Timestamp) {
         time = now
+        inventory = FleetInventory(records)
         let report = records.report(at: now)
         let clusters = Dictionary(
             records.clusters.map { (Cluster(namespace: $0.metadata.namespace, name: $0.metadata.name), $0) },
@@ -47,6 +52,8 @@ struct FleetProblems: Sendable, Equatable {
             let former = own.isStale ? Self.cause(in: record.status.phase) : []
             add(own.findings.map(\.finding), id, former) { problem in
                 problem.labels = record.metadata.labels
+                problem.inspection = own.findings.first { $0.finding.code == problem.id.code }?.inspection ?? ""
+                problem.runTime = own.inspections.first { !$0.name.isEmpty && $0.name == problem.inspection }?.time
                 problem.work = work.flatMap { $0.disturbs(problem) ? $0.name : nil }
             }
         }
@@ -63,6 +70,20 @@ struct FleetProblems: Sendable, Equatable {
             }
             problem.labels = ends.first?.metadata.labels ?? [:]
             problems.append(problem)
+        }
+    }
+
+    /// Marks problems as unconfirmed that another one or declared work explained, until their inspection runs again.
+    ///
+    /// Inspections run at different times, so a symptom is often still listed after the repair of its cause.
+    mutating func follow(_ former: FleetProblems) {
+        let hidden = former.explained.union(former.problems.filter { $0.work != nil }.map(\.id))
+        for (index, problem) in problems.enumerated() where problem.work == nil {
+            guard let end = hidden.contains(problem.id) ? time.wholeSeconds : former.leftOver[problem.id],
+                let runTime = problem.runTime, runTime <= end
+            else { continue }
+            leftOver[problem.id] = min(end, time)
+            problems[index].finding.isUnconfirmed = true
         }
     }
 
@@ -115,6 +136,7 @@ struct FleetProblems: Sendable, Equatable {
             let old = joined[index].finding
             joined[index].finding.members = Array(Set(old.members + finding.members)).sorted()
             joined[index].finding.severity = max(old.severity, finding.severity)
+            joined[index].finding.isUnconfirmed = old.isUnconfirmed && finding.isUnconfirmed
             joined[index].finding.since = [old.since, finding.since].compactMap { $0 }.min()
             if !old.message.contains(finding.message) { joined[index].finding.message += "; \(finding.message)" }
         }

@@ -20,24 +20,47 @@ extension Notification {
             })
     }
 
+    /// The largest number of alerts in a webhook that are no news.
+    private static let mostStanding: Int = 200
+
     /// The body for a webhook, in the form of Alertmanager's webhooks (version 4), with the text besides.
+    ///
+    /// All problems of a notifier are one group. Receivers close the incident of a group when its status is resolved, so
+    /// each body has the problems that are still open too.
     var webhook: Value {
-        let isFiring = isTest || items.contains { !$0.isEnded }
-        let alerts: [Value] =
+        let isFiring = isTest || !standing.isEmpty || items.contains { !$0.isEnded }
+        var alerts: [Value] =
             isTest
             ? [Self.alert(testLabels, "a test message", "", from: time, until: nil, status: "firing")]
-            : states.map { item in
+            : (states + standing.prefix(Self.mostStanding)).map { item in
                 Self.alert(
                     Self.labels(of: item), Self.summary(of: item), item.finding?.remedy ?? "",
                     from: item.alert.since ?? time, until: item.alert.endTime,
                     status: item.isEnded ? "resolved" : "firing")
             }
+        // The label of the group is no part of the fingerprints.
+        for index in alerts.indices { alerts[index]["labels"]?["notifier"] = .string(notifier) }
+        let truncated = max(standing.count - Self.mostStanding, 0)
+        let group: Value = ["notifier": .string(notifier)]
         return [
-            "version": "4", "groupKey": .string("lodestone/\(notifier)"), "truncatedAlerts": 0,
-            "status": isFiring ? "firing" : "resolved", "receiver": .string(notifier), "groupLabels": [:],
-            "commonLabels": [:], "commonAnnotations": [:], "externalURL": "", "alerts": .array(alerts),
-            "time": .string(time.description), "title": .string(subject), "text": .string("\(subject)\n\n\(text)"),
+            "version": "4", "groupKey": .string("lodestone/\(notifier)" + (isTest ? "/test" : "")),
+            "truncatedAlerts": .integer(Int64(truncated)), "status": isFiring ? "firing" : "resolved",
+            "receiver": .string(notifier), "groupLabels": group,
+            "commonLabels": truncated > 0 ? group : Self.common("labels", of: alerts),
+            "commonAnnotations": truncated > 0 ? [:] : Self.common("annotations", of: alerts), "externalURL": "",
+            "alerts": .array(alerts), "time": .string(time.description), "title": .string(subject),
+            "text": .string("\(subject)\n\n\(text)"),
         ]
+    }
+
+    /// The labels or annotations that all alerts have.
+    private static func common(_ field: String, of alerts: [Value]) -> Value {
+        var common = Value.Members()
+        for (name, value) in alerts.first?[field]?.members ?? [:] where alerts.allSatisfy({ $0[field]?[name] == value })
+        {
+            common.append(name, value)
+        }
+        return .object(common)
     }
 
     /// The problems, and the ends of alerts with a former severity.
@@ -58,7 +81,7 @@ extension Notification {
 
     /// The text of an alert; an Alertmanager would send the end without one, because it replaces the former text.
     private static func summary(of item: Item) -> String {
-        item.finding?.message ?? "\(item.alert.id.title) has ended"
+        item.finding?.message ?? item.alert.id.title + (item.isEnded ? " has ended\(item.endNote)" : " is still open")
     }
 
     private static func labels(of item: Item) -> [(String, String)] {

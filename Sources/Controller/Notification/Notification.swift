@@ -11,6 +11,15 @@ struct Notification: Sendable, Equatable {
 
         /// Whether the problem has ended.
         var isEnded: Bool { alert.endTime != nil }
+
+        /// The word for its end; only a problem that the receiver knew, and that was seen to end, is resolved.
+        var outcome: String { alert.deliveredTime == nil ? "Missed" : alert.closure.isEmpty ? "Resolved" : "Closed" }
+
+        /// What the receiver must know about its end, after a semicolon; empty if it is resolved.
+        var endNote: String {
+            let missed = alert.deliveredTime == nil ? "; it ended before a message could be delivered" : ""
+            return missed + (alert.closure.isEmpty ? "" : "; no repair was seen: \(alert.closure)")
+        }
     }
 
     /// The name of the notifier.
@@ -19,6 +28,8 @@ struct Notification: Sendable, Equatable {
     var time: Timestamp
     /// The problems: open ones first, most severe first.
     var items: [Item]
+    /// The other problems that are open as far as the receiver knows.
+    var standing: [Item] = []
     /// Whether a user asked for a test message, which has no problems.
     var isTest = false
 
@@ -30,6 +41,7 @@ struct Notification: Sendable, Equatable {
     /// Creates the message of a batch.
     init(_ batch: NotifierPlan.Batch, of notifier: String, _ open: [Problem.ID: Problem], at time: Timestamp) {
         (self.notifier, self.time) = (notifier, time)
+        standing = batch.standing.map { Item(alert: $0, finding: open[$0.id]?.finding) }
         items = (batch.new + batch.repeated + batch.ended).map { Item(alert: $0, finding: open[$0.id]?.finding) }
             .sorted { left, right in
                 guard left.isEnded == right.isEnded else { return right.isEnded }
@@ -48,11 +60,13 @@ struct Notification: Sendable, Equatable {
         if isTest { return "[Test] notifier \(notifier)" }
         let isEnded = items.allSatisfy(\.isEnded)
         let shown = isEnded ? items : items.filter { !$0.isEnded }
-        let label = isEnded ? "Resolved" : (shown.map(\.alert.severity).max() ?? .info).rawValue
+        let outcomes = Set(items.map(\.outcome))
+        let outcome = outcomes.count > 1 ? "Ended" : outcomes.first ?? ""
+        let label = isEnded ? outcome : (shown.map(\.alert.severity).max() ?? .info).rawValue
         var places: [String] = []
         for place in shown.map(\.alert.id.place) where !places.contains(place) { places.append(place) }
         guard places.count > 1 else {
-            let text = shown.first.map { $0.finding?.message ?? $0.alert.id.title } ?? ""
+            let text = shown.first.map { $0.finding?.message ?? $0.alert.id.title + $0.endNote } ?? ""
             // The texts of libraries stand in brackets at the end.
             let main = text.firstRange(of: " (").map { text[..<$0.lowerBound] } ?? text[...]
             let line = main.split(whereSeparator: \.isNewline).joined(separator: " ")
@@ -70,6 +84,9 @@ struct Notification: Sendable, Equatable {
         if items.count > Self.longest {
             lines.append("\(items.count - Self.longest) more problems: run `lodestone report`.\n")
         }
+        if !standing.isEmpty {
+            lines.append("Other problems that are still open: \(standing.count). Run `lodestone report`.\n")
+        }
         lines.append("Sent by the notifier \"\(notifier)\" at \(time).")
         return lines.joined(separator: "\n") + "\n"
     }
@@ -79,7 +96,7 @@ struct Notification: Sendable, Equatable {
         let start = alert.since.map { "since \($0)" } ?? ""
         guard !item.isEnded else {
             let period = "from \(alert.since?.description ?? "?") to \(alert.endTime?.description ?? "?")"
-            return ["Resolved: \(place): \(alert.id.title), \(period)", ""]
+            return ["\(item.outcome): \(place): \(alert.id.title), \(period)\(item.endNote)", ""]
         }
         let finding = item.finding ?? Finding()
         return ["\(alert.severity.rawValue): \(place): \(finding.message)", "  \(alert.code.rawValue), \(start)"]

@@ -111,8 +111,9 @@ struct NotifierDelivery: Sendable {
                 method: "POST", path: rest.hasPrefix("/") ? rest : "/" + rest,
                 headers: [("Content-Type", "application/json")] + credentials, body: body, timeout: Self.timeout,
                 maximumAnswerByteCount: 1 << 20))
-        guard (200..<300).contains(response.status) else {
-            let detail = response.text.split(whereSeparator: \.isNewline).first.map { ": \($0.prefix(200))" } ?? ""
+        let answer = ReceiverAnswer(text: response.text)
+        guard (200..<300).contains(response.status), !answer.isError else {
+            let detail = answer.excerpt.isEmpty ? "" : ": \(answer.excerpt)"
             throw Failure(description: "\(endpoint.url) answered with status \(response.status)\(detail)")
         }
         return "\(endpoint.url) answered with status \(response.status)"

@@ -18,14 +18,21 @@ struct NotifierPlan: Sendable {
     private(set) var open: [Problem.ID: Problem] = [:]
     /// The open problems that are silenced, each with the reason.
     private(set) var silenced: [Problem.ID: String] = [:]
+    /// The open problems that are severe enough, but that the notifier does not select.
+    private var unselected: Set<Problem.ID> = []
+    /// Whether a message that is due can wait for long: the receiver is down, or messages are rare.
+    private let isDelayed: Bool
     private let spec: EtcdNotifierSpec
     private let now: Timestamp
 
     /// Compares the fleet with what the receiver knows.
     init(_ spec: EtcdNotifierSpec, _ status: EtcdNotifierStatus, _ fleet: FleetProblems) {
         (self.spec, now) = (spec, fleet.time)
-        for problem in fleet.problems where Self.concerns(problem, spec) {
-            if let reason = Self.silence(of: problem, spec, at: now) {
+        isDelayed = status.failures > 0 || spec.alertmanager == nil && spec.groupInterval > .seconds(300)
+        for problem in fleet.problems where problem.finding.severity >= spec.severity {
+            if !Self.selects(problem, spec) {
+                unselected.insert(problem.id)
+            } else if let reason = Self.silence(of: problem, spec, at: now) {
                 silenced[problem.id] = reason
             } else {
                 open[problem.id] = problem
@@ -71,6 +78,7 @@ struct NotifierPlan: Sendable {
         if silenced[alert.id] != nil || fleet.explained.contains(alert.id) {
             var next = known
             next?.endTime = nil
+            next?.closure = ""
             return next
         }
         if alert.endTime == nil {
@@ -80,10 +88,17 @@ struct NotifierPlan: Sendable {
             if fleet.isUncertain(alert.id) { return alert }
         }
         let end = alert.endTime ?? now.wholeSeconds
+        // The receiver learns of a problem that it never got only if its message was held up.
+        let isMissed = alert.endTime != nil || isDelayed && dueTime(of: alert) <= end
         // A problem that returns soon is not sent again, also if its end would not be sent.
-        let isKept = known == nil ? dueTime(of: alert) <= end : sendsEnds || end + clearDelay > now
+        let isKept = known == nil ? isMissed : sendsEnds || end + clearDelay > now
         guard isKept else { return nil }
         var next = known ?? alert
+        if alert.endTime == nil {
+            next.closure =
+                unselected.contains(alert.id)
+                ? "the notifier no longer selects it" : fleet.inventory?.closure(of: alert) ?? ""
+        }
         (next.endTime, next.seenTime) = (end, nil)
         return next
     }
@@ -92,7 +107,7 @@ struct NotifierPlan: Sendable {
     private func renew(_ alert: NotifierAlert, _ severity: Severity) -> NotifierAlert {
         let isKnown = alert.deliveredTime != nil
         var next = alert
-        next.endTime = nil
+        (next.endTime, next.closure) = (nil, "")
         if isKnown, severity <= alert.severity { return next }
         (next.severity, next.formerSeverity, next.deliveredTime) = (severity, isKnown ? alert.severity : nil, nil)
         return next
@@ -130,6 +145,8 @@ struct NotifierPlan: Sendable {
         var repeated: [NotifierAlert] = []
         /// Problems that ended.
         var ended: [NotifierAlert] = []
+        /// The other problems that are open as far as the receiver knows; they are no reason for a message.
+        var standing: [NotifierAlert] = []
 
         /// Whether there is nothing to send.
         var isEmpty: Bool { new.isEmpty && repeated.isEmpty && ended.isEmpty }
@@ -138,8 +155,7 @@ struct NotifierPlan: Sendable {
     /// Everything that is due now.
     var batch: Batch {
         var batch = Batch()
-        // Without its finding, a problem would be a message without text.
-        let new = alerts.filter { $0.deliveredTime == nil && open[$0.id] != nil }
+        let new = alerts.filter(isNews)
         // Problems of one cluster have one message, also those that would be due a little later.
         let places = Set(new.filter { dueTime(of: $0) <= now }.map(\.id.place))
         batch.new = new.filter { places.contains($0.id.place) }
@@ -154,7 +170,15 @@ struct NotifierPlan: Sendable {
         if isStale || spec.alertmanager != nil && !(batch.new.isEmpty && batch.ended.isEmpty) {
             batch.repeated = delivered.map(withPresentSeverity)
         }
+        let sent = Set((batch.new + batch.repeated + batch.ended).map(\.id))
+        batch.standing = alerts.filter { !sent.contains($0.id) && ($0.endTime == nil || sendsEnds) }.compactMap(known)
+        for index in batch.standing.indices { batch.standing[index].endTime = nil }
         return batch
+    }
+
+    /// Whether the receiver lacks a problem that is still seen; one that is only left from an earlier run may be repaired.
+    private func isNews(_ alert: NotifierAlert) -> Bool {
+        alert.deliveredTime == nil && open[alert.id].map { !$0.finding.isUnconfirmed } ?? false
     }
 
     /// The entry for a message that repeats a problem, which may have become less severe.
@@ -203,7 +227,7 @@ struct NotifierPlan: Sendable {
             guard alert.endTime == nil else {
                 return alert.endDeliveredTime == nil && (sendsEnds || alert.deliveredTime == nil)
             }
-            return alert.deliveredTime == nil && open[alert.id] != nil && dueTime(of: alert) <= now
+            return isNews(alert) && dueTime(of: alert) <= now
         }
     }
 
@@ -222,9 +246,8 @@ struct NotifierPlan: Sendable {
 
     // MARK: What concerns the receiver
 
-    private static func concerns(_ problem: Problem, _ spec: EtcdNotifierSpec) -> Bool {
-        guard problem.finding.severity >= spec.severity, spec.codes.isEmpty || spec.codes.contains(problem.id.code)
-        else { return false }
+    private static func selects(_ problem: Problem, _ spec: EtcdNotifierSpec) -> Bool {
+        guard spec.codes.isEmpty || spec.codes.contains(problem.id.code) else { return false }
         // Problems of the controller concern those who are responsible for all clusters.
         guard !problem.id.cluster.isEmpty else { return spec.namespaces.isEmpty && spec.clusterSelector.isEmpty }
         return (spec.namespaces.isEmpty || spec.namespaces.contains(problem.id.namespace))

@@ -22,6 +22,10 @@ struct Problem: Sendable, Equatable {
     var labels: [String: String] = [:]
     /// The declared work that causes it; nil if there is none.
     var work: String?
+    /// The EtcdInspection that reports it; empty if the report itself does.
+    var inspection: String = ""
+    /// When that inspection last ran.
+    var runTime: Timestamp?
 }
 
 extension Problem.ID {
@@ -43,6 +47,7 @@ extension NotifierAlert {
         self.init()
         (namespace, cluster) = (problem.id.namespace, problem.id.cluster)
         (code, object) = (problem.id.code, problem.id.object)
+        (inspection, check) = (problem.inspection, problem.finding.check)
         severity = problem.finding.severity
         since = min(problem.finding.since ?? now, now).wholeSeconds
         seenTime = now.wholeSeconds

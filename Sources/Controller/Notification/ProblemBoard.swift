@@ -28,6 +28,9 @@ actor ProblemBoard {
             backups: backups.objects, migrations: migrations.objects,
             findings: await services.reportFindings?() ?? services.findings)
         var collected = FleetProblems(records, at: .now)
+        if let fleet { collected.follow(fleet) }
+        let machines = try await store.readable(EtcdHost.self)
+        collected.inventory?.machines = Set(machines.objects.map(\.metadata.name) + machines.unreadable.map(\.id.name))
         for record in (inspections.unreadable + backups.unreadable).map(\.id) {
             collected.uncertain.formUnion(Self.owners(of: record, among: records.clusters))
         }

@@ -48,8 +48,15 @@ public struct CheckupInspector: Sendable {
         memory.keep(evidence.observation)
         var (results, found): ([CheckResult], [Finding]) = ([], [])
         var (paused, steady, inapplicable): (Set<String>, Set<String>, Set<String>) = ([], [], [])
+        // The checks whose findings close with one round that does not find them.
+        var decisive: Set<String> = []
+        let hasWindow =
+            evidence.earlier.map { evidence.observation.takenAt - $0.takenAt >= CheckupMemory.shortestWindow } ?? false
         for check in catalogue where settings[check.name]?.enabled ?? true {
-            if let pause, !check.isSteady {
+            // After a repair, a user wants to see the present state, which needs no earlier round.
+            let isWanted = isRequested && !check.comparesCounters
+            if isWanted || isRequested && hasWindow { decisive.insert(check.name) }
+            if let pause = isWanted ? evidence.pause(after: nil) : pause, !check.isSteady {
                 paused.insert(check.name)
                 results.append(CheckResult(name: check.name, verdict: .unknown, message: pause))
                 continue
@@ -76,7 +83,7 @@ public struct CheckupInspector: Sendable {
             // Missing evidence keeps earlier findings open, but does not delay what one round proves.
             if steady.contains(finding.check), codes.contains(finding.code) { return .atOnce }
             if paused.contains(finding.check) || evidence.cannotClear(finding) { return .kept }
-            return steady.contains(finding.check) ? .atOnce : .confirmed
+            return steady.contains(finding.check) || decisive.contains(finding.check) ? .atOnce : .confirmed
         }
         for index in results.indices where findings.contains(where: { $0.check == results[index].name }) {
             let own = findings.filter { $0.check == results[index].name }
@@ -106,7 +113,9 @@ public struct CheckupInspector: Sendable {
         for index in recent.indices { recent[index].message += "; seen in the last \(time)" }
         // Without a baseline, the counters since the start are judged; what they show too gets their figures.
         var fresh = CheckupMemory()
-        return inspect(evidence, &fresh, earlier: recent, isRequested: true)
+        var judgement = inspect(evidence, &fresh, earlier: recent, isRequested: true)
+        for index in judgement.findings.indices { judgement.findings[index].isUnconfirmed = false }
+        return judgement
     }
 
     /// Sums up the checks that apply; if one of them could not judge, the checkup cannot call the cluster fine.

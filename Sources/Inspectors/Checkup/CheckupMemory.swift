@@ -70,7 +70,8 @@ public struct CheckupMemory: Sendable, Equatable {
             if isConfirmed || isRequested || course(finding) == .atOnce { result.append(finding) }
         }
         let codes = Set(found.map(\.code))
-        for finding in earlier where !codes.contains(finding.code) {
+        for var finding in earlier where !codes.contains(finding.code) {
+            finding.isUnconfirmed = true
             switch course(finding) {
             case .atOnce: continue
             case .kept: result.append(finding)
@@ -88,7 +89,7 @@ public struct CheckupMemory: Sendable, Equatable {
     // MARK: History
 
     /// A shorter time between two rounds holds too few samples.
-    private static let shortestWindow = Duration.seconds(60)
+    static let shortestWindow = Duration.seconds(60)
 
     /// Takes over a round as the baseline of the next one, unless the present baseline is too recent.
     mutating func keep(_ observation: CheckupObservation) {

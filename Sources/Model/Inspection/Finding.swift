@@ -68,6 +68,8 @@ public struct Finding: Structure {
     public var remedySteps: Remedy = Remedy()
     /// Since when the problem has been reported without interruption.
     public var since: Timestamp?
+    /// Whether an earlier run found the problem, and the last one did not find it or could not judge it.
+    public var isUnconfirmed: Bool = false
 
     /// The remedy as it is stored and printed: one line, in which exactly the commands stand between backticks.
     public var remedy: String {
@@ -93,6 +95,12 @@ public struct Finding: Structure {
         return String(String.UnicodeScalarView(message.unicodeScalars.map { $0 == "`" ? "'" : $0 })).inert
     }
 
+    /// Documents have the field only if it is true.
+    private var unconfirmed: Bool? {
+        get { isUnconfirmed ? true : nil }
+        set { isUnconfirmed = newValue ?? false }
+    }
+
     /// The fields.
     public static let fields: [Field<Finding>] = [
         Field("code", \.code, "The type of finding, for programs; it does not change between versions."),
@@ -102,6 +110,7 @@ public struct Finding: Structure {
         Field("message", \.message, "The problem, with figures."),
         Field("remedy", \.remedy, "The remedy: a command, or one step."),
         Field("since", \.since, "Since when the problem has been reported without interruption."),
+        Field("unconfirmed", \.unconfirmed, "True if an earlier run found the problem, but the last one did not."),
     ]
 }
 

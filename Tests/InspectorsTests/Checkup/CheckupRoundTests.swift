@@ -237,4 +237,26 @@ struct CheckupRoundTests {
             for limit in check.limits { #expect(limit.range.contains(limit.standard), "\(check.name).\(limit.name)") }
         }
     }
+
+    @Test("A requested round shows the state after a repair; other rounds mark what they do not confirm")
+    func afterRepair() {
+        var cluster = SimulatedCluster()
+        cluster.record = EtcdCluster()
+        cluster.record?.spec.provider = .local
+        (cluster.members[1].status.dbSize, cluster.members[1].status.dbSizeInUse) = (1200 << 20, 200 << 20)
+        cluster.inspect(isRequested: true)
+        #expect(
+            cluster.findings.map(\.check) == ["fragmentation"] && !cluster.findings.contains(where: \.isUnconfirmed))
+        cluster.pass()
+        var action = ClusterAction()
+        action.startTime = cluster.time
+        cluster.record?.status.action = action
+        cluster.members[1].status.dbSize = 200 << 20
+        cluster.inspect()
+        #expect(cluster.findings.map(\.isUnconfirmed) == [true])
+        cluster.record?.status.action = nil
+        cluster.time = cluster.time + .seconds(5)
+        cluster.inspect(isRequested: true)
+        #expect(cluster.codes == [])
+    }
 }

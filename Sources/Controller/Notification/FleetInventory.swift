@@ -1,0 +1,48 @@
+import Model
+import Report
+
+/// What exists and is watched, which distinguishes a problem that was repaired from one that is no longer seen.
+struct FleetInventory: Sendable, Equatable {
+    /// The phase of each cluster, by namespace and name.
+    private var clusters: [[String]: ClusterPhase] = [:]
+    /// The checks that each inspection leaves out, by namespace and name.
+    private var inspections: [[String]: Set<String>] = [:]
+    /// The namespace and the name of each migration.
+    private var migrations: Set<[String]> = []
+    /// The names of the machines; nil if they are unknown.
+    var machines: Set<String>?
+
+    /// Lists the records of a fleet.
+    init(_ records: FleetRecords) {
+        func key(_ metadata: ObjectMeta) -> [String] { [metadata.namespace, metadata.name] }
+        for cluster in records.clusters {
+            clusters[key(cluster.metadata)] =
+                cluster.metadata.deletionTimestamp == nil ? cluster.status.phase : .deleting
+        }
+        for inspection in records.inspections {
+            inspections[key(inspection.metadata)] = Set(inspection.spec.checks.filter { !$0.value.enabled }.keys)
+        }
+        migrations = Set(records.migrations.map { key($0.metadata) })
+    }
+
+    /// Why a problem can no longer be seen; nil if its absence shows that it is resolved.
+    func closure(of alert: NotifierAlert) -> String? {
+        if alert.code == .hostSilent {
+            return alert.object.isEmpty || machines?.contains(alert.object) ?? true ? nil : "the machine was removed"
+        }
+        if alert.code == .migrationProblem {
+            return migrations.contains([alert.namespace, alert.object]) ? nil : "the migration was deleted"
+        }
+        guard !alert.cluster.isEmpty else { return nil }
+        switch clusters[[alert.namespace, alert.cluster]] {
+        case nil, .deleting: return "the cluster was deleted"
+        case .hibernated: return "the cluster was hibernated"
+        default: break
+        }
+        guard !alert.inspection.isEmpty else { return nil }
+        guard let disabled = inspections[[alert.namespace, alert.inspection]] else {
+            return "the inspection was deleted"
+        }
+        return disabled.contains(alert.check) ? "the check \(alert.check) was disabled" : nil
+    }
+}

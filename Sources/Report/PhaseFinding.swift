@@ -1,0 +1,63 @@
+import Model
+
+/// The finding that sums up a cluster which is degraded, has no quorum or has failed.
+///
+/// It explains the findings about single members, which then get no message. So it has their names and their remedy.
+struct PhaseFinding {
+    let cluster: EtcdCluster
+    /// The findings of the cluster's inspections.
+    let found: [Finding]
+    let now: Timestamp
+
+    /// The finding; nil in all other phases.
+    var finding: Finding? {
+        let ready = cluster.status.conditions[.ready]
+        let said = ready?.message ?? ""
+        let message = said.isEmpty ? "the cluster is \(cluster.status.phase.rawValue)" : said
+        var finding: Finding
+        switch cluster.status.phase {
+        case .failed: finding = Finding(.clusterFailed, .critical, message, remedy: describe)
+        case .quorumLost: finding = lostQuorum(message)
+        case .degraded: finding = degraded(message)
+        default: return nil
+        }
+        finding.since = finding.since ?? ready?.lastTransitionTime
+        return PlannedWork(on: cluster, at: now)?.explaining(finding) ?? finding
+    }
+
+    private var describe: Remedy {
+        "Run \(cluster.metadata.command("describe ec \(cluster.metadata.name)")) to see the members, conditions and events."
+    }
+
+    private func degraded(_ message: String) -> Finding {
+        let missing = cluster.status.members.filter { $0.isVoter && $0.phase != .running }.map(\.name)
+        let problems = found.filter { $0.severity > .info }
+        let cause =
+            problems.first { $0.message == message } ?? problems.first { !missing.isEmpty && $0.members == missing }
+        return Finding(.clusterDegraded, .warning, members: missing, message, remedy: cause?.remedySteps ?? describe)
+    }
+
+    private func lostQuorum(_ said: String) -> Finding {
+        let voters = cluster.status.members.filter(\.isVoter)
+        // A member that hangs is unhealthy like one that waits for the others; only its finding shows the difference.
+        let silent = Set(found.filter { $0.code == .memberSilent }.flatMap(\.members))
+        let down = voters.filter { ![.running, .unhealthy].contains($0.phase) || silent.contains($0.name) }.map(\.name)
+        let names = down.isEmpty ? voters.map(\.name) : down
+        var message = said.contains("quorum") ? said : "no quorum, so the cluster rejects all writes: \(said)"
+        if !names.isEmpty {
+            message += "; \(down.isEmpty ? "cut off from each other" : "down"): \(names.joined(separator: ", "))"
+        }
+        var remedy: Remedy =
+            found.first { $0.code == .quorumLost }?.remedySteps ?? "Do not remove members or data. \(describe)"
+        if cluster.spec.provider == .local {
+            remedy +=
+                " If the majority of the members lost their data, run "
+                + "\(cluster.metadata.command("recover \(cluster.metadata.name)")) to see what is left."
+        }
+        var finding = Finding(.clusterQuorumLost, .critical, members: names, message, remedy: remedy)
+        // Ready has been false since the first member failed.
+        let available = cluster.status.conditions[.available]
+        finding.since = available?.status == .true ? nil : available?.lastTransitionTime
+        return finding
+    }
+}
