@@ -47,6 +47,7 @@ public struct HealthInspector: Inspector {
         // If no member can be reached, one finding of the cluster replaces those of the members.
         if results.allSatisfy({ $0.isUnreachable }) { findings.removeAll { $0.code == .memberUnreachable } }
         findings += clusterFindings(observation, voters: voters, serving: serving, work, remedies)
+        findings += cluster.map { HistoryJudge(observation, of: $0).findings } ?? []
         findings += alarmFindings(observation, remedies)
         let verdict: Verdict =
             observation.isUndecided ? .unknown : verdict(voters, serving: serving, findings: findings)

@@ -14,7 +14,9 @@ extension ReportBuilder {
         report.revision = status?.revision
         report.size = status?.size
         // The cluster's status may be updated a little later than the backup's own.
-        let newest = backups.filter { $0.status.phase == .succeeded }.max { finished($0) < finished($1) }
+        let newest = backups.filter {
+            $0.status.phase == .succeeded && !$0.status.incarnation.hasSuffix(EtcdCluster.unacceptedSuffix)
+        }.max { finished($0) < finished($1) }
         if let newest, let time = newest.status.completionTime, report.time.map({ time > $0 }) ?? true {
             report.name = newest.metadata.name
             report.time = time

@@ -16,7 +16,7 @@ public struct Program: Sendable {
         DefragCommand.self, CompactCommand.self, AlarmListCommand.self, AlarmDisarmCommand.self,
         BackupCommand.self, BackupPruneCommand.self, BackupVerifyCommand.self,
         BackupDrillCommand.self, BackupKeyCommand.self, RestoreCommand.self, RecoverCommand.self,
-        UndeleteCommand.self,
+        UndeleteCommand.self, AcceptCommand.self,
         AdoptCommand.self,
         MigrateCommand.self, MigrateWatchCommand.self, MigrateApproveCommand.self, MigrateCancelCommand.self,
         MigrateRemoveCommand.self, MigrateRollbackCommand.self, MigrateFailoverCommand.self,

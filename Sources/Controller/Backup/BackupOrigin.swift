@@ -1,5 +1,7 @@
 import Archive
+import ControllerRuntime
 import Etcd
+import Inspectors
 import Model
 import Observers
 import Store
@@ -10,6 +12,8 @@ struct BackupOrigin {
     /// The user for requests; nil if none is needed.
     let credentials: EtcdCredentials?
     let description: BackupPipeline.Origin
+    /// The history of the cluster when the member was chosen.
+    let history: ClusterHistoryStatus?
 
     /// Observes the members of a cluster and chooses the best one.
     ///
@@ -46,7 +50,20 @@ struct BackupOrigin {
                 clusterID: sample.clusterID, memberName: member.name, memberID: sample.memberID,
                 endpoint: member.endpoint, etcdVersion: sample.version,
                 doubt: choice.doubt.map { "taken from \(member.name) while the members held different data: \($0)" }
-                    ?? ""))
+                    ?? ""),
+            history: HistoryJudge(health, of: cluster).history)
+    }
+
+    /// Rejects a backup that would be stored with those of another history; the next attempt finds the right place.
+    ///
+    /// - Throws: `EvidenceFailure`.
+    func requireHistory(of incarnation: String, _ cluster: EtcdCluster, _ services: ControllerServices) throws {
+        var present = cluster
+        present.status.history = history
+        guard present.backupIncarnation != incarnation else { return }
+        services.observations.invalidate(cluster.displayName)
+        services.wakeups.wake(RecordID(of: cluster))
+        throw EvidenceFailure(.other, "the revision of EtcdCluster \(cluster.displayName) went back; make a new backup")
     }
 
     /// The accusations against the cluster's members; every inspection carries the label of its cluster.

@@ -75,7 +75,7 @@ public struct BackupReconciler: Reconciler {
         backup.status.message = "starting"
         backup.status.attempts += 1
         backup.status.startTime = Timestamp.now.wholeSeconds
-        backup.status.incarnation = cluster.status.incarnation
+        backup.status.incarnation = cluster.backupIncarnation
         backup.status.storage = storage
         let policy = cluster.spec.backup ?? BackupPolicy()
         backup.status.compression = backup.spec.compression ?? policy.compression
@@ -118,7 +118,11 @@ public struct BackupReconciler: Reconciler {
         }
         let storageSpec = storage(of: backup, cluster)
         let id = Self.identity(of: backup)
-        guard cluster.status.incarnation == backup.status.incarnation else {
+        guard
+            ["", EtcdCluster.unacceptedSuffix].contains(where: {
+                cluster.status.incarnation + $0 == id.cluster.incarnation
+            })
+        else {
             fail(
                 &backup,
                 "EtcdCluster \"\(backup.spec.clusterRef.name)\" was created again since the backup started; make a "
@@ -143,7 +147,6 @@ public struct BackupReconciler: Reconciler {
         }
         backup.status.location = (try? archive.location(of: id)) ?? ""
         let services = services
-        let incarnation = backup.status.incarnation
         await services.jobs.start(Self.job, for: backup, needing: storageSpec.place) { handle in
             // An earlier run of the controller may have finished the backup.
             do {
@@ -158,7 +161,8 @@ public struct BackupReconciler: Reconciler {
             // Later revisions that are stored before the snapshot is taken belong to data that was replaced.
             let stored = try await archive.newestRevisions(of: id.cluster)
             let origin = try await BackupOrigin.find(
-                for: cluster, incarnation: incarnation, services: services)
+                for: cluster, incarnation: cluster.status.incarnation, services: services)
+            try origin.requireHistory(of: id.cluster.incarnation, cluster, services)
             var description = origin.description
             description.stored = stored
             let snapshot = try await origin.client.snapshot()

@@ -16,13 +16,17 @@ struct BackupScheduler {
         let labels = [ControllerServices.clusterLabel: cluster.metadata.name]
         let backups = try await services.store.list(EtcdBackup.self, in: cluster.metadata.namespace, labels: labels)
         let plan = BackupSchedulePlan(backups, incarnation: cluster.status.incarnation, at: now)
+        if let newest = plan.good.first { ClusterIdentity.followHistory(&cluster, by: newest) }
         guard let policy = cluster.spec.backup else {
             cluster.status.backup = backups.isEmpty ? nil : plan.status(nextTime: nil)
             cluster.status.conditions.removeAll { $0.type == .backupReady || $0.type == .logged }
             await ChangeLogKeeper(services: services).end(cluster)
             return nil
         }
-        let due = plan.due(by: policy, at: now)
+        // While a lower revision is not accepted, the status shows the former backups. Only the new ones are pruned.
+        let wentBack = cluster.backupIncarnation != cluster.status.incarnation
+        let current = wentBack ? BackupSchedulePlan(backups, incarnation: cluster.backupIncarnation, at: now) : plan
+        let due = current.due(by: policy, since: cluster.history?.acceptedTime, at: now)
         // A first backup that fails keeps its due time; otherwise it would never become overdue.
         let wasDue = plan.hasNone ? cluster.status.backup?.nextTime : nil
         let known = cluster.status.backup?.log
@@ -33,7 +37,7 @@ struct BackupScheduler {
         let recoverable = plan.recoverableTo(log: cluster.status.backup?.log)
         cluster.status.backup?.recoverableTo = recoverable
         cluster.status.conditions.set(
-            plan.condition(by: policy, at: now), at: now, generation: cluster.metadata.generation)
+            current.condition(by: policy, at: now), at: now, generation: cluster.metadata.generation)
         let isFormed = !cluster.status.clusterID.isEmpty && cluster.metadata.deletionTimestamp == nil
         // After a gap the change log needs a new backup; failures still delay it.
         let next = step == .needsBackup && !plan.isRunning ? plan.retry(at: now) : due
@@ -43,8 +47,8 @@ struct BackupScheduler {
         }
         // While the cluster is paused, nothing is removed.
         if !cluster.spec.paused {
-            await prune(plan, cluster, policy, at: now)
-            await log.prune(plan, &cluster, policy)
+            await prune(current, cluster, policy, at: now)
+            if !wentBack { await log.prune(plan, &cluster, policy) }
         }
         // A backup that is already due waits for the cluster, not for a time.
         let later = next.flatMap { $0 > now ? $0 : nil }
@@ -137,7 +141,7 @@ struct BackupScheduler {
         }
         guard isWanted else { return nil }
         let incarnation = ClusterIncarnation(
-            namespace: cluster.metadata.namespace, name: cluster.metadata.name, incarnation: cluster.status.incarnation)
+            namespace: cluster.metadata.namespace, name: cluster.metadata.name, incarnation: cluster.backupIncarnation)
         let (archives, secrets) = (services.archives, services.access.secrets(of: cluster))
         let clusterID = cluster.status.clusterID
         let present = archives.resolved(policy.storage)

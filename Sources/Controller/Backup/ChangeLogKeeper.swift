@@ -47,6 +47,14 @@ struct ChangeLogKeeper {
             cluster.status.conditions.removeAll { $0.type == .logged }
             return .settled
         }
+        guard cluster.backupIncarnation == cluster.status.incarnation else {
+            await end(cluster)
+            let message = "no changes are recorded until a user accepts that the revision went back"
+            cluster.status.conditions.set(
+                Condition(.logged, .false, reason: "LogBehind", message: message), at: now,
+                generation: cluster.metadata.generation)
+            return .settled
+        }
         let place = services.archives.resolved(policy.storage)
         var log = cluster.status.backup?.log ?? ChangeLogStatus()
         // Another storage, or another incarnation of the cluster, needs a new log.

@@ -1,3 +1,4 @@
+import Inspectors
 import Model
 
 /// Decides which etcd cluster a record is for, by the cluster ID that etcd assigned.
@@ -20,6 +21,24 @@ struct ClusterIdentity {
         let hadOne = !cluster.status.incarnation.isEmpty
         cluster.status.incarnation = text
         return hadOne
+    }
+
+    /// Stores the highest revision of the cluster, or that the revision went back.
+    static func followHistory(_ cluster: inout EtcdCluster, by health: HealthObservation) {
+        cluster.status.history = HistoryJudge(health, of: cluster).history
+        // The annotation must not accept a later loss.
+        if !(cluster.history?.wentBack ?? false) { cluster.metadata.annotations[EtcdCluster.acceptedLoss] = nil }
+    }
+
+    /// Stores the revision of the newest backup if no observation has seen one as high.
+    static func followHistory(_ cluster: inout EtcdCluster, by backup: EtcdBackup) {
+        guard let history = cluster.history, !history.wentBack, backup.status.clusterID == history.clusterID,
+            !backup.isInDoubt, let revision = backup.status.revision, revision > history.highestRevision,
+            let start = backup.status.startTime, history.acceptedTime.map({ start > $0 }) ?? true,
+            cluster.metadata.creationTimestamp.map({ start >= $0 }) ?? true
+        else { return }
+        cluster.status.history?.highestRevision = revision
+        cluster.status.history?.seenTime = backup.status.completionTime
     }
 
     /// Whether a member belongs to the cluster whose backup has this `incarnation`.

@@ -84,6 +84,7 @@ extension ClusterReconciler {
                 "the members belong to cluster \(cluster.status.incarnation); its backups are stored separately from "
                     + "earlier ones")
         }
+        ClusterIdentity.followHistory(&cluster, by: observation)
     }
 
     /// The observations of members that belong to this cluster.

@@ -15,6 +15,10 @@ extension ClusterReconciler {
         var quiet = status
         Routine.keep(old.observedTime, in: &quiet.observedTime)
         Routine.keep(old.revision, in: &quiet.revision)
+        if var history = quiet.history, let before = old.history {
+            (history.highestRevision, history.seenTime) = (before.highestRevision, before.seenTime)
+            quiet.history = history
+        }
         for (index, before) in old.members.enumerated() {
             Routine.keep(before.revision, in: &quiet.members[index].revision)
             Routine.keep(before.dbSize, in: &quiet.members[index].dbSize)

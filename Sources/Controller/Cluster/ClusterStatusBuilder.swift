@@ -107,6 +107,11 @@ struct ClusterStatusBuilder {
             entry.role = entry.role == .learner ? .learner : .unknown
             return
         }
+        if entry.pid != process.pid { entry.servingTime = nil }
+        // An observation from before the start is about the former process.
+        if entry.phase == .running, let start = process.startTime, let seen = health?.takenAt, seen > start {
+            entry.servingTime = entry.servingTime ?? seen.wholeSeconds
+        }
         entry.pid = process.pid
         entry.startTime = process.startTime
         entry.restarts += process.newRestarts

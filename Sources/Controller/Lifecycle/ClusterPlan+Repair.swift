@@ -37,7 +37,8 @@ extension ClusterPlan {
             guard let since = member.unhealthyTime, let process = situation.processes[member.name], process.pid != nil
             else { continue }
             // A member that has not served since its start may still be reading its data.
-            let hasServed = process.startTime.map { since - $0 > Self.hangLimit / 2 } ?? true
+            let hasServed =
+                member.servingTime != nil || process.startTime.map { since - $0 > Self.hangLimit / 2 } ?? true
             let limit = hasServed ? Self.hangLimit : Self.startLimit
             guard situation.now - since >= limit else { continue }
             return .act(

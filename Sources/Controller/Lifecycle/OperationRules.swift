@@ -21,6 +21,7 @@ extension ClusterOperation {
             return "the cluster has no member \"\(unknown)\"; its members are \(names.joined(separator: ", "))"
         }
         if type != .compact, revision != nil || keep != nil { return "revision and keep apply only to Compact" }
+        if revisionBump != nil { return "revisionBump applies only to Recover" }
         if all == true, type != .compact || revision != nil || keep != nil {
             return "all applies only to Compact, without revision and keep"
         }

@@ -59,7 +59,10 @@ struct RestoreSource {
     static func choose(
         from listing: BackupListing, _ wish: ClusterRestore, _ place: String
     ) throws(RestoreFailure) -> BackupManifest {
-        let named = wish.backup.map { name in listing.backups.filter { $0.name == name } } ?? listing.backups
+        var named = wish.backup.map { name in listing.backups.filter { $0.name == name } } ?? listing.backups
+        // A history that nobody accepted is restored only if it is named, or if there is no other.
+        let accepted = named.filter { !$0.cluster.incarnation.hasSuffix(EtcdCluster.unacceptedSuffix) }
+        if !accepted.isEmpty { named = accepted }
         guard let newest = named.max(by: { $0.isEarlier(than: $1) }) else {
             let unreadable = listing.unreadable.first.map { "; an unusable backup was found: \($0)" } ?? ""
             let what = wish.backup.map { "no backup \"\($0)\"" } ?? "no backup"

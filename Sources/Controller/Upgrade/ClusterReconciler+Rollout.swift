@@ -21,7 +21,7 @@ extension ClusterReconciler {
         evidence.backups = backups.filter { backup in
             guard let creation = backup.metadata.creationTimestamp, creation >= start else { return false }
             return backup.metadata.deletionTimestamp == nil
-                && ["", cluster.status.incarnation].contains(backup.status.incarnation)
+                && ["", cluster.backupIncarnation].contains(backup.status.incarnation)
         }
         return evidence
     }

@@ -48,6 +48,8 @@ public struct FindingCode: OpenName {
     public static let differentClusters: FindingCode = "DifferentClusters"
     /// All members belong to another cluster than before.
     public static let clusterReplaced: FindingCode = "ClusterReplaced"
+    /// The cluster lost data: it serves a lower revision than before.
+    public static let revisionWentBack: FindingCode = "RevisionWentBack"
     /// A database reached its quota, and the cluster rejects writes.
     public static let alarmNoSpace: FindingCode = "AlarmNoSpace"
     /// etcd detected corrupt data.

@@ -47,6 +47,8 @@ public struct ClusterOperation: Structure {
     public var keep: Duration?
     /// Whether all old revisions are removed, instead of `revision` and `keep`.
     public var all: Bool?
+    /// By how much a recovery increases the revision; 0 keeps it.
+    public var revisionBump: Int64?
     /// The state.
     public var state = State.running
     /// The progress or the result.
@@ -68,6 +70,9 @@ public struct ClusterOperation: Structure {
         Field("revision", \.revision, "The revision up to which old ones are removed."),
         Field("keep", \.keep, "How long old revisions are kept, instead of a revision."),
         Field("all", \.all, "Whether only the newest revision is kept, instead of a revision or a time."),
+        Field(
+            "revisionBump", \.revisionBump, "By how much a recovery increases the revision; 0 keeps it.",
+            .range(0...1_000_000_000_000)),
         Field("state", \.state, "Running, Succeeded or Failed."),
         Field("message", \.message, "The progress or the result."),
         Field("startTime", \.startTime, "When the operation began."),
@@ -82,7 +87,7 @@ public struct InvalidRequest: Error, Equatable, CustomStringConvertible {
 }
 
 extension ClusterOperation {
-    private static let requestFields = ["id", "type", "members", "revision", "keep", "all"]
+    private static let requestFields = ["id", "type", "members", "revision", "keep", "all", "revisionBump"]
 
     /// Reads the annotation of a request.
     public init(request text: String) throws(InvalidRequest) {
@@ -124,7 +129,7 @@ extension ClusterOperation {
 
 extension EtcdCluster {
     /// The annotation that requests an operation: a JSON object with the fields `id`, `type`, `members`, `revision`,
-    /// `keep` and `all` of a `ClusterOperation`.
+    /// `keep`, `all` and `revisionBump` of a `ClusterOperation`.
     ///
     /// The controller removes it when the operation begins.
     public static let operationKey = "lodestone.dev/operation"

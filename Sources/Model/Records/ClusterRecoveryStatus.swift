@@ -20,6 +20,10 @@ public struct ClusterRecoveryStatus: Structure {
     public var choices: [RecoveryChoice] = []
     /// The name of the approved choice.
     public var approved = ""
+    /// The members that have data, but cannot serve with it.
+    public var damagedMembers: [String] = []
+    /// By how much the revision is increased; 0 keeps it, and nil is the default for the approved choice.
+    public var revisionBump: Int64?
     /// When the comparison was made.
     public var surveyTime: Timestamp?
     /// When the recovery began.
@@ -37,6 +41,8 @@ public struct ClusterRecoveryStatus: Structure {
         Field("phase", \.phase, "The phase of the recovery."),
         Field("choices", \.choices, "The possible choices, the one with the least loss first."),
         Field("approved", \.approved, "The name of the approved choice."),
+        Field("damagedMembers", \.damagedMembers, "The members that have data, but cannot serve with it."),
+        Field("revisionBump", \.revisionBump, "By how much the user asked to increase the revision; 0 keeps it."),
         Field("surveyTime", \.surveyTime, "When the data that is left was compared."),
         Field("startTime", \.startTime, "When the recovery began."),
         Field("completionTime", \.completionTime, "When the recovery ended."),
@@ -46,6 +52,16 @@ public struct ClusterRecoveryStatus: Structure {
 
 /// Data from which a cluster without quorum can be created again.
 public struct RecoveryChoice: Structure {
+    /// What is known about a loss.
+    public enum Loss: String, Choice {
+        /// No later write can have been acknowledged.
+        case exact = "Exact"
+        /// The loss is known up to `seenTime`; clients may have written more.
+        case atLeast = "AtLeast"
+        /// No later revision is known, but clients may have written some.
+        case unknown = "Unknown"
+    }
+
     /// The name of the member or of the backup.
     public var name = ""
     /// Whether the data is a backup and not a member's directory.
@@ -60,7 +76,11 @@ public struct RecoveryChoice: Structure {
     public var keys: Int64?
     /// The HashKV at its revision.
     public var hashKV: Int64?
-    /// How many revisions this choice loses, compared with the newest data that is known.
+    /// What is known about the loss; nil if the data cannot be used.
+    public var loss: Loss?
+    /// When the newest known revision was seen.
+    public var seenTime: Timestamp?
+    /// How many revisions this choice loses, compared with the newest data that is known; nil if that is unknown.
     public var lostRevisions: Int64?
     /// How many keys it loses or sets back.
     public var lostKeys: Int64?
@@ -68,6 +88,17 @@ public struct RecoveryChoice: Structure {
     public var time: Timestamp?
     /// What is wrong with the data, or what is uncertain about it.
     public var message = ""
+
+    /// By how much the revision is increased if the cluster is created from this data; nil if it stays.
+    ///
+    /// - Parameter wish: The number that a user asked for; 0 keeps the revision.
+    /// - Returns: The number of revisions.
+    public func revisionBump(wish: Int64?) -> Int64? {
+        RevisionRaise(
+            mayBeBehind: loss != .exact || lostRevisions != 0, keepsEndpoints: true, isKubernetes: false,
+            knownGap: lostRevisions ?? 0, wish: wish
+        ).amount
+    }
 
     /// Creates an empty choice.
     public init() {}
@@ -81,6 +112,8 @@ public struct RecoveryChoice: Structure {
         Field("raftTerm", \.raftTerm, "The raft term of that index."),
         Field("keys", \.keys, "The number of keys."),
         Field("hashKV", \.hashKV, "The HashKV at the revision."),
+        Field("loss", \.loss, "What is known about the loss: Exact, AtLeast or Unknown."),
+        Field("seenTime", \.seenTime, "When the newest known revision was seen."),
         Field(
             "lostRevisions", \.lostRevisions,
             "How many revisions this choice loses, compared with the newest data that is known."),

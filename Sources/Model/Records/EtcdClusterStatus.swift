@@ -38,6 +38,8 @@ public struct EtcdClusterStatus: Structure {
     public var leader = ""
     /// The newest revision observed.
     public var revision: Int64?
+    /// The highest revision seen, and whether the cluster has gone back since.
+    public var history: ClusterHistoryStatus?
     /// The number of voting members that serve linearizable reads.
     public var readyMembers = 0
     /// The members, by name.
@@ -91,6 +93,7 @@ public struct EtcdClusterStatus: Structure {
         Field("version", \.version, "The etcd version; the lowest where members differ."),
         Field("leader", \.leader, "The name of the leader."),
         Field("revision", \.revision, "The newest revision observed."),
+        Field("history", \.history, "The highest revision seen, and whether the cluster has gone back since."),
         Field("readyMembers", \.readyMembers, "The number of voting members that serve linearizable reads."),
         Field("members", \.members, "The members, by name."),
         Field(

@@ -76,6 +76,8 @@ public struct MemberStatus: Structure {
     public var restarts: Int64 = 0
     /// When its process was last started, if Lodestone runs the member.
     public var startTime: Timestamp?
+    /// When its present process was first seen serving.
+    public var servingTime: Timestamp?
     /// Since when its process runs but does not serve.
     public var unhealthyTime: Timestamp?
     /// The reason for the phase.
@@ -117,6 +119,7 @@ public struct MemberStatus: Structure {
         Field("raftAppliedIndex", \.raftAppliedIndex, "The member's applied raft index when last observed."),
         Field("restarts", \.restarts, "How many times the process was restarted after it ended unexpectedly."),
         Field("startTime", \.startTime, "When the process was last started, if Lodestone runs the member."),
+        Field("servingTime", \.servingTime, "When the present process was first seen serving."),
         Field("unhealthyTime", \.unhealthyTime, "Since when the process runs but does not serve."),
         Field("message", \.message, "The reason for the phase."),
     ]

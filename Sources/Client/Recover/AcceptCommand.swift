@@ -1,0 +1,57 @@
+import Model
+
+/// `lodestone accept`: accepts that the revision of a cluster went back.
+struct AcceptCommand: Command {
+    var cluster: String = ""
+    var lostRevision: Int?
+    var timeout: Duration = .seconds(120)
+    var connection: ConnectionOptions = ConnectionOptions()
+
+    static let name: String = "accept"
+    static let summary: String = "Accept that a cluster lost data and serves a lower revision"
+    static let discussion: String = """
+        A cluster whose members started without data, or with an old snapshot, has the finding RevisionWentBack. Its
+        earlier backups are kept and stay the latest ones. This command ends the finding: a new backup of the present
+        data becomes the latest one, and retention removes the earlier ones in time.
+        """
+    static let operands: [Operand<AcceptCommand>] = [
+        Operand("CLUSTER", \.cluster, completing: .records(EtcdCluster.kind), "Name of the EtcdCluster")
+    ]
+    static let options: [CommandOption<AcceptCommand>] =
+        [
+            CommandOption(
+                "lost-revision", \.lostRevision, placeholder: "NUMBER",
+                "Accept only the loss of this revision, as the finding names it"),
+            CommandOption("timeout", \.timeout, "Maximum time to wait"),
+        ] + ConnectionOptions.options.map { $0.within(\.connection) }
+    static let examples: [CommandExample] = [
+        CommandExample("lodestone accept orders", "Keep the present data of \"orders\", and give up the former data.")
+    ]
+    static let exitCodes: [ExitCode] = [.unreachable, .timedOut]
+
+    func run(in session: Session) async throws -> ExitCode {
+        let connection = try await connection.connect(in: session)
+        let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
+        let subject = "etcdcluster/\(cluster)"
+        let asked = try await connection.client.change(query) { (record: inout EtcdCluster) in
+            guard let history = record.history, history.wentBack else {
+                throw CommandFailure("\(subject): its revision did not go back; nothing was changed")
+            }
+            guard lostRevision.map({ Int64($0) == history.highestRevision }) ?? true else {
+                throw CommandFailure(
+                    "\(subject) lost revision \(history.highestRevision), not \(lostRevision ?? 0); nothing was changed"
+                )
+            }
+            record.metadata.annotations[EtcdCluster.acceptedLoss] = String(history.highestRevision)
+        }
+        let ended = try await FollowedRecord(
+            client: connection.client, query: query, limit: timeout,
+            late: { _ in "\(subject): the loss is accepted as soon as a member serves" }, gone: "\(subject) was deleted"
+        ).follow(from: asked) { _ in
+            { document in !(try EtcdCluster(answer: document).history?.wentBack ?? false) }
+        }
+        let revision = try EtcdCluster(answer: ended).history?.highestRevision ?? 0
+        try session.console.print("\(subject): the loss is accepted; the history continues at revision \(revision)")
+        return .success
+    }
+}

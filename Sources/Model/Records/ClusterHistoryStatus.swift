@@ -1,0 +1,51 @@
+/// The highest revision that a cluster was seen with, and whether it has gone back since.
+public struct ClusterHistoryStatus: Structure {
+    /// The ID of the cluster, in hexadecimal.
+    public var clusterID = ""
+    /// The highest revision; it does not change while a loss is not accepted.
+    public var highestRevision: Int64 = 0
+    /// When the cluster last had that revision.
+    public var seenTime: Timestamp?
+    /// The lower revision that the cluster served afterwards; nil if there was none, or if a user accepted it.
+    public var lowerRevision: Int64?
+    /// When a user last accepted a lower revision.
+    public var acceptedTime: Timestamp?
+
+    /// Whether the revision went back, and nobody has accepted that yet.
+    public var wentBack: Bool { lowerRevision != nil }
+
+    /// Creates an empty status.
+    public init() {}
+
+    /// The fields.
+    public static let fields: [Field<ClusterHistoryStatus>] = [
+        Field("clusterID", \.clusterID, "The ID of the cluster, in hexadecimal."),
+        Field("highestRevision", \.highestRevision, "The highest revision that the cluster was seen with."),
+        Field("seenTime", \.seenTime, "When the cluster last had that revision."),
+        Field(
+            "lowerRevision", \.lowerRevision,
+            "The lower revision that the cluster served afterwards, until a user accepts it."),
+        Field("acceptedTime", \.acceptedTime, "When a user last accepted a lower revision."),
+    ]
+}
+
+extension EtcdCluster {
+    /// The annotation that accepts a lower revision; its value is the `status.history.highestRevision` that is given
+    /// up. The controller removes it.
+    public static let acceptedLoss: String = "lodestone.dev/accept-loss-of-revision"
+
+    /// The end of the incarnation whose backups were made after the revision went back, and before a user accepted that.
+    public static let unacceptedSuffix: String = "-unaccepted"
+
+    /// The history of the cluster that the record is for; nil if none was seen yet.
+    public var history: ClusterHistoryStatus? { status.history?.clusterID == status.clusterID ? status.history : nil }
+
+    /// The incarnation to which new backups belong.
+    ///
+    /// Backups of a history that nobody has accepted are stored apart. They neither replace the earlier ones in retention
+    /// nor count as the latest.
+    public var backupIncarnation: String {
+        let isApart = history?.wentBack ?? false
+        return status.incarnation + (isApart ? Self.unacceptedSuffix : "")
+    }
+}
