@@ -35,7 +35,7 @@ public struct HistoryJudge {
         return history
     }
 
-    /// The finding on a loss that nobody has accepted.
+    /// The finding on a loss that no user has accepted.
     var findings: [Finding] {
         guard let history, let lower = history.lowerRevision, !isAccepted(history) else { return [] }
         let (metadata, name) = (cluster.metadata, cluster.metadata.name)

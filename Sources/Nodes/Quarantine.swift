@@ -29,7 +29,7 @@ public struct Quarantine: Sendable {
         public var record: String?
         /// The size of all files in bytes, which a ``MemberHost`` adds; earlier versions do not.
         public var size: Int64?
-        /// When the database was last written, which a ``MemberHost`` adds; nil if the home contains no data.
+        /// When the database was last written, which a ``MemberHost`` adds; nil if the home contains none.
         public var lastWrite: Timestamp?
 
         /// The name of the entry, by which it is taken back.

@@ -31,6 +31,10 @@ public struct SurvivingDatabase: Sendable {
     public func commitLog() async throws -> WriteAheadLog {
         try await read {
             var log = try WriteAheadLog(files: logFiles)
+            // A hole in the log looks like its end. The summary reports a database that cannot be read.
+            if let applied = try? DatabaseFile(path: path).storedMembers().index, log.index < applied {
+                throw ArchiveError(.damaged, subject, "it has entry \(applied), but its log ends at \(log.index)")
+            }
             try log.commitAll()
             return log
         }

@@ -4,6 +4,7 @@ import Model
 struct RecoverCommand: Command {
     var cluster = ""
     var source: String?
+    var revisionBump: Int?
     var isApproved = false
     var isDryRun = false
     var timeout = Duration.seconds(1800)
@@ -20,6 +21,9 @@ struct RecoverCommand: Command {
         The cluster keeps its name and its endpoints. Its members are created from the chosen data, and clients reach
         them after the data was verified. The former data stays in quarantine.
 
+        A loss is exact, a minimum with the time at which it was seen, or unknown. Unless nothing is lost for certain,
+        the revision is increased and older ones are compacted, so that watchers get an error and read everything again.
+
         The members that still run are stopped while their data is compared. The request is refused while a quorum
         serves, or can serve again without any loss.
         """
@@ -31,6 +35,9 @@ struct RecoverCommand: Command {
             CommandOption(
                 "from", \.source, placeholder: "NAME",
                 "Member or backup to use; by default the one with the least loss"),
+            CommandOption(
+                "revision-bump", \.revisionBump, placeholder: "NUMBER",
+                "Add this number to the revision instead of \(RevisionRaise.usual); 0 keeps the revision"),
             CommandOption("yes", short: "y", \.isApproved, "Do not ask"),
             CommandOption("dry-run", \.isDryRun, "Show the choices, but do not create the cluster again"),
             CommandOption("timeout", \.timeout, "Maximum time to wait"),
@@ -44,11 +51,18 @@ struct RecoverCommand: Command {
     ]
     static let exitCodes = [ExitCode.unreachable, .timedOut]
 
+    func complaint() -> String? {
+        let isValid = (0...1_000_000_000_000).contains(revisionBump ?? 0)
+        return isValid ? nil : "\"--revision-bump\" must be from 0 to 1000000000000"
+    }
+
     func run(in session: Session) async throws -> ExitCode {
         // If only the first choices are read, the cluster is created again nevertheless.
         let session = session.forSeveralChanges
         let connection = try await connection.connect(in: session)
-        let request = RecoveryRequest(cluster: cluster, connection: connection, session: session, limit: timeout)
+        let request = RecoveryRequest(
+            cluster: cluster, connection: connection, session: session, limit: timeout,
+            revisionBump: revisionBump.map { Int64($0) })
         let surveyed = try await request.make(
             .survey, progress: { _ in ("Survey", 0, "comparing the data that is left") })
         let choices = surveyed.status.recovery?.choices ?? []
@@ -59,8 +73,13 @@ struct RecoverCommand: Command {
                     ?? "no data of etcdcluster/\(cluster) is left, and it has no backup; restore a copy with \"lodestone "
                     + "restore --from-file\"")
         }
+        if let bump = choice.revisionBump(wish: request.revisionBump) {
+            try session.console.note(
+                "the revision will be increased by \(bump) and compacted, so that watchers read everything again "
+                    + "(--revision-bump)")
+        }
         guard !isDryRun else { return .success }
-        guard try isApproved || ask("Create etcdcluster/\(cluster) again from \(choice.loss)?", session) else {
+        guard try isApproved || ask("Create etcdcluster/\(cluster) again from \(choice.consequence)?", session) else {
             try session.console.note("nothing was changed")
             return .failure
         }
@@ -108,11 +127,14 @@ struct RecoveryTable {
     init(_ choices: [RecoveryChoice]) {
         for choice in choices {
             let isUsable = choice.revision != nil
-            let figures = [choice.revision, choice.lostRevisions, isUsable ? choice.lostKeys : nil, choice.keys]
+            let figures = [
+                choice.revision.map { String($0) }, choice.text(ofLoss: choice.lostRevisions),
+                choice.text(ofLoss: choice.lostKeys), choice.keys.map { String($0) },
+            ]
+            let message = [choice.sighting, choice.message].filter { !$0.isEmpty }.joined(separator: "; ")
             table.add(
-                [TextTable.Cell(choice.name, isUsable ? nil : .dim)]
-                    + figures.map { TextTable.Cell($0.map { String($0) } ?? "-") }
-                    + [TextTable.Cell(choice.time.map { "\($0.wholeSeconds)" } ?? "-"), TextTable.Cell(choice.message)])
+                [TextTable.Cell(choice.name, isUsable ? nil : .dim)] + figures.map { TextTable.Cell($0 ?? "-") }
+                    + [TextTable.Cell(choice.time.map { "\($0.wholeSeconds)" } ?? "-"), TextTable.Cell(message)])
         }
     }
 
@@ -120,13 +142,27 @@ struct RecoveryTable {
 }
 
 extension RecoveryChoice {
+    /// A figure of the loss, with its certainty; nil if the data cannot be used.
+    fileprivate func text(ofLoss count: Int64?) -> String? {
+        guard revision != nil else { return nil }
+        guard let count, count > 0 || loss == .exact else { return "unknown" }
+        return loss == .exact ? "\(count)" : "at least \(count)"
+    }
+
+    /// Up to when the loss is known; empty if it is exact.
+    fileprivate var sighting: String {
+        guard loss != .exact, let seenTime, let seenRevision else { return "" }
+        return "revision \(seenRevision) was seen at \(seenTime), and later writes are unknown"
+    }
+
     /// The choice and its loss, as the end of a question.
-    fileprivate var loss: String {
+    fileprivate var consequence: String {
         let what = isBackup ? "backup \(name)" : "the data of \(name)"
-        guard let lostRevisions else { return "\(what), with an unknown loss" }
-        guard lostRevisions > 0 else { return "\(what), without a known loss" }
-        let keys =
-            lostKeys.map { "\($0) \($0 == 1 ? "key is" : "keys are") lost or set back" } ?? "the keys are unknown"
-        return "\(what), and lose \(lostRevisions) \(lostRevisions == 1 ? "revision" : "revisions") (\(keys))"
+        guard let lostRevisions, lostRevisions > 0 else {
+            return loss == .exact ? "\(what), without a loss" : "\(what), with an unknown loss"
+        }
+        let seen = loss == .exact ? "" : seenTime.map { ", seen at \($0)" } ?? ""
+        return "\(what), and lose \(text(ofLoss: lostRevisions) ?? "") \(lostRevisions == 1 ? "revision" : "revisions")"
+            + "\(seen) (keys that are lost or set back: \(text(ofLoss: lostKeys) ?? ""))"
     }
 }

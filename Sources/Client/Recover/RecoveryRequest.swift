@@ -6,6 +6,8 @@ struct RecoveryRequest {
     let connection: Connection
     let session: Session
     let limit: Duration
+    /// By how much a recovery increases the revision; nil for the default.
+    var revisionBump: Int64?
 
     private var query: RecordQuery { RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster) }
 
@@ -25,6 +27,7 @@ struct RecoveryRequest {
     ) async throws -> EtcdCluster {
         var wish = ClusterOperation()
         (wish.id, wish.type, wish.members) = (session.now().text(fractionDigits: 9), type, members)
+        wish.revisionBump = type == .recover ? revisionBump : nil
         let (id, request) = (wish.id, wish.request)
         let asked = try await connection.client.change(query) { (record: inout EtcdCluster) in
             guard record.spec.provider == .local else {

@@ -127,8 +127,10 @@ struct Adoption: Equatable {
 }
 
 extension FoundMember {
-    fileprivate var incarnation: String { home.place.dropFirst(2).first ?? "" }
-    fileprivate var name: String { home.place.last ?? "" }
+    /// The incarnation in the path of its home.
+    var incarnation: String { home.place.dropFirst(2).first ?? "" }
+    /// The name in the path of its home.
+    var name: String { home.place.last ?? "" }
     /// Whether the home or the process is worth keeping.
     fileprivate var isUsed: Bool { home.pid != nil || home.holdsData }
 

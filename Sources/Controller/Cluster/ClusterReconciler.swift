@@ -56,6 +56,9 @@ public struct ClusterReconciler: Reconciler {
         judge(&cluster, by: evidence, &builder)
         let nextBackup = try await BackupScheduler(services: services).advance(&cluster, at: builder.now)
         builder.update(&cluster)
+        if await MemberSearch(services: services).advance(&cluster, builder) {
+            return .again(after: .zero, because: "the members that were found are stored before they are observed")
+        }
         notePlacement(&cluster, at: builder.now)
         let hasNextStep = try await secure(&cluster, at: builder.now)
         var nextChange = try await change(&cluster, builder) ?? (hasNextStep ? .zero : nil)

@@ -13,16 +13,7 @@ extension LocalProvider {
     /// - Returns: the members on all machines that answer, with ports for those whose client URL is unknown.
     /// - Throws: `AccessProblem` if the members cannot be adopted.
     func adoption(_ wish: String, for cluster: EtcdCluster) async throws -> Adoption {
-        var found: [FoundMember] = []
-        for host in machines {
-            let here = try await reach(host.name) { try await $0.examine(cluster.displayName) } ?? []
-            found += here.map { member in
-                var member = member
-                member.machine = host.name
-                return member
-            }
-        }
-        var adoption = try Adoption(of: found, wish, for: cluster)
+        var adoption = try Adoption(of: try await foundMembers(of: cluster), wish, for: cluster)
         for index in adoption.members.indices {
             let member = adoption.members[index]
             if member.host.isEmpty {
@@ -39,6 +30,20 @@ extension LocalProvider {
         }
         adoption.note(try await versions(of: adoption, for: cluster))
         return adoption
+    }
+
+    /// The homes and processes with the name of a cluster, on all machines that answer.
+    func foundMembers(of cluster: EtcdCluster) async throws -> [FoundMember] {
+        var found: [FoundMember] = []
+        for host in machines {
+            let here = try await reach(host.name) { try await $0.examine(cluster.displayName) } ?? []
+            found += here.map { member in
+                var member = member
+                member.machine = host.name
+                return member
+            }
+        }
+        return found
     }
 
     /// The etcd versions of the members that run, by name.

@@ -60,6 +60,17 @@ extension ClusterPlan {
             "no member joins or leaves, because the members hold different data and it is unknown which is right")
     }
 
+    /// Says that members vote which Lodestone does not run; otherwise the members would seem to match the spec.
+    var intrusion: Decision? {
+        let others = situation.voters.filter { voter in !situation.planned.contains { $0.name == voter.name } }
+        guard !others.isEmpty else { return nil }
+        let names = others.map { "\($0.name.inert) (ID \(String($0.id ?? 0, radix: 16)))" }.joined(separator: ", ")
+        return .stop(
+            reason: "UnplannedMembers",
+            "spec.size is \(situation.size), but \(situation.voters.count) members vote; no machine that answers has "
+                + "\(names). Start its machine, or remove it with `lodestone remove-member CLUSTER MEMBER`")
+    }
+
     /// Whether the others have a quorum without a member.
     private func canLeave(_ name: String) -> Bool {
         let voters = situation.electorate

@@ -63,7 +63,7 @@ struct ClusterPlan {
         let wish = operation ?? resize ?? relocation ?? unfitQuota ?? rollout
         // A wish that waits for a person does not hold up the maintenance.
         let upkeep = wish?.isBlocked ?? false ? maintenance : nil
-        return relief(before: wish) ?? upkeep ?? wish ?? maintenance ?? encryption ?? needsQuota ?? .done
+        return relief(before: wish) ?? upkeep ?? wish ?? maintenance ?? encryption ?? needsQuota ?? intrusion ?? .done
     }
 
     /// The next decision for a cluster that runs elsewhere: its databases are maintained, and nothing else is changed.

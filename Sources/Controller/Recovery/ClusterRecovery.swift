@@ -52,8 +52,12 @@ struct ClusterRecovery {
         if let problem = cluster.recoveryProblem { return end(.failed, problem, &cluster, at: now) }
         if request.type == .survey {
             let begun = recovery.isBegun ? recovery.startTime : nil
+            // A survey stops the members, after which their exits no longer show what is wrong with them.
+            let outage = cluster.status.conditions[.ready].flatMap { $0.status == .true ? nil : $0.lastTransitionTime }
+            let isSameOutage = recovery.surveyTime.map { $0 >= outage ?? now } ?? false
+            let damaged = recovery.phase == .waiting && isSameOutage ? recovery.damagedMembers : []
             recovery = ClusterRecoveryStatus()
-            recovery.startTime = begun
+            (recovery.startTime, recovery.damagedMembers) = (begun, damaged)
             recovery.message = "comparing the data that is left"
         } else {
             guard [.waiting, .failed].contains(recovery.phase), let name = request.members.first,
@@ -64,7 +68,7 @@ struct ClusterRecovery {
                     .failed, "\"\(request.members.first ?? "")\" is no choice; the choices are: \(names)", &cluster,
                     at: now)
             }
-            recovery.approved = name
+            (recovery.approved, recovery.revisionBump) = (name, request.revisionBump)
             recovery.phase = .recovering
             recovery.message = "creating the cluster again from \(name)"
         }
@@ -91,14 +95,19 @@ struct ClusterRecovery {
     private func follow(
         _ recovery: ClusterRecoveryStatus, _ cluster: inout EtcdCluster, at now: Timestamp
     ) async throws -> Outcome? {
+        if !recovery.isBegun, await services.restores.state(of: Self.survey, for: cluster) == nil,
+            await MemberSearch(services: services).takeOver(&cluster, listed: nil)
+        {
+            return .again(after: .zero, because: "the members that were found are stored before they are compared")
+        }
         let work = RecoveryWork(services: services, cluster: cluster)
-        let result = await result(of: Self.survey, for: cluster) { RestoreResult(choices: try await work.survey()) }
+        let result = await result(of: Self.survey, for: cluster) { try await work.survey() }
         guard let result else { return .again(after: Self.pollInterval, because: "the data is being compared") }
         var recovery = recovery
         switch result {
         case .success(let found):
             recovery.phase = .waiting
-            recovery.choices = found.choices
+            (recovery.choices, recovery.damagedMembers) = (found.choices, found.damagedMembers)
             recovery.surveyTime = now.wholeSeconds
             let usable = found.choices.filter { $0.revision != nil }
             recovery.message =
@@ -230,6 +239,7 @@ extension EtcdCluster {
             restore.backupRef = LocalReference(name: choice.name)
             restore.latest = true
         }
+        restore.revisionBump = recoveredChoice?.revisionBump(wish: status.recovery?.revisionBump)
         var spec = spec
         spec.restore = restore
         spec.version = plannedMembers.compactMap(\.settings?.version).first ?? spec.version

@@ -5,6 +5,9 @@ import Observers
 
 /// What a recovery does with the data and processes of members, on all machines.
 extension LocalProvider {
+    /// The names of the machines that do not answer.
+    var silentMachines: [String] { machines.map(\.name).filter { hosts.isSilent($0) } }
+
     /// Finds the data of all voting members, at their places and in quarantine.
     func remains(of cluster: EtcdCluster) async throws -> [MemberRemains] {
         let stored = try await storedData(of: cluster)
@@ -19,13 +22,14 @@ extension LocalProvider {
                 let identity = identity(of: member, in: cluster)
                 if let seen {
                     let state = seen.reports[index].state
-                    let home = seen.homes.first { $0.place == identity.place && $0.holdsData }
-                    (remains.isInPlace, remains.lastWrite) = (home != nil, home?.lastWrite)
+                    let home = seen.homes.first { $0.place == identity.place }
+                    (remains.isInPlace, remains.lastWrite) = (home?.holdsData ?? false, home?.lastWrite)
+                    remains.isRunning = state.isRunning
                     (remains.trouble, remains.message) = (MemberTrouble(state), view(of: state, restarts: 0).message)
                 } else if hosts[name] != nil {
                     remains.silentMachine = name
                 }
-                if !remains.isInPlace, let entry = stored[member.name]?.entry {
+                if !remains.hasData, let entry = stored[member.name]?.entry {
                     (remains.quarantineTime, remains.lastWrite) = (entry.at, entry.lastWrite)
                 }
                 all.append(remains)
@@ -50,13 +54,21 @@ extension LocalProvider {
 
     /// Makes a snapshot of a member's data on its machine, from which the new members are created.
     ///
-    /// - Returns: The figures of the snapshot, and the etcd version of the data.
+    /// - Returns: The figures of the snapshot, those after its revision was increased by `bump`, and the etcd version of
+    ///   the data.
     func extract(
-        _ member: MemberStatus, of cluster: EtcdCluster
-    ) async throws -> (snapshot: SnapshotFigures, etcdVersion: String) {
+        _ member: MemberStatus, of cluster: EtcdCluster, bumpedBy bump: Int64
+    ) async throws -> (snapshot: SnapshotFigures, bumped: SnapshotFigures?, etcdVersion: String) {
         let data = try await data(of: member, in: cluster)
         let version = try await data.host.installedVersion(for: data.version)
-        return (try await data.host.extract(data.identity, in: data.entry, version: version), version)
+        let snapshot = try await data.host.extract(data.identity, in: data.entry, version: version)
+        guard bump > 0 else { return (snapshot, nil, version) }
+        // Agents of all versions can increase the revision of a snapshot that is sent to them.
+        let uid = cluster.metadata.uid
+        let digest = try await send(stagedOf: uid, size: snapshot.size, from: data.host, to: data.host)
+        let file = SnapshotSource.SentFile(
+            name: "the data of \(member.name)", sha256: digest, etcdVersion: version, revisionBump: bump)
+        return (snapshot, try await data.host.stage(.sent(file), for: uid) { _, _ in }.bumped, version)
     }
 
     /// Stops the members on all machines that answer.
@@ -130,7 +142,7 @@ extension LocalProvider {
         // While the cluster is created again, its homes contain copies.
         if cluster.status.recovery?.phase != .recovering, let host = hosts[member.machine] {
             let homes = try await reach(member.machine) { try await $0.homes() } ?? []
-            if homes.contains(where: { $0.place == identity.place && $0.holdsData }) {
+            if homes.contains(where: { $0.place == identity.place && $0.lastWrite != nil }) {
                 return (host, identity, nil, version)
             }
         }

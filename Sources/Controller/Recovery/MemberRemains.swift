@@ -6,6 +6,8 @@ struct MemberRemains: Equatable, Sendable {
     var name: String
     /// Whether its home contains a write-ahead log and a database.
     var isInPlace = false
+    /// Whether a process uses its home.
+    var isRunning: Bool = false
     /// When its newest data was moved to quarantine; nil if it was not.
     var quarantineTime: Timestamp?
     /// Why its process does not run; nil if it runs or was stopped.
@@ -18,7 +20,7 @@ struct MemberRemains: Equatable, Sendable {
     var silentMachine: String?
 
     /// Whether there is any data of the member.
-    var hasData: Bool { isInPlace || quarantineTime != nil }
+    var hasData: Bool { isInPlace || lastWrite != nil }
 
     /// Whether the member can serve again with the data in its home.
     var canReturn: Bool {
@@ -29,6 +31,20 @@ struct MemberRemains: Equatable, Sendable {
         case .crashing(let times): times < ClusterPlan.crashLimit
         default: true
         }
+    }
+
+    /// Rejects a recovery if a member was retired without the knowledge of the record, and its successor may run on a
+    /// machine that does not answer.
+    ///
+    /// - Throws: `ChangeRefusal` with the machines.
+    static func requireNoSuccessor(of members: [MemberRemains], on silent: [String]) throws(ChangeRefusal) {
+        let retired = members.filter { $0.quarantineTime != nil }.map(\.name)
+        guard !retired.isEmpty, let first = silent.first else { return }
+        throw ChangeRefusal(
+            reason: "MachinesSilent",
+            description: "the data of \(retired.joined(separator: ", ")) is in quarantine, so newer members may run on "
+                + "machines that do not answer: \(silent.joined(separator: ", ")). If \(first) never returns, run "
+                + "`lodestone host remove \(first)`, and then recover the cluster")
     }
 
     /// Rejects a recovery while enough members can serve again, which loses nothing.

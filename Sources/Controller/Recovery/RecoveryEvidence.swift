@@ -9,8 +9,8 @@ struct RecoveryEvidence: Equatable {
         var data: SurvivingData
         /// When its database was last written.
         var time: Timestamp?
-        /// Where the data was found, if not in the member's home.
-        var note = ""
+        /// When the data was moved to quarantine; nil if it is in the member's home.
+        var quarantineTime: Timestamp?
     }
 
     /// A member without usable data.
@@ -28,6 +28,8 @@ struct RecoveryEvidence: Equatable {
         /// The last revision in the change log; nil if none continues the backup.
         var logged: Int64?
         var time: Timestamp?
+        /// When the change log was last known to be complete.
+        var loggedTime: Timestamp?
         /// Whether it is from before the last recovery, so that its revisions cannot be compared.
         var isFormer = false
 
@@ -38,8 +40,16 @@ struct RecoveryEvidence: Equatable {
     var survivors: [Survivor] = []
     var losses: [Loss] = []
     var backup: StoredBackup?
+    /// The homes on the machines that the record does not know.
+    var unrecorded: [Loss] = []
+    /// The machines that could not be asked.
+    var silentMachines: [String] = []
+    /// The number of voting members.
+    var voters: Int = 3
     /// The newest revision that the controller has seen in the cluster.
     var seenRevision: Int64?
+    /// When the cluster last had that revision.
+    var seenTime: Timestamp?
     /// How many keys of the best survivor were changed after a revision.
     var changedKeys: [Int64: Int64] = [:]
 
@@ -48,15 +58,45 @@ struct RecoveryEvidence: Equatable {
         survivors.sorted { ($1.data.term, $1.data.index, $0.name) < ($0.data.term, $0.data.index, $1.name) }
     }
 
+    /// Takes the newest revision from the record of the cluster.
+    mutating func see(_ cluster: EtcdCluster) {
+        // A recovery that failed has given up the cluster ID, but its history is still the last one.
+        let history = cluster.status.clusterID.isEmpty ? cluster.status.history : cluster.history
+        (seenRevision, seenTime) = (history?.highestRevision, history?.seenTime)
+        guard let revision = cluster.status.revision, revision > seenRevision ?? 0 else { return }
+        (seenRevision, seenTime) = (revision, cluster.status.observedTime)
+    }
+
+    /// The survivor with the most changes: the one that raft would elect, or a database that is ahead of it.
+    var fullest: Survivor? {
+        let elected = ranked.first { !$0.data.isLogDamaged }
+        return ranked.filter { $0 == elected || $0.data.isLogDamaged }.max { $0.data.revision < $1.data.revision }
+    }
+
     /// The newest revision that is known to have existed.
-    var newestRevision: Int64 {
-        let stored = backup.flatMap { $0.isFormer ? nil : $0.reach }
-        return max(ranked.first?.data.revision ?? 0, stored ?? 0, seenRevision ?? 0)
+    var newestRevision: Int64 { sightings.map(\.revision).max() ?? 0 }
+
+    /// The revisions that the cluster had, and when.
+    private var sightings: [(revision: Int64, time: Timestamp?)] {
+        var all = [(seenRevision ?? 0, seenTime), (fullest?.data.revision ?? 0, fullest?.time)]
+        if let backup, !backup.isFormer {
+            all.append((backup.reach, backup.reach > backup.revision ? backup.loggedTime : backup.time))
+        }
+        return all
+    }
+
+    /// Whether the survivors have every write that was acknowledged.
+    ///
+    /// Each such write is in the logs of a majority, so one of these logs is left if the lost ones are no majority.
+    private var isComplete: Bool {
+        let logs = survivors.count { !$0.data.isLogDamaged && $0.quarantineTime == nil }
+        return voters - logs <= voters / 2 && fullest?.data.revision == newestRevision && unrecorded.isEmpty
+            && silentMachines.isEmpty
     }
 
     /// The revisions at which `changedKeys` is needed.
     var comparedRevisions: Set<Int64> {
-        guard let best = ranked.first else { return [] }
+        guard let best = fullest else { return [] }
         let all = survivors.map(\.data.revision) + (backup.map { [$0.reach] } ?? [])
         return Set(all.filter { $0 < best.data.revision })
     }
@@ -66,11 +106,14 @@ struct RecoveryEvidence: Equatable {
         let members = ranked.map(choice)
         let usable = members + (backup.map { [choice($0)] } ?? [])
         // The sort is stable, so equal choices stay in the order of raft, and members come before the backup.
+        func distance(_ choice: RecoveryChoice) -> Int64 {
+            choice.isBackup && backup?.isFormer ?? false ? .max : choice.lostRevisions ?? 0
+        }
         let sorted = usable.enumerated().sorted {
-            ($0.element.lostRevisions ?? .max, $0.offset) < ($1.element.lostRevisions ?? .max, $1.offset)
+            (distance($0.element), $0.offset) < (distance($1.element), $1.offset)
         }.map(\.element)
         return sorted
-            + losses.sorted { $0.name < $1.name }.map { loss in
+            + (losses + unrecorded).sorted { $0.name < $1.name }.map { loss in
                 var choice = RecoveryChoice()
                 (choice.name, choice.message) = (loss.name, loss.reason)
                 return choice
@@ -84,13 +127,15 @@ struct RecoveryEvidence: Equatable {
         choice.revision = data.revision
         (choice.raftTerm, choice.raftIndex) = (Int64(clamping: data.term), Int64(clamping: data.index))
         (choice.keys, choice.hashKV, choice.time) = (data.keys, data.hashKV, survivor.time)
-        (choice.lostRevisions, choice.lostKeys) = loss(at: data.revision)
+        stateLoss(of: &choice, at: data.revision)
         let other = ranked.first {
             $0.data.revision == data.revision && $0.data.compactRevision == data.compactRevision
                 && $0.data.hashKV != data.hashKV
         }
         let doubt = other.map { "its data differs from that of \($0.name) at the same revision" }
-        choice.message = [survivor.note, doubt ?? ""].filter { !$0.isEmpty }.joined(separator: "; ")
+        let place = survivor.quarantineTime.map { "in quarantine since \($0.wholeSeconds)" }
+        let damage = data.isLogDamaged ? "only its database is used, because its write-ahead log is damaged" : nil
+        choice.message = [place, damage, doubt].compactMap(\.self).joined(separator: "; ")
         return choice
     }
 
@@ -98,11 +143,12 @@ struct RecoveryEvidence: Equatable {
         var choice = RecoveryChoice()
         (choice.name, choice.isBackup, choice.revision, choice.time) = (backup.name, true, backup.reach, backup.time)
         if backup.isFormer {
+            (choice.loss, choice.seenRevision) = (.unknown, newestRevision)
             choice.message = "it is from before the last recovery of the cluster; later changes are not in it"
             (choice.keys, choice.hashKV) = (backup.keys, backup.hashKV)
             return choice
         }
-        (choice.lostRevisions, choice.lostKeys) = loss(at: backup.reach)
+        stateLoss(of: &choice, at: backup.reach)
         if backup.reach > backup.revision {
             choice.message =
                 "the backup has revision \(backup.revision), and its change log continues to \(backup.reach)"
@@ -112,10 +158,18 @@ struct RecoveryEvidence: Equatable {
         return choice
     }
 
-    /// The loss of data that ends at a revision; the number of keys is nil if no data shows it.
-    private func loss(at revision: Int64) -> (revisions: Int64, keys: Int64?) {
+    /// States the loss of data that ends at a revision; a figure is nil if no data shows it.
+    private func stateLoss(of choice: inout RecoveryChoice, at revision: Int64) {
         let newest = newestRevision
-        guard revision < newest else { return (0, 0) }
-        return (newest - revision, ranked.first?.data.revision == newest ? changedKeys[revision] : nil)
+        choice.seenRevision = newest
+        choice.seenTime = sightings.filter { $0.revision == newest }.compactMap(\.time).max()?.wholeSeconds
+        guard revision < newest else {
+            choice.loss = isComplete ? .exact : .unknown
+            if isComplete { (choice.lostRevisions, choice.lostKeys) = (0, 0) }
+            return
+        }
+        choice.loss = isComplete ? .exact : .atLeast
+        choice.lostRevisions = newest - revision
+        choice.lostKeys = fullest?.data.revision == newest ? changedKeys[revision] : nil
     }
 }

@@ -13,20 +13,14 @@ struct RecoveryWork: Sendable {
     ///
     /// - Returns: What is left of the members.
     /// - Throws: `ChangeRefusal`.
-    func requireLostQuorum() async throws -> [MemberRemains] {
-        let target = try await services.access.target(for: cluster)
-        services.members.refresh(cluster.displayName)
-        let health = await services.health.observe(target, named: cluster.displayName, timeout: .seconds(3))
-        let serving = health.members.filter { !$0.isLearner && $0.isServing }.map(\.name)
-        guard serving.isEmpty else {
-            throw ChangeRefusal(
-                reason: "QuorumServes",
-                description: "a quorum serves (\(serving.joined(separator: ", "))), so nothing is lost; members "
-                    + "without data are replaced while it does")
+    private func requireLostQuorum() async throws -> [MemberRemains] {
+        try await QuorumCheck(services: services, cluster: cluster).requireLostQuorum { member in
+            // Data that cannot be examined now is not known to be damaged.
+            let finding = try? await examine(member)
+            try await services.local.removeStaging(of: cluster)
+            guard case .survivor(let survivor) = finding else { return finding != nil }
+            return survivor.data.isLogDamaged
         }
-        let remains = try await services.local.remains(of: cluster)
-        try MemberRemains.requireLostQuorum(remains, of: cluster.metadata)
-        return remains
     }
 
     /// Checks that a recovery is necessary, and that the disk has enough space for it.
@@ -38,7 +32,7 @@ struct RecoveryWork: Sendable {
     }
 
     /// Compares the data that is left; the members are stopped meanwhile.
-    func survey() async throws -> [RecoveryChoice] {
+    func survey() async throws -> RestoreResult {
         let remains = try await requireLostQuorum()
         try await services.local.stopReachable(cluster)
         try await services.local.removeStaging(of: cluster)
@@ -52,17 +46,27 @@ struct RecoveryWork: Sendable {
                 }
             }
         }
-        evidence.seenRevision = cluster.status.revision
+        evidence.voters = remains.count
+        evidence.silentMachines = await services.local.silentMachines
+        evidence.see(cluster)
         evidence.backup = try await newestBackup()
-        if let best = evidence.ranked.first, let member = cluster.plannedMembers.first(where: { $0.name == best.name })
-        {
+        if !(cluster.status.recovery?.isBegun ?? false) {
+            let found = try await services.local.foundMembers(of: cluster)
+            evidence.unrecorded = UnrecordedMembers(of: cluster, among: found).all.map { member in
+                RecoveryEvidence.Loss(
+                    name: "\(member.machine)/\(member.name)",
+                    reason: "the record does not know this member; its data was not compared: \(member.home.path)")
+            }
+        }
+        if let best = evidence.fullest, let member = cluster.plannedMembers.first(where: { $0.name == best.name }) {
             let revisions = evidence.comparedRevisions.sorted()
             let counts = try await services.local.changedKeys(
                 of: member, in: cluster, after: revisions, through: best.data.revision)
             evidence.changedKeys = Dictionary(uniqueKeysWithValues: zip(revisions, counts))
         }
         try await services.local.removeStaging(of: cluster)
-        return evidence.choices
+        let damaged = remains.filter { $0.isInPlace && !$0.canReturn }.map(\.name)
+        return RestoreResult(choices: evidence.choices, damagedMembers: damaged)
     }
 
     /// Makes a snapshot of the approved member's data, from which the new members are created.
@@ -74,7 +78,8 @@ struct RecoveryWork: Sendable {
         }
         report(0, "applying the write-ahead log to a copy of the data of \(choice.name), and making a snapshot")
         try await services.local.removeStaging(of: cluster)
-        let (snapshot, version) = try await services.local.extract(member, of: cluster)
+        let (snapshot, bumped, version) = try await services.local.extract(
+            member, of: cluster, bumpedBy: cluster.spec.restore?.revisionBump ?? 0)
         let content = snapshot.content
         guard content.revision == choice.revision, content.hashKV == choice.hashKV else {
             throw RestoreFailure(
@@ -83,7 +88,7 @@ struct RecoveryWork: Sendable {
                     + "\(choice.revision ?? 0) and HashKV \(choice.hashKV ?? 0) were approved",
                 .over)
         }
-        return RestoreResult(seed: (snapshot, version))
+        return RestoreResult(replayed: bumped, seed: (snapshot, version))
     }
 
     // MARK: Evidence
@@ -100,9 +105,11 @@ struct RecoveryWork: Sendable {
         }
         do {
             let data = try await services.local.survey(member, of: cluster)
-            let note = remains.quarantineTime.map { "in quarantine since \($0.wholeSeconds)" } ?? ""
             return .survivor(
-                RecoveryEvidence.Survivor(name: remains.name, data: data, time: remains.lastWrite, note: note))
+                RecoveryEvidence.Survivor(
+                    name: remains.name, data: data, time: remains.lastWrite, quarantineTime: remains.quarantineTime))
+        } catch NodeError.dataLost {
+            return loss("its data is missing")
         } catch let error as NodeError {
             guard case .replayFailed(_, let reason, _) = error else { throw error }
             // Other reasons, such as a full disk, say nothing about the data.
@@ -130,6 +137,6 @@ struct RecoveryWork: Sendable {
         return RecoveryEvidence.StoredBackup(
             name: good.metadata.name, revision: revision, keys: good.status.keys, hashKV: good.status.hashKV,
             logged: DrillRunner.logged(behind: good, cluster), time: good.status.completionTime,
-            isFormer: good.status.incarnation != incarnations.first)
+            loggedTime: cluster.status.backup?.log?.time, isFormer: good.status.incarnation != incarnations.first)
     }
 }

@@ -79,21 +79,29 @@ extension LocalProvider {
             guard let size = try await reach(origin.name, { try await stagedSize(of: uid, on: $0) }) ?? nil, size > 0
             else { continue }
             try await host.removeStaged(for: uid)
-            var (position, digest): (Int64, SHA256) = (0, SHA256())
-            while position < size {
-                let piece = try await origin.staged(for: uid, from: position, limit: Self.pieceSize).bytes
-                guard !piece.isEmpty else {
-                    throw ArchiveError(.stalled, "the snapshot", "it was removed while it was sent to \(host.name)")
-                }
-                position = try await host.receive(piece, at: position, for: uid)
-                digest.update(piece)
-            }
+            let digest = try await send(stagedOf: uid, size: size, from: origin, to: host)
             let file = SnapshotSource.SentFile(
-                name: "the snapshot from \(origin.name)", sha256: Hex.encode(digest.finalize()),
+                name: "the snapshot from \(origin.name)", sha256: digest,
                 etcdVersion: cluster.plannedMembers.first?.settings?.version ?? "", revisionBump: 0)
             _ = try await host.stage(.sent(file), for: uid) { _, _ in }
             return
         }
+    }
+
+    /// Sends the staged snapshot of one machine to a machine, as a client sends a file; returns its SHA-256.
+    func send(
+        stagedOf uid: String, size: Int64, from origin: any MemberHost, to host: any MemberHost
+    ) async throws -> String {
+        var (position, digest): (Int64, SHA256) = (0, SHA256())
+        while position < size {
+            let piece = try await origin.staged(for: uid, from: position, limit: Self.pieceSize).bytes
+            guard !piece.isEmpty else {
+                throw ArchiveError(.stalled, "the snapshot", "it was removed while it was sent to \(host.name)")
+            }
+            position = try await host.receive(piece, at: position, for: uid)
+            digest.update(piece)
+        }
+        return Hex.encode(digest.finalize())
     }
 
     /// The size of the staged snapshot on a machine; 0 if there is none, nil if its agent is of an earlier version.

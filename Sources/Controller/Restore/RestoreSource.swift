@@ -60,7 +60,7 @@ struct RestoreSource {
         from listing: BackupListing, _ wish: ClusterRestore, _ place: String
     ) throws(RestoreFailure) -> BackupManifest {
         var named = wish.backup.map { name in listing.backups.filter { $0.name == name } } ?? listing.backups
-        // A history that nobody accepted is restored only if it is named, or if there is no other.
+        // A history that no user accepted is restored only if it is named, or if there is no other.
         let accepted = named.filter { !$0.cluster.incarnation.hasSuffix(EtcdCluster.unacceptedSuffix) }
         if !accepted.isEmpty { named = accepted }
         guard let newest = named.max(by: { $0.isEarlier(than: $1) }) else {

@@ -18,6 +18,8 @@ struct RestoreResult: Sendable {
     var clusterID: UInt64?
     /// The data that is left of a cluster without quorum, after it was compared.
     var choices: [RecoveryChoice] = []
+    /// The members of that cluster that have data, but cannot serve with it.
+    var damagedMembers: [String] = []
 }
 
 /// The work of each phase of a restore; it can be repeated from the start at any time.

@@ -11,7 +11,7 @@ public struct ClusterHistoryStatus: Structure {
     /// When a user last accepted a lower revision.
     public var acceptedTime: Timestamp?
 
-    /// Whether the revision went back, and nobody has accepted that yet.
+    /// Whether the revision went back, and no user has accepted that yet.
     public var wentBack: Bool { lowerRevision != nil }
 
     /// Creates an empty status.
@@ -30,8 +30,9 @@ public struct ClusterHistoryStatus: Structure {
 }
 
 extension EtcdCluster {
-    /// The annotation that accepts a lower revision; its value is the `status.history.highestRevision` that is given
-    /// up. The controller removes it.
+    /// The annotation that accepts a lower revision.
+    ///
+    /// Its value is the `status.history.highestRevision` that is given up. The controller removes it.
     public static let acceptedLoss: String = "lodestone.dev/accept-loss-of-revision"
 
     /// The end of the incarnation whose backups were made after the revision went back, and before a user accepted that.
@@ -42,7 +43,7 @@ extension EtcdCluster {
 
     /// The incarnation to which new backups belong.
     ///
-    /// Backups of a history that nobody has accepted are stored apart. They neither replace the earlier ones in retention
+    /// Backups of a history that no user has accepted are stored apart. They neither replace the earlier ones in retention
     /// nor count as the latest.
     public var backupIncarnation: String {
         let isApart = history?.wentBack ?? false

@@ -78,7 +78,9 @@ public struct RecoveryChoice: Structure {
     public var hashKV: Int64?
     /// What is known about the loss; nil if the data cannot be used.
     public var loss: Loss?
-    /// When the newest known revision was seen.
+    /// The newest revision that the cluster is known to have had.
+    public var seenRevision: Int64?
+    /// When that revision was seen.
     public var seenTime: Timestamp?
     /// How many revisions this choice loses, compared with the newest data that is known; nil if that is unknown.
     public var lostRevisions: Int64?
@@ -96,7 +98,7 @@ public struct RecoveryChoice: Structure {
     public func revisionBump(wish: Int64?) -> Int64? {
         RevisionRaise(
             mayBeBehind: loss != .exact || lostRevisions != 0, keepsEndpoints: true, isKubernetes: false,
-            knownGap: lostRevisions ?? 0, wish: wish
+            knownGap: (seenRevision ?? 0) - (revision ?? 0), wish: wish
         ).amount
     }
 
@@ -113,7 +115,8 @@ public struct RecoveryChoice: Structure {
         Field("keys", \.keys, "The number of keys."),
         Field("hashKV", \.hashKV, "The HashKV at the revision."),
         Field("loss", \.loss, "What is known about the loss: Exact, AtLeast or Unknown."),
-        Field("seenTime", \.seenTime, "When the newest known revision was seen."),
+        Field("seenRevision", \.seenRevision, "The newest revision that the cluster is known to have had."),
+        Field("seenTime", \.seenTime, "When that revision was seen."),
         Field(
             "lostRevisions", \.lostRevisions,
             "How many revisions this choice loses, compared with the newest data that is known."),

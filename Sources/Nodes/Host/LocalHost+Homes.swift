@@ -57,8 +57,7 @@ extension LocalHost {
     private static func measured(_ entry: Quarantine.Entry) throws -> Quarantine.Entry {
         var entry = entry
         entry.size = Int64(try LocalFiles.treeSize(entry.path))
-        let directory = try MemberDirectory(entry.path)
-        if directory.holdsData { entry.lastWrite = directory.lastWrite }
+        entry.lastWrite = try MemberDirectory(entry.path).lastWrite
         return entry
     }
 

@@ -8,9 +8,11 @@ extension LocalHost {
     public func survey(_ member: MemberIdentity, in entry: String?, version: String) async throws -> SurvivingData {
         let (database, log) = try await replay(member, in: entry, version: version)
         let summary = try await database.summary()
-        return SurvivingData(
-            term: log.term, index: log.index, revision: summary.revision, compactRevision: summary.compactRevision,
-            keys: Int64(summary.liveKeys), hashKV: Int64(summary.hash.hash))
+        var data = SurvivingData(
+            term: log?.term ?? 0, index: log?.index ?? 0, revision: summary.revision,
+            compactRevision: summary.compactRevision, keys: Int64(summary.liveKeys), hashKV: Int64(summary.hash.hash))
+        data.isLogDamaged = log == nil
+        return data
     }
 
     /// How many keys of surveyed data were changed after each of several revisions.
@@ -37,11 +39,12 @@ extension LocalHost {
         "\(staging(of: member.clusterUID))/replay-\(member.member)"
     }
 
+    /// Applies the log to a copy of the data; if the log cannot be used, it is nil and the copy has only the database.
     private func replay(
         _ member: MemberIdentity, in entry: String?, version: String
-    ) async throws -> (database: SurvivingDatabase, log: WriteAheadLog) {
+    ) async throws -> (database: SurvivingDatabase, log: WriteAheadLog?) {
         let source = try data(of: member, in: entry)
-        guard source.holdsData else { throw NodeError.dataLost(directory: source.path, member: member) }
+        guard source.lastWrite != nil else { throw NodeError.dataLost(directory: source.path, member: member) }
         let binary = try await binaries.find(version)
         try WorkDirectory(staging(of: member.clusterUID)).make()
         let ports = try allocatePorts(2)
@@ -56,14 +59,28 @@ extension LocalHost {
             try await replay.makeCopy()
             var database = SurvivingDatabase(
                 of: member.member, at: replay.database, logFiles: replay.logFiles, etcdVersion: binary.version)
-            let log = try await database.commitLog()
-            let endpoint = try Endpoint(url: urls[0])
-            database.revision = try await replay.run { await self.revision(at: endpoint) }
-            return (database, log)
+            do {
+                let log = try await database.commitLog()
+                let endpoint = try Endpoint(url: urls[0])
+                database.revision = try await replay.run { await self.revision(at: endpoint) }
+                return (database, log)
+            } catch  where Self.mayBeCausedByLog(error) {
+                // etcd may have changed the copy. The caller verifies the database.
+                try await replay.makeCopy()
+                return (database, nil)
+            }
         } catch {
             try? await replay.removeCopy()  // `removeStaged` removes it at the latest.
             throw error
         }
+    }
+
+    private static func mayBeCausedByLog(_ error: any Error) -> Bool {
+        guard case NodeError.replayFailed(_, let reason, _) = error else {
+            return (error as? ArchiveError)?.code == .damaged
+        }
+        // etcd also reports a damaged database if the raft snapshot beside it is missing.
+        return [.logCorrupt, .databaseCorrupt, .panicked, .unexplained].contains(reason)
     }
 
     /// The home of a member, or the one that was moved to quarantine under the name `entry`.

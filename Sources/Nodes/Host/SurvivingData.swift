@@ -12,6 +12,8 @@ public struct SurvivingData: Sendable, Equatable {
     public var keys: Int64
     /// The HashKV of all keys at the last revision.
     public var hashKV: Int64
+    /// Whether the write-ahead log is damaged or missing, so that the figures are those of the database alone.
+    public var isLogDamaged: Bool = false
 
     /// Describes data.
     public init(

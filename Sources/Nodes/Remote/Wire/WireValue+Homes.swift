@@ -86,6 +86,10 @@ extension SurvivingData: WireRecord {
         try fields("compactRevision", &compactRevision)
         try fields("keys", &keys)
         try fields("hashKV", &hashKV)
+        // Agents of earlier versions do not send it.
+        var damage: Bool? = isLogDamaged
+        try fields("isLogDamaged", &damage)
+        isLogDamaged = damage ?? false
     }
 }
 
