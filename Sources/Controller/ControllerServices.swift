@@ -14,6 +14,7 @@ public struct ControllerServices: Sendable {
 
     let store: RecordStore
     let access: ClusterAccess
+    let connections: ClusterConnections
     let secretUsers: SecretUsers
     let members: MemberFinder
     let health: HealthObserver
@@ -65,6 +66,7 @@ public struct ControllerServices: Sendable {
         self.store = store
         secretUsers = SecretUsers()
         access = ClusterAccess(store: store, secretUsers: secretUsers, local: local)
+        connections = ClusterConnections(access)
         members = MemberFinder(engine: engine)
         health = HealthObserver(finder: members)
         consistency = ConsistencyObserver(finder: members)

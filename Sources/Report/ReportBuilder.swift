@@ -29,7 +29,8 @@ public struct ReportBuilder: Sendable {
         report.time = now.wholeSeconds
         report.clusters = clusters.map { cluster in
             let name = "\(cluster.metadata.namespace)/\(cluster.metadata.name)"
-            return self.report(cluster, inspections[name] ?? [], backups[name] ?? [])
+            let plain = self.report(cluster, inspections[name] ?? [], backups[name] ?? [])
+            return StandbyReport.correct(plain, of: cluster, migrations, at: now)
         }
         .sorted { left, right in
             (left.state.rank, left.namespace, left.name) < (right.state.rank, right.namespace, right.name)

@@ -264,6 +264,13 @@ struct MigrationPlanTests {
         }
         #expect(next(standby, facts()) == .wait("following the source as a standby"))
         #expect(next(standby, facts { $0.progress?.failure = "no answer" }) == .wait("no answer"))
+        let late = facts { $0.progress?.lag = .seconds(11) }
+        #expect(next(standby, late) == .advance(.replaying))
+        var behind = standby
+        behind.status.phase = .replaying
+        #expect(next(behind, late) == .wait("3 revisions behind the source"))
+        #expect(next(behind, facts { $0.progress?.failure = "no answer" }) == .wait("no answer"))
+        #expect(next(behind, facts()) == .advance(.ready))
     }
 
     @Test(

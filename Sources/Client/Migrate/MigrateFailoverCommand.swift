@@ -38,11 +38,13 @@ struct MigrateFailoverCommand: Command {
             }
             guard isSure else {
                 // The recorded changes are applied before the destination opens.
-                let kept = max(status.applied ?? 0, status.recorded ?? 0)
-                let seen = max(kept, status.sourceRevision ?? 0)
+                let loss = FailoverLoss(status, keeping: status.keptRevision)
+                let former = status.recordedElsewhere.map {
+                    "; a former leader has the changes up to revision \($0), which are kept only if it answers"
+                }
                 throw CommandFailure(
-                    "\(record.spec.destinationRef.name) will have revision \(kept), the source had at least \(seen): "
-                        + "\(seen - kept) or more revisions would be lost; use --yes to continue")
+                    "\(record.spec.destinationRef.name) will have revision \(loss.kept); \(loss.text("would be lost"))"
+                        + "\(former ?? ""); use --yes to continue")
             }
             record.spec.goal = .failedOver
         }

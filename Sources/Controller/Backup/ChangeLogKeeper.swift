@@ -197,7 +197,9 @@ struct ChangeLogKeeper {
         let (services, cluster, place) = (services, cluster, services.archives.resolved(policy.storage))
         let id = ClusterIncarnation(
             namespace: cluster.metadata.namespace, name: cluster.metadata.name, incarnation: cluster.status.incarnation)
-        await services.logs.start(Self.job, for: cluster) { [options] handle in
+        let record = {
+            @Sendable [options] (report: @escaping @Sendable (ChangeLogRecorder.Progress) -> Void) -> Int64 in
+            let cluster = try await services.store.get(EtcdCluster.self, named: id.name, in: id.namespace)
             let open = { @Sendable () async throws -> ChangeLog in
                 let keys = try await BackupKeys(store: services.store).keyring(
                     policy.encryption, in: cluster.metadata.namespace)
@@ -223,8 +225,14 @@ struct ChangeLogKeeper {
             let after = known.map { LogSegmentName.reach(segments, from: $0) } ?? present
             let recorder = ChangeLogRecorder(
                 changes, of: members.endpoints, clusterID: members.clusterID, options: options, reopen: open)
-            try await recorder.run(after: after) { handle.report($0) }
+            try await recorder.run(after: after) { report($0) }
             return after
+        }
+        await services.logs.start(Self.job, for: cluster) { handle in
+            // For new connections the job ends, and the next pass continues the log.
+            try await services.connections.holdOnce([id.name], in: id.namespace) {
+                try await record { handle.report($0) }
+            } ?? 0
         }
         guard !isBroken else { return }
         log.gapTime = nil

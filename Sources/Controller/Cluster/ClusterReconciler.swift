@@ -20,6 +20,7 @@ public struct ClusterReconciler: Reconciler {
     /// Takes the cluster one step towards its spec and writes the observed state into the status.
     public func reconcile(_ cluster: inout EtcdCluster) async throws -> Outcome {
         if cluster.metadata.deletionTimestamp != nil { return try await finalize(&cluster) }
+        await services.connections.review(RecordID(of: cluster))
         // The record keeps its spec; only this pass sees the TLS that other machines need.
         let declared = cluster.spec.tls
         cluster.spec.tls = cluster.appliedTLS

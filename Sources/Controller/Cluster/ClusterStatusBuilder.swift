@@ -174,7 +174,7 @@ struct ClusterStatusBuilder {
         case .pending where cluster.spec.paused, .creating where cluster.spec.paused:
             return Condition(
                 .ready, .false, reason: "Paused", message: "members are not started while spec.paused is true")
-        case .pending, .creating, .restoring:
+        case .pending, .creating, .restoring, .standby:
             return Condition(
                 .ready, .false, reason: "Creating", message: processTrouble(cluster) ?? Judgement.startingMessage)
         case .unknown: return Condition(.ready, .unknown, reason: unknownReason, message: message)

@@ -15,18 +15,28 @@ enum MigrationConditions {
     /// The conditions that follow from the status.
     static func conditions(of migration: EtcdMigration, failure: String? = nil) -> [Condition] {
         let status = migration.status
+        let synced = synced(migration, failure)
         return [
-            ready(migration), synced(migration, failure), proven(status), frozen(migration),
+            ready(migration, synced, failure), synced, proven(status), frozen(migration),
             MigrationRefill.condition(status),
         ].compactMap { $0 }
     }
 
-    private static func ready(_ migration: EtcdMigration) -> Condition? {
+    private static func ready(_ migration: EtcdMigration, _ synced: Condition, _ failure: String?) -> Condition? {
         let status = migration.status
+        let isStandby = migration.spec.cutover.mode == .never && status.failures == 0
+        if isStandby, [.replaying, .ready].contains(status.phase), let failure {
+            return Condition(.ready, .false, reason: "NotFollowing", message: failure)
+        }
         switch status.phase {
         case .completed: return Condition(.ready, .true, reason: "Completed", message: status.message)
-        case .ready where migration.spec.cutover.mode == .never:
-            return Condition(.ready, .true, reason: "Standby", message: status.message)
+        case .ready where isStandby:
+            if let proof = status.proof, proof.verdict == .different, !migration.spec.accepts(proof) {
+                return Condition(.ready, .false, reason: "EndsDiffer", message: proof.message)
+            }
+            return synced.status == .true
+                ? Condition(.ready, .true, reason: "Standby", message: status.message)
+                : Condition(.ready, synced.status, reason: synced.reason, message: synced.message)
         case .failed, .cancelled, .rolledBack:
             return Condition(.ready, .false, reason: status.phase.rawValue, message: status.message)
         default:
@@ -64,15 +74,25 @@ enum MigrationConditions {
         if let ready = status.conditions[.ready], status.failures > 0, ready.reason == "SourceHistoryChanged" {
             return Condition(.synced, .false, reason: ready.reason, message: ready.message)
         }
-        guard let lag = status.lagRevisions, status.failures == 0,
-            [.replaying, .ready, .cutOver].contains(status.phase)
-        else {
+        guard [.replaying, .ready, .cutOver].contains(status.phase) else {
             return Condition(.synced, .unknown, reason: "NotFollowing", message: "the destination does not follow yet")
+        }
+        guard let lag = status.lagRevisions, status.failures == 0 else {
+            let least = status.applied.map { (status.sourceRevision ?? 0) - $0 } ?? 0
+            guard least > 0, status.failures > 0 || failure != nil else {
+                return Condition(
+                    .synced, .unknown, reason: "NotFollowing",
+                    message: failure ?? "the destination does not follow now, so its lag is unknown")
+            }
+            let time = status.sourceTime.map { ", seen at \($0)" } ?? ""
+            return Condition(
+                .synced, .false, reason: "Behind",
+                message: "at least \(least) revisions behind\(time): \(failure ?? status.message)")
         }
         if lag > 0, let time = status.lag, time > longestLag {
             return Condition(
                 .synced, .false, reason: "Behind",
-                message: "\(lag) revisions behind for more than \(longestLag.goText)")
+                message: "\(lag) revisions behind for more than \(longestLag.goText)\(failure.map { ": \($0)" } ?? "")")
         }
         guard lag <= migration.spec.cutover.maxLag else {
             return Condition(.synced, .false, reason: "Behind", message: "\(lag) revisions behind")

@@ -13,6 +13,10 @@ struct MigrationProgress: Sendable, Equatable {
     var applied: Int64 = 0
     /// The source's newest revision.
     var sourceRevision: Int64 = 0
+    /// Whether the replication reads that revision from the source now.
+    var hearsSource: Bool = false
+    /// Whether the destination's database has reached its quota.
+    var isFull: Bool = false
     /// How long ago the source made the oldest change that the destination lacks.
     var lag: Duration?
     /// The number of revisions or keys per second.
@@ -135,6 +139,16 @@ enum MigrationResult: Sendable, Equatable {
 
 /// Everything on which the next step of a migration depends.
 struct MigrationFacts: Equatable {
+    /// A revision of the source, and when its members last served at it; nil if they do not serve now.
+    struct Observation: Equatable {
+        var revision: Int64
+        var time: Timestamp?
+    }
+
+    /// What the health inspection has last seen of the source.
+    var observedSource: Observation?
+    /// Whether other controllers share the records, and may have recorded changes.
+    var hasOtherControllers: Bool = false
     /// The state of the destination's filling; nil if the destination has no record, or is not filled by this
     /// migration.
     var restore: ClusterRestoreStatus?

@@ -40,6 +40,14 @@ struct MigrationJobs {
         isOpen = facts.restore?.isOpen ?? false
         let source = try await source()
         (facts.isSourceLeaving, facts.isSourceGone) = (source?.metadata.deletionTimestamp != nil, source == nil)
+        // The index of a v2 store is no revision.
+        if let seen = source?.status, seen.clusterID == migration.status.sourceClusterID,
+            migration.spec.method != .v2ToV3, let revision = seen.revision, let time = seen.observedTime
+        {
+            facts.observedSource = MigrationFacts.Observation(
+                revision: revision, time: seen.readyMembers > 0 ? time : nil)
+        }
+        facts.hasOtherControllers = services.store.standing != nil
         facts.progress = services.migrationBoard.progress(of: migration.metadata.uid)
         facts.check = await state(of: .check)
         facts.recording = await state(of: .record)
@@ -93,21 +101,29 @@ struct MigrationJobs {
         // Replications of many standbys must not keep a freeze from being lifted.
         let isLasting = [.follow, .record, .keepLeases, .lateWrites].contains(name)
         await services.migrations.start(key(name), for: migration, needing: isLasting ? "replication" : "") { _ in
-            switch name {
-            case .check: try await work.check()
-            case .record: try await work.record()
-            case .follow: try await work.follow()
-            case .applyRecorded: try await work.applyRecorded()
-            case .keepLeases: try await work.keepLeases()
-            case .prove: .proof(try await work.prove())
-            case .freeze: try await work.freeze()
-            case .cutOver: try await work.cutOver()
-            case .lateWrites: try await work.findLateWrites()
-            case .remove: try await work.remove()
-            case .tidy: try await work.tidy()
-            case .thaw: try await work.thaw()
-            case .checkFreeze: try await work.checkFreeze()
-            }
+            guard isLasting else { return try await Self.run(name, work) }
+            let (spec, namespace) = (work.migration.spec, work.migration.metadata.namespace)
+            // The recording runs while the destination is created.
+            let clusters = [spec.sourceRef.name] + (name == .record ? [] : [spec.destinationRef.name])
+            return try await work.services.connections.hold(clusters, in: namespace) { try await Self.run(name, work) }
+        }
+    }
+
+    private static func run(_ name: Name, _ work: MigrationWork) async throws -> MigrationResult {
+        switch name {
+        case .check: try await work.check()
+        case .record: try await work.record()
+        case .follow: try await work.follow()
+        case .applyRecorded: try await work.applyRecorded()
+        case .keepLeases: try await work.keepLeases()
+        case .prove: .proof(try await work.prove())
+        case .freeze: try await work.freeze()
+        case .cutOver: try await work.cutOver()
+        case .lateWrites: try await work.findLateWrites()
+        case .remove: try await work.remove()
+        case .tidy: try await work.tidy()
+        case .thaw: try await work.thaw()
+        case .checkFreeze: try await work.checkFreeze()
         }
     }
 

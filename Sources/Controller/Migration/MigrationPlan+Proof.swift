@@ -10,7 +10,9 @@ extension MigrationPlan {
         _ proof: MigrationProof, _ spec: EtcdMigrationSpec, _ status: EtcdMigrationStatus, at now: Timestamp
     ) -> Bool {
         guard let time = proof.time else { return true }
-        if proof.verdict == .unknown { return now - time > .seconds(10) }
+        // A destination that had to free its space waits for the source's next compaction, and hashes are costly.
+        let waitsForCompaction = spec.cutover.mode == .never && proof.differences.contains { $0.code == "Compaction" }
+        if proof.verdict == .unknown { return now - time > (waitsForCompaction ? .seconds(60) : .seconds(10)) }
         // The interval is that of a standby. A repaired difference must not block the cut-over for days.
         let isBlocking = proof.verdict == .different && !allows(proof, spec) && spec.cutover.mode != .never
         return now - time > (isBlocking ? min(longestBlock, spec.verification.interval) : spec.verification.interval)

@@ -203,8 +203,7 @@ enum MigrationPlan {
         if spec.goal == .failedOver { return failingOver(migration, facts) }
         if let step = engine(facts) { return step }
         guard let progress = facts.progress, progress.isFollowing else { return .wait("the replication is starting") }
-        // A standby that cannot follow must not look like a healthy one.
-        if spec.cutover.mode == .never, status.phase == .ready, let failure = progress.failure { return .wait(failure) }
+        if spec.cutover.mode == .never, let step = stuck(status, progress) { return step }
         switch facts.proof {
         case .done(.proof(let proof)): return .take(proof)
         case .failed(let failure): return .retry(failure)
@@ -223,6 +222,14 @@ enum MigrationPlan {
         }
         guard status.phase == .ready else { return .advance(.ready) }
         return cutover(migration, at: now)
+    }
+
+    /// The step of a standby that cannot follow, which must not look like a healthy one; nil if it follows.
+    private static func stuck(_ status: EtcdMigrationStatus, _ progress: MigrationProgress) -> Step? {
+        let isLate = progress.lag ?? .zero > MigrationConditions.longestLag
+        if status.phase == .ready, isLate || progress.lastingFailure != nil { return .advance(.replaying) }
+        return (progress.failure ?? (isLate ? "\(progress.lagRevisions) revisions behind the source" : nil)).map(
+            Step.wait)
     }
 
     private static func cutover(_ migration: EtcdMigration, at now: Timestamp) -> Step {

@@ -12,6 +12,7 @@ extension MigrationProgress {
         lag = progress.lag
         rate = Int64(progress.ratePerSecond)
         failure = progress.failure
+        (hearsSource, isFull) = (progress.hearsSource, progress.isFull)
     }
 
     /// The progress of a copying replication.
@@ -24,6 +25,7 @@ extension MigrationProgress {
         rate = Int64(progress.ratePerSecond)
         keys = progress.phase == .tail ? nil : Int64(progress.keysCopied)
         failure = progress.waiting?.description
+        hearsSource = failure == nil
     }
 }
 

@@ -25,7 +25,7 @@ extension MigrationReconciler {
         guard migration.metadata.finalizers.contains(Self.finalizer) else { return .settled }
         var jobs = MigrationJobs(services: services, migration: migration)
         let facts = try await jobs.facts()
-        if facts.isSourceServing { migration.status.recorded = nil }
+        if facts.isSourceServing { (migration.status.recorded, migration.status.recordedElsewhere) = (nil, nil) }
         // A destination that has not started to serve yet would mistake the deletion for the end of the migration.
         if [.completed, .rolledBack].contains(migration.status.phase), facts.restore?.isOpen ?? false,
             facts.restore?.phase == .opening

@@ -5,10 +5,10 @@ import Model
 extension MigrationReconciler {
     /// The message of a migration whose destination serves without the source.
     func failoverMessage(_ migration: EtcdMigration) -> String {
-        let (applied, seen) = (migration.status.applied ?? 0, migration.status.sourceRevision ?? 0)
+        let loss = FailoverLoss(migration.status, keeping: migration.status.applied ?? 0)
         return
-            "failed over to \(migration.spec.destinationRef.name) at revision \(applied); the last known revision of "
-            + "the source is \(seen), so \(max(0, seen - applied)) revisions are missing\(keptChanges(of: migration))"
+            "failed over to \(migration.spec.destinationRef.name) at revision \(loss.kept); "
+            + loss.text(loss.seen > loss.kept ? "are missing" : "may be missing") + keptChanges(of: migration)
     }
 
     /// The end of the message of a migration whose recorded changes are kept; empty if they are not needed.
@@ -40,7 +40,7 @@ extension MigrationReconciler {
         guard migration.status.phase != .completed, let source = try? await work.ends.source(),
             let revision = try? await work.revision(of: source)
         else { return false }
-        return revision >= migration.status.recorded ?? 0
+        return revision >= migration.status.lastRecorded
     }
 
     /// Stores that the source, which answers again after a failover, is about to be frozen.
@@ -66,13 +66,16 @@ extension EtcdMigrationStatus {
     /// A failover is recognized by the missing revision of a cut-over, because a manifest that is applied again resets
     /// the goal.
     var hasFailedOver: Bool { phase == .completed && frozenRevision == nil }
+
+    /// The last revision that any controller has recorded.
+    var lastRecorded: Int64 { max(recorded ?? 0, recordedElsewhere ?? 0) }
 }
 
 extension EtcdMigration {
     /// The number of recorded changes that the destination does not have; they may exist nowhere else.
     var unappliedChanges: Int64 {
         guard status.frozenRevision == nil else { return 0 }
-        return max(0, (status.recorded ?? 0) - (status.applied ?? 0))
+        return max(0, status.lastRecorded - (status.applied ?? 0))
     }
 
     /// Stores which generation of the spec is carried out.

@@ -38,7 +38,7 @@ public struct MigrationReconciler: Reconciler {
         } else if migration.status.destinationUID.isEmpty {
             migration.status.destinationUID = facts.destinationUID ?? ""
         }
-        show(facts, in: &migration)
+        MigrationFigures.update(&migration.status, by: facts, at: now)
         if MigrationRefill.isStable(migration.status, at: now) { migration.status.refills = 0 }
         let step = MigrationPlan.next(migration, facts, at: now)
         let outcome = try await take(step, &migration, jobs, facts, at: now)
@@ -56,6 +56,7 @@ public struct MigrationReconciler: Reconciler {
             (new[keyPath: keyPath], old[keyPath: keyPath]) = (nil, nil)
         }
         (new.lag, old.lag, new.message, old.message) = (nil, nil, "", "")
+        (new.sourceTime, old.sourceTime) = (nil, nil)
         (new.conditions, old.conditions) = ([], [])
         let judgements = zip(object.status.conditions, base.status.conditions)
         return new == old && object.status.conditions.count == base.status.conditions.count
@@ -205,7 +206,7 @@ public struct MigrationReconciler: Reconciler {
             _ = await services.migrations.forget(migration)
             var hasChanges = facts.isSourceServing
             if !hasChanges, migration.unappliedChanges > 0 { hasChanges = await sourceHasChanges(migration) }
-            if hasChanges { migration.status.recorded = nil }
+            if hasChanges { (migration.status.recorded, migration.status.recordedElsewhere) = (nil, nil) }
             return end(&migration, phase, message + keptChanges(of: migration), at: now)
         case .rest:
             for job in [facts.lateWrites, facts.freeze] { warn(ofFailed: job, migration) }
@@ -292,6 +293,10 @@ public struct MigrationReconciler: Reconciler {
     ) async -> Outcome {
         await jobs.forgetFailures()
         migration.count(failure)
+        // A standby that cannot follow is not ready.
+        if migration.spec.cutover.mode == .never, migration.status.phase == .ready, migration.spec.method != .snapshot {
+            migration.status.phase = .replaying
+        }
         let isNews = migration.status.conditions[.ready]?.reason != failure.reason
         migration.status.message = failure.description
         migration.status.conditions.set(
@@ -305,35 +310,5 @@ public struct MigrationReconciler: Reconciler {
 
     static func source(of migration: EtcdMigration) -> RecordID {
         RecordID(EtcdCluster.kind, namespace: migration.metadata.namespace, name: migration.spec.sourceRef.name)
-    }
-
-    private func show(_ facts: MigrationFacts, in migration: inout EtcdMigration) {
-        guard !migration.status.phase.isOver else { return }
-        if case .done(.applied(let revision)) = facts.recovery { migration.status.applied = revision }
-        if migration.status.phase == .seeding, let restore = facts.restore {
-            migration.status.progress = restore.progress
-        }
-        guard let progress = facts.progress else { return }
-        if let after = progress.recordedAfter, migration.status.recordedAfter == nil {
-            migration.status.recordedAfter = after
-        }
-        let known = max(progress.sourceRevision, progress.recorded ?? 0, migration.status.sourceRevision ?? 0)
-        migration.status.sourceRevision = known
-        if let recorded = progress.recorded, migration.status.phase != .seeding { migration.status.recorded = recorded }
-        guard progress.isFollowing || progress.keys != nil else {
-            // Without the source, the recorded changes are still applied.
-            guard progress.applied > 0 else { return }
-            migration.status.applied = progress.applied
-            migration.status.lagRevisions = max(0, known - progress.applied)
-            return
-        }
-        migration.status.progress = progress.isFollowing ? 100 : Int64(100 * progress.part)
-        migration.status.keys = progress.keys
-        migration.status.rate = progress.rate
-        guard progress.isFollowing else { return }
-        migration.status.failures = 0
-        migration.status.applied = progress.applied
-        migration.status.lagRevisions = progress.lagRevisions
-        migration.status.lag = progress.lag?.wholeMilliseconds
     }
 }

@@ -43,6 +43,8 @@ extension MigrationProgress {
         applied = Int64(clamping: progress.applied)
         sourceRevision = Int64(clamping: progress.sourceIndex)
         lag = progress.lag
+        failure = progress.waiting?.description
+        hearsSource = failure == nil
         keys = progress.phase == .tail ? nil : Int64(progress.keysCopied)
     }
 }

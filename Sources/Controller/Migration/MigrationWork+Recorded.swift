@@ -15,9 +15,11 @@ extension MigrationWork {
         let destination = try await ends.destination()
         let roomy = destination.largeRequestEndpoints(services.engine)
         defer { roomy.close() }
-        progress.applied = try await RecordedReplay(
-            to: roomy, spool: spool, isSourceLost: migration.spec.goal == .failedOver
-        ).run()
+        let isLost = migration.spec.goal == .failedOver
+        var options = ExactReplication.Options()
+        options.space = ExactReplication.Space(patience: isLost ? .seconds(3) : nil)
+        progress.applied = try await RecordedReplay(to: roomy, spool: spool, isSourceLost: isLost, options: options)
+            .run()
         // The note stays after this job, until the replication runs again.
         board.note(progress, of: uid)
         return .applied(progress.applied)

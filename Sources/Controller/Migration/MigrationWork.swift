@@ -31,6 +31,7 @@ struct MigrationWork: Sendable {
         try await SourceRecorder(source.endpoints, into: try await spool(), known: known).run { progress in
             var recorded = MigrationProgress()
             recorded.sourceRevision = progress.sourceRevision
+            recorded.hearsSource = progress.failure == nil
             recorded.recordedAfter = progress.isSynced ? progress.base : nil
             board.note(recorded, of: uid)
         }
@@ -39,31 +40,20 @@ struct MigrationWork: Sendable {
 
     /// Keeps the destination up to date with the source.
     func follow() async throws -> MigrationResult {
-        let source: MigrationEnd
-        do {
-            source = try await ends.source()
-        } catch  where migration.spec.method == .exact {
-            try Task.checkCancellation()
-            // The recorded changes do not need the source. Its failure is the one to report.
-            _ = try? await applyRecorded()
-            throw error
+        guard !migration.spec.method.restoresDestination else {
+            return try await ExactFollowing(work: self).run()
         }
+        let source = try await ends.source()
         let destination = try await ends.destination()
         defer { board.forget(uid) }
         let (board, uid) = (board, uid)
-        switch migration.spec.method {
-        case .exact, .snapshot:
-            let roomy = destination.largeRequestEndpoints(services.engine)
-            defer { roomy.close() }
-            let replication = ExactReplication(
-                source: source.endpoints, destination: roomy, spool: try await spool())
-            try await replication.run { board.note(MigrationProgress($0), of: uid) }
-        case .copy:
+        if migration.spec.method == .v2ToV3 {
+            try await v2Replication(source, destination).run { board.note(MigrationProgress($0), of: uid) }
+        } else {
             let size = MigrationLimits.requestSize(await destination.flags().args)
             let roomy = destination.largeRequestEndpoints(services.engine, byteCount: size)
             defer { roomy.close() }
             try await copy(source, to: roomy).run { board.note(MigrationProgress($0), of: uid) }
-        case .v2ToV3: try await v2Replication(source, destination).run { board.note(MigrationProgress($0), of: uid) }
         }
         return .ended
     }

@@ -242,7 +242,7 @@ struct ClusterRestorer {
         cluster.status.phase = .restoring
         cluster.status.readyMembers = 0
         let generation = cluster.metadata.generation
-        let text = "restoring, \(restore.progress)%: \(message)"
+        let text = restore.phase == .following ? message : "restoring, \(restore.progress)%: \(message)"
         cluster.status.conditions.set(
             Condition(.ready, .false, reason: "Restoring", message: text), at: now, generation: generation)
         cluster.status.conditions.set(

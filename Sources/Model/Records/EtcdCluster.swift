@@ -29,8 +29,9 @@ public struct EtcdCluster: SpecifiedResource {
     /// The columns of lists.
     public static let columns: [Column<EtcdCluster>] = [
         Column("Phase", "The phase of the cluster.") { record in
-            let progress = record.status.phase == .restoring ? record.status.restore.map { " \($0.progress)%" } : nil
-            return .string(record.status.phase.rawValue + (progress ?? "") + (record.spec.paused ? " (paused)" : ""))
+            let phase = record.status.shownPhase
+            let progress = phase == .restoring ? record.status.restore.map { " \($0.progress)%" } : nil
+            return .string(phase.rawValue + (progress ?? "") + (record.spec.paused ? " (paused)" : ""))
         },
         Column("Ready", "The number of serving and of all voting members.") { record in
             .string("\(record.status.readyMembers)/\(record.status.members.count(where: \.isVoter))")

@@ -6,6 +6,8 @@ public enum ClusterPhase: String, Choice {
     case creating = "Creating"
     /// Members are being restored from a backup; none serves before all are verified.
     case restoring = "Restoring"
+    /// The members follow the source of a migration; reports and tables show this phase instead of Restoring.
+    case standby = "Standby"
     /// Every voting member serves.
     case running = "Running"
     /// Quorum serves, but not every member.
@@ -266,4 +268,9 @@ public struct ClusterBackupStatus: Structure {
             "notSharedWith", \.notSharedWith,
             "The controllers that do not have the directory with the newest good backup."),
     ]
+}
+
+extension EtcdClusterStatus {
+    /// The phase for people: a complete copy that follows the source of a migration is a standby.
+    public var shownPhase: ClusterPhase { phase == .restoring && restore?.phase == .following ? .standby : phase }
 }

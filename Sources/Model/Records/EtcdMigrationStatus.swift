@@ -55,9 +55,13 @@ public struct EtcdMigrationStatus: Structure {
     public var applied: Int64?
     /// The last revision that is recorded on the controller's disk.
     public var recorded: Int64?
+    /// The last revision that another controller has recorded, while this one and the destination lack it.
+    public var recordedElsewhere: Int64?
     /// The newest revision of the source.
     public var sourceRevision: Int64?
-    /// How many revisions the destination is behind.
+    /// When the source was last seen at that revision.
+    public var sourceTime: Timestamp?
+    /// How many revisions the destination is behind; missing while the source's present revision is unknown.
     public var lagRevisions: Int64?
     /// The age of the oldest change that the destination does not have yet.
     public var lag: Duration?
@@ -101,6 +105,9 @@ public struct EtcdMigrationStatus: Structure {
     /// Creates an empty status.
     public init() {}
 
+    /// The revision that the destination can reach without the source and without another controller.
+    public var keptRevision: Int64 { max(applied ?? 0, recorded ?? 0) }
+
     /// The fields.
     public static let fields: [Field<EtcdMigrationStatus>] = [
         Field("phase", \.phase, "The phase of the migration."),
@@ -125,8 +132,14 @@ public struct EtcdMigrationStatus: Structure {
         Field(
             "recorded", \.recorded,
             "The last revision of the source that is recorded on the controller's disk; a failover applies it."),
+        Field(
+            "recordedElsewhere", \.recordedElsewhere,
+            "The last revision that a former leader has recorded, while the leader and the destination lack it."),
         Field("sourceRevision", \.sourceRevision, "The newest revision of the source."),
-        Field("lagRevisions", \.lagRevisions, "How many revisions the destination is behind."),
+        Field("sourceTime", \.sourceTime, "When the source was last seen at that revision."),
+        Field(
+            "lagRevisions", \.lagRevisions,
+            "How many revisions the destination is behind; missing while the source's present revision is unknown."),
         Field(
             "lag", \.lag, "The age of the oldest change that the destination does not have yet."),
         Field("rate", \.rate, "How many revisions or keys the destination receives per second."),

@@ -11,6 +11,19 @@ enum ClusterHead {
         }
     }
 
+    /// Whether a cluster has compacted a revision, so that it cannot be read.
+    static func isCompacted(_ revision: Int64, in cluster: EtcdEndpoints) async throws(EtcdError) -> Bool {
+        do throws(EtcdError) {
+            _ = try await cluster.perform { (client) throws(EtcdError) in
+                try await client.range(RangeRequest(.key([0]), content: .countOnly, revision: revision))
+            }
+            return false
+        } catch {
+            guard error.code == .compacted else { throw error }
+            return true
+        }
+    }
+
     /// The name of a cluster in errors.
     static func name(_ cluster: EtcdEndpoints) -> String { cluster.preferred.endpoint.url }
 }

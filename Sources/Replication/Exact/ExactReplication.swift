@@ -28,6 +28,8 @@ public struct ExactReplication: Sendable {
         public var patience: Duration = .seconds(15)
         /// How often the progress is checked for changes.
         public var reportInterval: Duration = .milliseconds(5)
+        /// How the destination keeps room in its database; with nil, a full destination ends the replication.
+        public var space: Space?
         /// Whether a key that one revision deletes and writes again may keep its creation revision.
         ///
         /// Without this, such a revision ends the replication.
@@ -37,6 +39,21 @@ public struct ExactReplication: Sendable {
 
         /// Creates the default options.
         public init() {}
+    }
+
+    /// How the destination keeps room in its database.
+    public struct Space: Sendable {
+        /// How long a full destination waits for the source to compact, before it removes all its old revisions.
+        ///
+        /// Hashes can then be compared only after the source's next compaction. With nil it keeps waiting.
+        public var patience: Duration?
+        /// How often the destination is checked.
+        public var interval: Duration = .seconds(1)
+
+        /// Creates the options.
+        public init(patience: Duration?) {
+            self.patience = patience
+        }
     }
 
     private let source: EtcdEndpoints
@@ -76,7 +93,7 @@ public struct ExactReplication: Sendable {
         let keeper = LeaseKeeper(
             source: source, destination: destination, board: board, interval: options.leaseInterval)
         let recorder = SourceRecorder(source, into: spool, witnesses: await firstKeys())
-        let runner = ReplayRunner(destination: destination, spool: spool, options: options)
+        let runner = ReplayRunner(source: source, destination: destination, spool: spool, options: options)
         do {
             // Nothing is written to the destination if the source has another history.
             try await recorder.requireHistory()
@@ -143,27 +160,14 @@ public struct ExactReplication: Sendable {
         }
         if !isEmpty {
             guard head.clusterID == spool.clusterID else { return nil }
-            if position > spool.last, try await !hasCompacted(spool.last) { return nil }
+            if position > spool.last, try await !ClusterHead.isCompacted(spool.last, in: source) { return nil }
         }
         for overlap in Self.overlaps {
             // The first write of etcd has revision 2.
             let base = max(1, position - overlap)
-            if try await !hasCompacted(base) { return (head.clusterID, base) }
+            if try await !ClusterHead.isCompacted(base, in: source) { return (head.clusterID, base) }
         }
         return isEmpty ? (head.clusterID, max(1, position - Self.overlap)) : nil
-    }
-
-    /// Whether the source has compacted the changes after a revision.
-    private func hasCompacted(_ revision: Int64) async throws(EtcdError) -> Bool {
-        do throws(EtcdError) {
-            _ = try await source.perform { (client) throws(EtcdError) in
-                try await client.range(RangeRequest(.key([0]), content: .countOnly, revision: revision))
-            }
-            return false
-        } catch {
-            guard error.code == .compacted else { throw error }
-            return true
-        }
     }
 
     /// Frees the disk space of changes that the destination has.
@@ -173,6 +177,9 @@ public struct ExactReplication: Sendable {
             try spool.drop(through: board.now.applied - Self.overlap)
         }
     }
+
+    private static let fullText: String =
+        "the destination has reached its quota; if freeing its space does not help, raise its spec.storage.quota"
 
     /// How many revisions that the destination has are kept, to compare its last changes with those of the source.
     private static let overlap: Int64 = 1024
@@ -194,10 +201,12 @@ public struct ExactReplication: Sendable {
     private func record(_ recorder: SourceRecorder, _ board: ReplayBoard) async throws {
         while true {
             do {
-                try await recorder.run { progress in board.change { $0.recorder = progress } }
+                try await recorder.run { progress in
+                    board.change { ($0.recorder, $0.recordingFailure) = (progress, nil) }
+                }
             } catch let error as ReplicationError {
                 guard error.isRetryable else { throw error }
-                board.change { $0.failure = error.description }
+                board.change { $0.recordingFailure = error.description }
                 try await Task.sleep(for: .milliseconds(500))
             }
         }
@@ -231,7 +240,10 @@ public struct ExactReplication: Sendable {
             progress.sourceRevision = max(state.recorder.sourceRevision, spool.last)
             progress.leases = state.leases
             progress.repeats = state.repeats
-            progress.failure = state.failure ?? state.recorder.failure?.description
+            let silence = state.recordingFailure ?? state.recorder.failure?.description
+            progress.hearsSource = silence == nil && state.recorder.sourceRevision > 0
+            progress.isFull = state.isFull
+            progress.failure = state.isFull ? Self.fullText : state.failure ?? silence
             progress.ratePerSecond = meter.rate(at: state.applied)
             if progress.sourceRevision > 0, state.applied > 0 {
                 let now = Timestamp.now.nanosecondsSinceEpoch

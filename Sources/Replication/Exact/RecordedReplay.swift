@@ -68,7 +68,7 @@ public struct RecordedReplay: Sendable {
         let keeper = LeaseKeeper(
             source: nil, destination: destination, board: board, interval: options.leaseInterval,
             isSourceLost: isSourceLost)
-        let runner = ReplayRunner(destination: destination, spool: spool, options: options)
+        let runner = ReplayRunner(source: nil, destination: destination, spool: spool, options: options)
         try await withThrowingTaskGroup(of: Void.self) { group in
             defer { group.cancelAll() }
             group.addTask { try await runner.run(board, keeper) }

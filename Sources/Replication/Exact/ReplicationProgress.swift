@@ -6,6 +6,10 @@ public struct ReplicationProgress: Sendable, Hashable {
     public var spooled: Int64 = 0
     /// The latest known revision of the source.
     public var sourceRevision: Int64 = 0
+    /// Whether the source answers, so that `sourceRevision` is its present revision.
+    public var hearsSource: Bool = false
+    /// Whether the destination's database has reached its quota.
+    public var isFull: Bool = false
     /// The age of the oldest change that the destination does not have; nil while the state of the source is unknown.
     public var lag: Duration?
     /// The number of revisions that were applied per second in the last seconds.

@@ -62,7 +62,9 @@ final class ExactReplay {
                     }
                 } catch let error as EtcdError {
                     guard !Task.isCancelled else { throw CancellationError() }
-                    guard error.isPassing else { throw ReplicationError(error, name) }
+                    guard waits(after: error) else { throw ReplicationError(error, name) }
+                    // A request that failed may have been applied.
+                    if unsettled == nil, let position { unsettled = (position, position) }
                     board.change { $0.failure = error.description }
                     try await Task.sleep(for: .milliseconds(200))
                 }
@@ -74,6 +76,11 @@ final class ExactReplay {
 
     /// The name of the destination in errors.
     var name: String { ClusterHead.name(destination) }
+
+    /// Whether the replay continues after an error; the recording continues while a full destination gets room.
+    private func waits(after error: EtcdError) -> Bool {
+        error.isPassing || error.code == .noSpace && options.space != nil
+    }
 
     private func begin() async throws -> Int64 {
         let position = try await settled(for: options.quiescence)
@@ -110,7 +117,7 @@ final class ExactReplay {
             mustRenewToken = true  // Until the connection works: the member may have forgotten the last token.
             try await carry(&window, over: pipeline)
         } catch let error as EtcdError {
-            guard error.isPassing || error.code == .unauthenticated else { throw error }
+            guard waits(after: error) || error.code == .unauthenticated else { throw error }
             board.change { $0.failure = error.description }
         }
         note(window)

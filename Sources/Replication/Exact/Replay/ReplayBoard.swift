@@ -16,6 +16,10 @@ final class ReplayBoard: Sendable {
         var leases = 0
         /// Why the replay cannot continue; nil if there is no problem.
         var failure: String?
+        /// Why the recording has to start again; nil while it runs.
+        var recordingFailure: String?
+        /// Whether the destination has reached its quota and has made no progress since.
+        var isFull: Bool = false
     }
 
     private let state = Mutex(State())

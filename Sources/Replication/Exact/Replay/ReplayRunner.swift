@@ -3,6 +3,8 @@ import Threads
 
 /// Runs the replay of the recorded changes together with the leases of the destination.
 struct ReplayRunner: Sendable {
+    /// The source; nil if it does not answer.
+    let source: EtcdEndpoints?
     let destination: EtcdEndpoints
     let spool: RevisionSpool
     let options: ExactReplication.Options
@@ -26,6 +28,11 @@ struct ReplayRunner: Sendable {
             // A separate thread is used: if other tasks delayed the renewal, expired leases could not be restored.
             group.addTask { try await BlockingTask.run { try await keeper.keepAlive() } }
             group.addTask { try await keeper.follow() }
+            if let space = options.space {
+                group.addTask {
+                    try await DestinationSpace(source: source, destination: destination, options: space).run(board)
+                }
+            }
             group.addTask {
                 try await BlockingTask.run {
                     let replay = try ExactReplay(

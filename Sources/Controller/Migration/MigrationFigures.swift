@@ -1,0 +1,48 @@
+import Model
+
+/// Writes the progress of a migration into its status, so that no figure is smaller than the truth.
+///
+/// A lag is stated only while the replication reads the source's revision. Otherwise the status has the highest
+/// revision that was seen, and the time of that observation.
+enum MigrationFigures {
+    /// Updates the figures of a migration that has not ended.
+    static func update(_ status: inout EtcdMigrationStatus, by facts: MigrationFacts, at now: Timestamp) {
+        guard !status.phase.isOver else { return }
+        if case .done(.applied(let revision)) = facts.recovery { status.applied = revision }
+        if status.phase == .seeding, let restore = facts.restore { status.progress = restore.progress }
+        if let seen = facts.observedSource, seen.revision >= status.sourceRevision ?? 0 {
+            status.sourceRevision = seen.revision
+            status.sourceTime = [seen.time, status.sourceTime].compactMap(\.self).max()
+        }
+        (status.lagRevisions, status.lag) = (nil, nil)
+        if let progress = facts.progress { take(progress, &status, isShared: facts.hasOtherControllers, at: now) }
+        if let elsewhere = status.recordedElsewhere, elsewhere <= status.keptRevision { status.recordedElsewhere = nil }
+    }
+
+    private static func take(
+        _ progress: MigrationProgress, _ status: inout EtcdMigrationStatus, isShared: Bool, at now: Timestamp
+    ) {
+        if status.recordedAfter == nil { status.recordedAfter = progress.recordedAfter }
+        let known = max(progress.sourceRevision, progress.recorded ?? 0, status.sourceRevision ?? 0)
+        status.sourceRevision = known
+        if progress.hearsSource { status.sourceTime = now.wholeSeconds }
+        if let recorded = progress.recorded, status.phase != .seeding {
+            // A former leader has recorded more than this one.
+            if isShared, let former = status.recorded, former > recorded {
+                status.recordedElsewhere = max(former, status.recordedElsewhere ?? 0)
+            }
+            status.recorded = recorded
+        }
+        if progress.isFollowing || progress.keys != nil {
+            status.progress = progress.isFollowing ? 100 : Int64(100 * progress.part)
+            (status.keys, status.rate) = (progress.keys, progress.rate)
+        }
+        // Without the source, the recorded changes are still applied.
+        if progress.isFollowing || progress.keys == nil && progress.applied > 0 { status.applied = progress.applied }
+        guard progress.isFollowing else { return }
+        status.failures = 0
+        guard progress.hearsSource else { return }
+        status.lagRevisions = max(0, known - progress.applied)
+        status.lag = progress.lag?.wholeMilliseconds
+    }
+}
