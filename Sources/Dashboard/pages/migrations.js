@@ -85,6 +85,8 @@ export function migrationPage(namespace, name) {
       await loadRights(namespace);
       const found = await ask("GET", records("etcdmigrations", namespace, { fieldSelector: `metadata.name=${name}` }));
       [record, problem, readAt] = [found.items[0] ?? null, "", now()];
+      // A new record has no status until the controller has seen it.
+      if (record) record.status = { phase: "Preflight", ...record.status };
       if (turn++ % 5 === 0) await loadEvents().catch(() => {}); // The former events stay.
       if (record?.status?.lagRevisions != null && !ended.includes(record.status.phase)) samples.push({ time: now(), lag: record.status.lagRevisions });
       samples.splice(0, samples.length - 600);

@@ -20,8 +20,8 @@ export function bytes(number) {
   while (number >= 1024 && unit < 4) [number, unit] = [number / 1024, unit + 1];
   return `${number >= 100 || unit === 0 ? Math.round(number) : number.toFixed(1)} ${units[unit]}`;
 }
-/** "MemberWithoutQuorum" as "Member without quorum". */
-export const words = (name) => name.replace(/([a-z])([A-Z])/g, (_, end, start) => `${end} ${start.toLowerCase()}`);
+/** "MemberWithoutQuorum" as "Member without quorum". The API leaves out names that are not set yet. */
+export const words = (name) => (name ?? "Unknown").replace(/([a-z])([A-Z])/g, (_, end, start) => `${end} ${start.toLowerCase()}`);
 /** "1 cluster", "2 clusters" */
 export const count = (number, noun) => `${num(number)} ${noun}${number === 1 ? "" : "s"}`;
 
