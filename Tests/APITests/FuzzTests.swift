@@ -54,7 +54,7 @@ struct FuzzTests {
     @Test("Invalid documents and requests never cause a server error")
     func documents() async throws {
         let api = try await APIFixture()
-        var fuzz = Fuzz(seed: Soak.seed("broken documents"))
+        var fuzz = Fuzz(seed: TestSeed.of("broken documents"))
         for (path, valid) in Self.kinds { _ = try await api.call("POST", path, valid) }
         for round in 0..<Self.rounds {
             let (path, valid) = Self.kinds[Int(fuzz.number(below: Self.kinds.count))]

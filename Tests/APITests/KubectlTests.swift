@@ -161,18 +161,11 @@ struct KubectlTests {
 
 /// kubectl with its own configuration and cache, and the server it uses.
 struct Kubectl {
-    static let path = "/usr/bin/kubectl"
-    static var isInstalled: Bool { access(path, X_OK) == 0 }
+    static let path = Companions.kubectl.last ?? ""
+    static var isInstalled: Bool { !programs.isEmpty }
 
-    /// The oldest and the newest installed version of kubectl beside the default program; or the default program alone.
-    static let programs: [String] = {
-        guard let real = realpath(path, nil) else { return [path] }
-        defer { free(real) }
-        let chooser = String(cString: real)
-        let all: [String] = (28...33).map { minor in "\(chooser).1.\(minor)" }.filter { access($0, X_OK) == 0 }
-        guard let oldest = all.first, let newest = all.last else { return [path] }
-        return oldest == newest ? [oldest] : [oldest, newest]
-    }()
+    /// The oldest and the newest version of kubectl that has all commands.
+    static let programs: [String] = Companions.kubectl.filter { $0 == Companions.kubectl.first || $0 == path }
 
     let store: RecordStore
     private let program: String
@@ -197,7 +190,7 @@ struct Kubectl {
 
     /// Creates a file with this text.
     func file(_ text: String) throws -> String {
-        let path = directory.file("file-\(UInt32.random(in: 0 ... .max)).yaml")
+        let path = directory.file("file-\(uniqueName()).yaml")
         try writeTextFile(path, text)
         return path
     }
@@ -211,7 +204,7 @@ struct Kubectl {
     }
 
     func start(_ arguments: String...) async throws -> Running {
-        let output = directory.file("output-\(UInt32.random(in: 0 ... .max))")
+        let output = directory.file("output-\(uniqueName())")
         let process = try await ChildProcess.start(program, arguments, environment: environment, output: output)
         return Running(process: process, file: output)
     }

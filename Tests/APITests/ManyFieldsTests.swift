@@ -1,4 +1,5 @@
 import API
+import Glibc
 import Model
 import Store
 import Testing
@@ -7,10 +8,9 @@ import Testing
 /// number.
 @Suite(.timeLimit(.minutes(5)))
 struct ManyFieldsTests {
-    private static let count = 20_000
     private static let path = "\(Sample.secrets)/many"
 
-    private static func data(_ prefix: String) -> Value {
+    private static func data(_ prefix: String, _ count: Int) -> Value {
         var data = Value.Members()
         for index in 0..<count {
             data.append("\(prefix)\(index)", "eA==")
@@ -18,20 +18,26 @@ struct ManyFieldsTests {
         return ["data": .object(data)]
     }
 
-    @Test("Tens of thousands of fields can be applied, patched and removed in a short time")
+    @Test("Tens of thousands of fields can be applied, patched and removed with work in proportion to their number")
     func many() async throws {
+        let (few, many) = (try await work(for: 2_000), try await work(for: 20_000))
+        // Ten times the fields would take a hundred times the work if it grew with the square.
+        #expect(many < 35 * few)
+    }
+
+    /// The processor time of three writes, which other processes do not lengthen.
+    private func work(for count: Int) async throws -> Int {
         let api = try await APIFixture()
         let apply = "application/apply-patch+yaml"
-        let start = ContinuousClock.now
-        let made = try await api.call("PATCH", "\(Self.path)?fieldManager=a", Self.data("a"), type: apply)
+        let start = clock()
+        let made = try await api.call("PATCH", "\(Self.path)?fieldManager=a", Self.data("a", count), type: apply)
         #expect(made.status == 201, "\(made.message)")
         let merged = try await api.call(
-            "PATCH", Self.path, Self.data("b"), type: "application/merge-patch+json")
-        #expect(merged.json["data"]?.members?.count == 2 * Self.count)
+            "PATCH", Self.path, Self.data("b", count), type: "application/merge-patch+json")
+        #expect(merged.json["data"]?.members?.count == 2 * count)
         let left = try await api.call(
             "PATCH", "\(Self.path)?fieldManager=a", ["data": ["a0": "eA=="]], type: apply)
-        #expect(left.json["data"]?.members?.count == Self.count + 1, "\(left.message)")
-        // Quadratic time would take minutes; a busy machine takes half a minute.
-        #expect(ContinuousClock.now - start < .seconds(120))
+        #expect(left.json["data"]?.members?.count == count + 1, "\(left.message)")
+        return clock() - start
     }
 }

@@ -39,8 +39,8 @@ struct BackupArchiveTests {
             for number in 0..<100 {
                 var damaged = bytes
                 switch number % 4 {
-                case 0, 1: damaged[Int.random(in: damaged.indices)] ^= 1 << UInt8.random(in: 0..<8)
-                case 2: damaged.removeLast(Int.random(in: 1..<damaged.count))
+                case 0, 1: damaged[TestSeed.draw(damaged.indices)] ^= 1 << TestSeed.draw(0..<8)
+                case 2: damaged.removeLast(TestSeed.draw(1..<damaged.count))
                 default:
                     // Zeroing an empty page causes no damage. The checksum field is never zero.
                     damaged.replaceSubrange(4096..<8192, with: [UInt8](repeating: 0, count: 4096))

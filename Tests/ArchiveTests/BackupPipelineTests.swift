@@ -43,7 +43,7 @@ struct BackupPipelineTests {
     @Test("A snapshot that is cut at any byte is rejected and leaves nothing")
     func cut() async throws {
         try await withArchive { setting in
-            var random = SystemRandomNumberGenerator()
+            var random = TestSeed.generator()
             let length = setting.snapshot.bytes.count
             let cuts =
                 [0, 1, 31, 32, length - 1, length - 32, length - 33]
@@ -68,7 +68,7 @@ struct BackupPipelineTests {
         try await withArchive { setting in
             for _ in 0..<40 {
                 var bytes = setting.snapshot.bytes
-                bytes[Int.random(in: bytes.indices)] ^= 1 << UInt8.random(in: 0..<8)
+                bytes[TestSeed.draw(bytes.indices)] ^= 1 << TestSeed.draw(0..<8)
                 let error = await #expect(throws: ArchiveError.self) {
                     try await setting.pipeline.run(setting.id, from: origin, pieces(of: bytes))
                 }
@@ -276,7 +276,7 @@ struct BackupPipelineTests {
 
     @Test(
         "A full disk is reported, also if the member did not send the size, and nothing is left",
-        .enabled(if: SmallDisk.isPossible), arguments: [true, false])
+        .enabled(if: SmallDisk.isPossible, "run as root, to mount"), arguments: [true, false])
     func diskFull(isSizeKnown: Bool) async throws {
         let snapshot = try await SnapshotFixture.shared.snapshot()
         try await SmallDisk.with(kibibytes: 64) { path in

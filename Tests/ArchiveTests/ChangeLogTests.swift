@@ -40,8 +40,8 @@ struct ChangeLogTests {
             try await source.record(after: after, through: last)
 
             let snapshot = try DatabaseFile(path: source.snapshot)
-            for revision in (0..<20).map({ _ in Int64.random(in: source.base...last) }) + [last] {
-                let path = "\(source.directory)/at-\(revision)-\(UInt64.random(in: 0 ... .max)).db"
+            for revision in (0..<20).map({ _ in TestSeed.draw(source.base...last) }) + [last] {
+                let path = "\(source.directory)/at-\(revision)-\(uniqueName()).db"
                 let point: PointInTime = revision == last ? .latest : .revision(revision)
                 #expect(try await source.log.rebuild(point, from: snapshot, to: path) == revision)
                 #expect(try DatabaseFile(path: path).summary().hash.hash == hashes[revision], "revision \(revision)")

@@ -10,7 +10,7 @@ import Testing
 struct CutUploadTests {
     @Test("A backup that is cut at any byte on its way to a directory is not listed, and the next attempt is complete")
     func directory() async throws {
-        var random = SeededRandom(seed: Soak.seed("cut backups, directory"))
+        var random = SeededRandom(seed: TestSeed.of("cut backups, directory"))
         for form in StoredFormTests.forms {
             try await withForm(form) { setting in
                 for round in 0..<Soak.rounds(10, long: 200) {
@@ -33,9 +33,11 @@ struct CutUploadTests {
         }
     }
 
-    @Test("A disk that becomes full at any byte leaves no part of a backup", .enabled(if: SmallDisk.isPossible))
+    @Test(
+        "A disk that becomes full at any byte leaves no part of a backup",
+        .enabled(if: SmallDisk.isPossible, "run as root, to mount"))
     func fullDisk() async throws {
-        var random = SeededRandom(seed: Soak.seed("full disks"))
+        var random = SeededRandom(seed: TestSeed.of("full disks"))
         for _ in 0..<Soak.rounds(4, long: 50) {
             let size = Int.random(in: 4...100, using: &random)
             try await SmallDisk.with(kibibytes: size) { disk in
@@ -44,7 +46,7 @@ struct CutUploadTests {
                 let error = await #expect(throws: ArchiveError.self) {
                     try await BackupPipeline(storage: storage, writer: "test").run(
                         BackupID(cluster: orders, name: "b1"), from: origin,
-                        pieces(of: snapshot.bytes, isSizeKnown: Bool.random()))
+                        pieces(of: snapshot.bytes, isSizeKnown: TestSeed.draw(0...1) == 0))
                 }
                 #expect(error?.code == .storageFull, "\(size) KiB: \(String(describing: error))")
                 #expect(tree("\(disk)/backups").allSatisfy { $0.hasSuffix("owner.json") })
@@ -58,7 +60,7 @@ struct CutUploadTests {
         .enabled(if: RealS3.isInstalled, "Ceph is not installed"))
     func bucket() async throws {
         let snapshot = try await SnapshotFixture.shared.snapshot()
-        let seed = Soak.seed("cut backups, S3")
+        let seed = TestSeed.of("cut backups, S3")
         try await withRealS3 { server in
             try await S3Fixture.with(server) { fixture in
                 try await FaultyProxy.with(to: server.port) { proxy in

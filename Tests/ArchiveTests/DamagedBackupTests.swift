@@ -15,7 +15,7 @@ import Testing
 struct DamagedBackupTests {
     @Test("More than 100 damaged backups in all forms are rejected with a reason, and none is restored")
     func everyDamage() async throws {
-        var random = SeededRandom(seed: Soak.seed("damaged backups"))
+        var random = SeededRandom(seed: TestSeed.of("damaged backups"))
         var refused = 0
         for form in StoredFormTests.forms {
             try await withForm(form) { setting in

@@ -11,7 +11,7 @@ import Testing
 struct DamagedLogTests {
     @Test("The rebuild rejects a damaged, cut, missing, foreign or renamed segment and leaves no file")
     func everyDamage() async throws {
-        let seed = Soak.seed("damaged change logs")
+        let seed = TestSeed.of("damaged change logs")
         for form in ChangeLogTests.forms {
             try await withLogSource(form: form) { source in
                 var random = SeededRandom(seed: seed)

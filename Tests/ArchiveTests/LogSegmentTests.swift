@@ -62,9 +62,9 @@ struct LogSegmentTests {
         for number in 0..<100 {
             var damaged = bytes
             if number % 3 == 0 {
-                damaged.removeLast(Int.random(in: 1...damaged.count))
+                damaged.removeLast(TestSeed.draw(1...damaged.count))
             } else {
-                damaged[Int.random(in: damaged.indices)] ^= 1 << UInt8.random(in: 0..<8)
+                damaged[TestSeed.draw(damaged.indices)] ^= 1 << TestSeed.draw(0..<8)
             }
             let error = #expect(throws: ArchiveError.self) { try LogSegment(bytes: damaged, as: name) }
             #expect(error?.code == .contradiction)

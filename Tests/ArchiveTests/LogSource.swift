@@ -43,15 +43,15 @@ struct LogSource: Sendable {
     }
 
     func act() async throws {
-        let key = { Array("/registry/pods/pod-\(Int.random(in: 0..<20))".utf8) }
-        let value = [UInt8](repeating: 120, count: Int.random(in: 0..<500))
-        switch Int.random(in: 0..<6) {
+        let key = { Array("/registry/pods/pod-\(TestSeed.draw(0..<20))".utf8) }
+        let value = [UInt8](repeating: 120, count: TestSeed.draw(0..<500))
+        switch TestSeed.draw(0..<6) {
         case 0..<3: try await client.put(key(), value)
         case 3: try await client.delete(.key(key()))
         case 4:
             let grant = try await client.leaseGrant(timeToLive: .seconds(600))
             try await client.put(key(), value, lease: .id(grant.id))
-            if Bool.random() { try await client.leaseRevoke(grant.id) }
+            if TestSeed.draw(0...1) == 0 { try await client.leaseRevoke(grant.id) }
         default:
             let puts = Set((0..<9).map { _ in key() }).map { Transaction.Operation.put(PutRequest($0, value)) }
             try await client.commit(Transaction(then: puts))

@@ -13,7 +13,7 @@ struct PointInTimeTests {
         "20 random revisions between two snapshots of a random workload have the source's own HashKV and leases",
         arguments: RealEtcd.availableVersions)
     func randomRevisions(version: RealEtcd.Version) async throws {
-        let seed = Soak.seed("point in time, \(version)")
+        let seed = TestSeed.of("point in time, \(version)")
         for round in 0..<Soak.rounds(1, long: 10) {
             try await withLogSource(version: version) { source in
                 var random = SeededRandom(seed: seed &+ UInt64(round))

@@ -32,7 +32,7 @@ struct ReplacedDataTests {
             #expect(String(decoding: manifest.bytes, as: UTF8.self).contains("replaced") == isOld)
             #expect(try BackupManifest(bytes: manifest.bytes, subject: "b") == manifest)
             backups.append(manifest)
-            #expect(backups.shuffled().max { $0.isEarlier(than: $1) }?.name == manifest.name)
+            #expect(TestSeed.shuffle(backups).max { $0.isEarlier(than: $1) }?.name == manifest.name)
         }
     }
 

@@ -1,4 +1,5 @@
 import Model
+import TestSupport
 import Testing
 
 @testable import Archive
@@ -101,10 +102,10 @@ struct RetentionPlanTests {
     @Test("Every policy keeps the newest backup and the one with the highest revision")
     func property() {
         for _ in 0..<500 {
-            let backups = (0..<Int.random(in: 1...12)).map { number in
-                Sample("b\(number)", .random(in: 0...6), .random(in: 1...6)).manifest
+            let backups = (0..<TestSeed.draw(1...12)).map { number in
+                Sample("b\(number)", TestSeed.draw(0...6), TestSeed.draw(1...6)).manifest
             }
-            let keepLast = Int.random(in: -1...14)
+            let keepLast = TestSeed.draw(-1...14)
             let plan = RetentionPlan(of: backups, policy: RetentionPolicy(keepLast: keepLast))
             let kept = plan.kept.map(\.backup)
             #expect(kept.map(\.finished).max() == backups.map(\.finished).max())
@@ -137,7 +138,7 @@ struct RetentionPlanTests {
         ] as [([RetentionPeriod: Int], [String])])
     func calendar(periods: [RetentionPeriod: Int], kept: [String]) {
         let policy = RetentionPolicy(keepLast: 1, periods: periods)
-        let plan = RetentionPlan(of: Self.hourly(24 * 800).shuffled(), policy: policy)
+        let plan = RetentionPlan(of: TestSeed.shuffle(Self.hourly(24 * 800)), policy: policy)
         #expect(plan.kept.map(\.backup.name) == kept)
     }
 

@@ -189,7 +189,9 @@ struct StoredFormTests {
         }
     }
 
-    @Test("A scratch directory without space is reported early", .enabled(if: SmallDisk.isPossible))
+    @Test(
+        "A scratch directory without space is reported early",
+        .enabled(if: SmallDisk.isPossible, "run as root, to mount"))
     func smallScratch() async throws {
         try await SmallDisk.with(kibibytes: 64) { disk in
             try await withForm(StoredForm(compression: .zstd), scratch: disk) { setting in

@@ -102,7 +102,7 @@ struct WorkQueueTests {
         try await withRunning {
             await queue.run(workers: 8) { key in
                 times.withLock { $0[key, default: []].append(clock.now.offset) }
-                var random = SystemRandomNumberGenerator()
+                var random = TestSeed.generator()
                 return .again(after: jitter.applied(to: .seconds(10), using: &random))
             }
         } during: {

@@ -21,7 +21,7 @@ struct TestFleet {
         _ type: ClusterOperation.Kind, on name: String, member: String? = nil
     ) async throws -> ClusterOperation {
         var operation = ClusterOperation()
-        (operation.id, operation.type) = ("\(UInt32.random(in: 0 ... .max))", type)
+        (operation.id, operation.type) = (uniqueName(), type)
         operation.members = [member].compactMap(\.self)
         try await eventually("the operation is requested", timeout: .seconds(10)) {
             var cluster = try await parts.store.get(EtcdCluster.self, named: name, in: "default")
@@ -154,7 +154,7 @@ actor TestWriter {
     private func withClient<Result>(_ work: (EtcdClient) async throws -> Result) async throws -> Result {
         let record = try await parts.store.get(EtcdCluster.self, named: cluster, in: "default")
         let target = try await parts.services.access.target(for: record)
-        for member in record.status.members.shuffled() where member.phase == .running {
+        for member in TestSeed.shuffle(record.status.members) where member.phase == .running {
             let endpoint = try Endpoint(url: member.endpoint, tls: target.tls)
             let client = EtcdClient(engine: parts.services.engine, endpoint: endpoint)
             defer { client.close() }

@@ -18,7 +18,7 @@ struct AcknowledgedWritesTests {
                 let process = controller
                 try await withThrowingDiscardingTaskGroup { group in
                     for writer in writers { group.addTask { await writer.writeUntilRefused(api) } }
-                    let goal = writers.reduce(0) { $0 + $1.acknowledged } + Int.random(in: 1...80)
+                    let goal = writers.reduce(0) { $0 + $1.acknowledged } + TestSeed.draw(1...80)
                     group.addTask {
                         defer { process.signal(SIGKILL) }
                         try await eventually("enough is written", timeout: .seconds(60), poll: .milliseconds(1)) {

@@ -9,7 +9,7 @@ import Transport
 struct AnyRecordTests {
     @Test("With random but valid records of all kinds, a killed controller starts again and handles every record")
     func randomRecords() async throws {
-        let seed = Soak.seed("random records")
+        let seed = TestSeed.of("random records")
         let (batches, size) = (Soak.rounds(1, long: 20), Soak.rounds(30, long: 50))
         try await ControllerFixture.run { fixture, controller in
             let engine = HTTPEngine()

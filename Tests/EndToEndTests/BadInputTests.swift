@@ -124,7 +124,9 @@ struct BadInputTests {
         }
     }
 
-    @Test("A backup to a full disk fails with the reason and is not listed", .enabled(if: SmallDisk.isPossible))
+    @Test(
+        "A backup to a full disk fails with the reason and is not listed",
+        .enabled(if: SmallDisk.isPossible, "run as root, to mount"))
     func fullDisk() async throws {
         try await SmallDisk.with(kibibytes: 64) { directory in
             try await ControllerFixture.run { fixture, _ in

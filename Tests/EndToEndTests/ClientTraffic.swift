@@ -44,8 +44,8 @@ final class ClientTraffic: Sendable {
 
     /// The number of writes a second; in short runs the processors also have other work.
     static let usualRate = Soak.rounds(100, long: 500)
-    /// The longest time without an answered read: one election, or more where other tests delay all processes.
-    static let allowedGap = Duration.seconds(Soak.rounds(10, long: 2))
+    /// The longest time without an answered read: one election. Only a run without other tests can judge it.
+    static let allowedGap = Duration.seconds(2)
 
     private let engine = HTTPEngine(name: "traffic")
     private let credentials: EtcdCredentials?
@@ -53,7 +53,7 @@ final class ClientTraffic: Sendable {
     private let task = Mutex<Task<Void, Never>?>(nil)
     private let start = ContinuousClock.now
     /// The beginning of all keys, which no earlier traffic has used.
-    private let prefix = "traffic/\(UInt32.random(in: 0 ... .max))"
+    private let prefix = "traffic/\(uniqueName())"
 
     private init(_ endpoints: [Endpoint], _ credentials: EtcdCredentials?, writers: Int) {
         self.credentials = credentials
@@ -122,7 +122,7 @@ final class ClientTraffic: Sendable {
     }
 
     private func keys(of writer: Int) async throws -> Set<String> {
-        let client = state.withLock { $0.clients[Int.random(in: $0.clients.indices)] }
+        let client = state.withLock { $0.clients[TestSeed.draw($0.clients.indices)] }
         let range = KeyRange.prefix(Array("\(prefix)/\(writer)/".utf8))
         let response = try await client.range(RangeRequest(range, content: .keysOnly), timeout: .seconds(20))
         return Set(response.keyValues.map { String(decoding: $0.key, as: UTF8.self) })

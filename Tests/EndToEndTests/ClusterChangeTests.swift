@@ -8,7 +8,7 @@ import Testing
 struct ClusterChangeTests {
     @Test("Under load a cluster changes its size and flags and replaces a member, while the controller is killed")
     func everythingUnderLoad() async throws {
-        var random = SeededRandom(seed: Soak.seed("cluster changes"))
+        var random = SeededRandom(seed: TestSeed.of("cluster changes"))
         try await ControllerFixture.run { fixture, controller in
             try await fixture.apply(ControllerFixture.manifest("orders"))
             let before = try await fixture.waitForCluster("orders")

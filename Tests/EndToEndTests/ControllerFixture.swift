@@ -11,6 +11,7 @@ final class ControllerFixture: Sendable {
     private let memberPorts: ClosedRange<Int>
     private let directory: TemporaryDirectory
     private let extraArguments: [String]
+    private let reader: RecordReader
 
     /// What a command of the executable left.
     typealias Output = ChildProcess.Output
@@ -18,6 +19,7 @@ final class ControllerFixture: Sendable {
     private init(extraArguments: [String], disk: String?) throws {
         directory = try TemporaryDirectory("controller")
         data = disk.map { "\($0)/data" } ?? directory.file("data")
+        reader = RecordReader(kubeconfig: data + "/kubeconfig")
         port = try FreePort.next()
         memberPorts = try FreePort.range(of: 40)
         self.extraArguments = extraArguments
@@ -98,7 +100,9 @@ final class ControllerFixture: Sendable {
 
     func waitUntilReady() async throws {
         try await eventually("the controller is ready", timeout: .seconds(60), poll: .milliseconds(50)) {
-            try await self.lodestone("wait", "--for", "ready", "--timeout", "1s").status == 0
+            // The command starts when it has an address to ask.
+            guard access(data + "/kubeconfig", R_OK) == 0 else { return false }
+            return try await self.lodestone("wait", "--for", "ready", "--timeout", "5s").status == 0
         }
     }
 
@@ -147,22 +151,28 @@ final class ControllerFixture: Sendable {
     /// Applies a manifest given as text.
     @discardableResult
     func apply(_ manifest: String) async throws -> Output {
-        let path = directory.file("manifest-\(UInt32.random(in: 0 ... .max)).yaml")
+        let path = directory.file("manifest-\(uniqueName()).yaml")
         try writeTextFile(path, manifest)
         return try await lodestone("apply", "-f", path)
     }
 
     /// A record as the API has it, or nil if there is none.
     func record<Record: Resource>(_ type: Record.Type, _ name: String) async throws -> Record? {
-        let output = try await lodestone("get", Record.kind.singular, name, "-o", "json")
-        guard output.status == 0 else { return nil }
-        return try Record(document: Value(json: output.output))
+        try await reader.record(type, name)
     }
 
     /// All records of a kind.
     func records<Record: Resource>(_ type: Record.Type) async throws -> [Record] {
-        let list = try Value(json: try await succeed("get", Record.kind.singular, "-o", "json"))
-        return try (list["items"]?.array ?? []).map { try Record(document: $0) }
+        try await reader.records(type)
+    }
+
+    /// Watches a record until it meets a condition; `what` continues a sentence that begins with its name.
+    @discardableResult
+    func wait<Record: Resource>(
+        for type: Record.Type, _ name: String, until what: String, timeout: Duration = .seconds(90),
+        _ isDone: @escaping @Sendable (Record) -> Bool
+    ) async throws -> Record {
+        try await reader.wait(for: type, name, until: what, timeout: timeout, isDone)
     }
 
     /// Waits until a cluster is in a phase.
@@ -170,13 +180,8 @@ final class ControllerFixture: Sendable {
     func waitForCluster(
         _ name: String, _ phase: ClusterPhase = .running, timeout: Duration = .seconds(90)
     ) async throws -> EtcdCluster {
-        try await eventually("cluster \(name) is \(phase.rawValue)", timeout: timeout) { () -> EtcdCluster? in
-            guard let cluster = try await self.record(EtcdCluster.self, name) else { return nil }
-            guard cluster.status.phase == phase else {
-                let members = cluster.status.members.map { "\($0.name): \($0.message)" }.joined(separator: ", ")
-                throw TestSupportError("It is \(cluster.status.phase.rawValue); \(members)")
-            }
-            return cluster
+        try await wait(for: EtcdCluster.self, name, until: "is \(phase.rawValue)", timeout: timeout) {
+            $0.status.phase == phase
         }
     }
 

@@ -206,7 +206,7 @@ struct DrillTests {
     }
 
     private static func killSoon(_ controller: inout ChildProcess, _ fixture: ControllerFixture) async throws {
-        try await Task.sleep(for: .milliseconds(Int.random(in: 0...1500)))
+        try await Task.sleep(for: .milliseconds(TestSeed.draw(0...1500)))
         try await fixture.killAndStart(&controller)
     }
 

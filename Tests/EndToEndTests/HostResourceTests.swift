@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 /// What a machine runs out of is reported before its members end.
-@Suite(.timeLimit(.minutes(10)), .enabled(if: SmallDisk.isPossible))
+@Suite(.timeLimit(.minutes(10)), .enabled(if: SmallDisk.isPossible, "run as root, to mount"))
 struct HostResourceTests {
     private static func manifest(_ check: String = "") -> String {
         ControllerFixture.manifest(

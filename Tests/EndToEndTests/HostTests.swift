@@ -66,7 +66,7 @@ struct HostTests {
 
     @Test(
         "A wrong clock and a slow disk of a machine are found, and both findings end with their cause",
-        .enabled(if: SlowFile.isPossible && WrongClock.isPossible))
+        .enabled(if: SlowFile.isPossible && WrongClock.isPossible, "install strace and libfaketime"))
     func clockAndDisk() async throws {
         try await ControllerFixture.run { controller, _ in
             let home = controller.file("host")

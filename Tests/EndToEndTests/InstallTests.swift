@@ -50,7 +50,7 @@ struct InstallTests {
             try await ControllerFixture.run { controller, _ in
                 func kubectl(_ arguments: String...) async throws -> ChildProcess.Output {
                     try await ChildProcess.run(
-                        "/usr/bin/kubectl", arguments,
+                        try #require(Companions.kubectl.last), arguments,
                         environment: [
                             "PATH": "\(directory)/usr/bin:/usr/bin:/bin", "HOME": directory,
                             "KUBECONFIG": controller.data + "/kubeconfig",
@@ -67,5 +67,5 @@ struct InstallTests {
         }
     }
 
-    private static var hasKubectl: Bool { access("/usr/bin/kubectl", X_OK) == 0 }
+    private static var hasKubectl: Bool { !Companions.kubectl.isEmpty }
 }

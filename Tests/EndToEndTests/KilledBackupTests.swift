@@ -9,7 +9,7 @@ import Transport
 struct KilledBackupTests {
     @Test("After kills during backups, pruning and restores, the controller finishes the work and cleans up")
     func randomMoments() async throws {
-        var random = SeededRandom(seed: Soak.seed("killed backups"))
+        var random = SeededRandom(seed: TestSeed.of("killed backups"))
         try await withRealS3 { server in
             let engine = HTTPEngine()
             defer { engine.shutdown() }

@@ -39,7 +39,7 @@ struct KilledControllerTests {
     private func killSoon(_ controller: inout ChildProcess, _ fixture: ControllerFixture, within limit: Int)
         async throws
     {
-        try await Task.sleep(for: .milliseconds(Int.random(in: 0...limit)))
+        try await Task.sleep(for: .milliseconds(TestSeed.draw(0...limit)))
         try await fixture.killAndStart(&controller)
     }
 

@@ -13,7 +13,7 @@ struct KilledMigrationTests {
 
     @Test("A migration finishes correctly after a kill at any time", arguments: Victim.allCases)
     func killed(victim: Victim) async throws {
-        var random = SeededRandom(seed: Soak.seed("killed migrations"))
+        var random = SeededRandom(seed: TestSeed.of("killed migrations"))
         try await ControllerFixture.run { fixture, controller in
             let size = victim == .controller ? 1 : 3
             for round in 0..<Soak.rounds(1, long: 20) {

@@ -7,9 +7,11 @@ import Testing
 // One after the other: each has a controller and several members.
 @Suite(.serialized, .timeLimit(.minutes(15)))
 struct MigrationMethodTests {
-    @Test("A cluster of three members moves to one member of a newer etcd, with its leases")
+    @Test(
+        "A cluster of three members moves to one member of a newer etcd, with its leases",
+        .enabled(if: RealEtcd.isAvailable(.v3_5), "an etcd is missing"))
     func newerVersion() async throws {
-        guard RealEtcd.isAvailable(.v3_5), let newer = RealEtcd.Version.v3_5.directory else { return }
+        let newer = try #require(RealEtcd.Version.v3_5.directory)
         let directory = try TemporaryDirectory("versions")
         symlink(newer, directory.file("3.5.1"))
         try await ControllerFixture.run(extraArguments: ["--etcd-dir", directory.path]) { fixture, _ in

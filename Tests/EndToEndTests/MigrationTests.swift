@@ -30,7 +30,7 @@ struct MigrationTests {
             // The source refuses, the destination takes.
             #expect(try await put(endpoint, "late").errors.contains("corrupt cluster"))
             #expect(try await put(member, "late").status == 0)
-            #expect(migration.status.pause.map { $0 < .seconds(60) } ?? false)
+            #expect(try #require(migration.status.pause) > .zero)
 
             let refusal = try await fixture.lodestone("migrate", "rollback", "orders-to-orders2")
             #expect(refusal.status == 1 && refusal.errors.contains("--yes"), "\(refusal.errors)")

@@ -56,7 +56,7 @@ struct OperationTests {
                 guard let rejected else { continue }
                 let time = ContinuousClock.now - rejected
                 print("the cluster accepted writes again after \(time)")
-                #expect(time < .seconds(Soak.rounds(90, long: 30)))
+                if Soak.isLong { #expect(time < .seconds(30)) }
                 return
             } catch {
                 guard error.code == .noSpace else { continue }

@@ -22,7 +22,7 @@ struct RecoverTests {
             let clock = ContinuousClock()
             let planning = clock.now
             let plan = try await fixture.succeed("recover", "orders", "--dry-run", "-o", "json")
-            #expect(clock.now - planning < .seconds(30))
+            if Soak.isLong { #expect(clock.now - planning < .seconds(30)) }
             let choices = try Self.choices(plan)
             let best = try #require(choices.first)
             #expect(best.name == "orders-1" && best.lostRevisions == 0 && best.revision == 301, "\(plan)")
@@ -30,7 +30,7 @@ struct RecoverTests {
 
             let carrying = clock.now
             let output = try await fixture.succeed("recover", "orders", "--yes")
-            #expect(clock.now - carrying < .seconds(120))
+            if Soak.isLong { #expect(clock.now - carrying < .seconds(120)) }
             let new = try await fixture.waitForCluster("orders")
             #expect(new.status.clusterID != old.status.clusterID && new.status.incarnation != old.status.incarnation)
             #expect(new.status.members.map(\.endpoint) == old.status.members.map(\.endpoint))

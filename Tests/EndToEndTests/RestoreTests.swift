@@ -146,7 +146,7 @@ struct RestoreTests {
                 let name = "copy\(round)"
                 try await fixture.succeed("restore", name, "--from-backup", "first", "--wait=false")
                 for _ in 0..<2 {
-                    try await Task.sleep(for: .milliseconds(Int.random(in: 0...2500)))
+                    try await Task.sleep(for: .milliseconds(TestSeed.draw(0...2500)))
                     try await fixture.killAndStart(&controller)
                 }
                 let copy = try await fixture.waitForCluster(name, timeout: .seconds(180))

@@ -27,7 +27,7 @@ struct SilentClusterTests {
 
     @Test(
         "A loaded cluster is silent for ten minutes, also during an upgrade, a defragmentation and restarts",
-        .enabled(if: Soak.isLong && RealEtcd.isAvailable(.v3_5_30)))
+        .enabled(if: Soak.isLong && RealEtcd.isAvailable(.v3_5_30), "only in make soak"))
     func silence() async throws {
         let new = try #require(RealEtcd.Version.v3_5_30.directory)
         // Nothing listens there: an attempt to send a message is a failure in the status.

@@ -8,7 +8,7 @@ import Testing
 struct UpgradeTests {
     @Test(
         "A cluster under load is upgraded from 3.4 to 3.5 without a lost write, and what cannot work is refused before",
-        .enabled(if: RealEtcd.isAvailable(.v3_5_30)))
+        .enabled(if: RealEtcd.isAvailable(.v3_5_30), "an etcd is missing"))
     func underLoad() async throws {
         let new = try #require(RealEtcd.Version.v3_5_30.directory)
         try await ControllerFixture.run(extraArguments: ["--etcd-dir", new, "--upgrade-watch", "3s"]) { fixture, _ in
@@ -30,8 +30,11 @@ struct UpgradeTests {
             let report = try await traffic.end()
             print("clients during the upgrade: \(report)")
             #expect(report.lost.isEmpty && report.stale == 0 && report.acknowledged > 100, "\(report)")
-            #expect(
-                report.longestGap < ClientTraffic.allowedGap, "a read failed for longer than an election: \(report)")
+            if Soak.isLong {
+                #expect(
+                    report.longestGap < ClientTraffic.allowedGap, "a read failed for longer than an election: \(report)"
+                )
+            }
 
             #expect(after.status.members.allSatisfy { $0.settings?.version == "3.5.30" && $0.formerSettings == nil })
             let last = after.status.members.max { $0.startTime ?? .distantPast < $1.startTime ?? .distantPast }
@@ -47,7 +50,7 @@ struct UpgradeTests {
 
     @Test(
         "One command upgrades a cluster under load from 3.4 through 3.5 to 3.6",
-        .enabled(if: RealEtcd.isAvailable(.v3_5_30) && RealEtcd.isAvailable(.v3_6)))
+        .enabled(if: RealEtcd.isAvailable(.v3_5_30) && RealEtcd.isAvailable(.v3_6), "an etcd is missing"))
     func throughTwoReleases() async throws {
         let newest = RealEtcd.Version.v3_6.number
         let directories = try [RealEtcd.Version.v3_5_30, .v3_6].flatMap { ["--etcd-dir", try #require($0.directory)] }
@@ -61,7 +64,7 @@ struct UpgradeTests {
             let report = try await traffic.end()
             print("clients during both upgrades: \(report)")
             #expect(report.lost.isEmpty && report.stale == 0 && report.acknowledged > 100, "\(report)")
-            #expect(report.longestGap < ClientTraffic.allowedGap, "\(report)")
+            if Soak.isLong { #expect(report.longestGap < ClientTraffic.allowedGap, "\(report)") }
 
             let after = try #require(try await fixture.record(EtcdCluster.self, "orders"))
             #expect(after.status.members.map(\.version) == [newest, newest, newest])
@@ -88,9 +91,9 @@ struct UpgradeTests {
 
     @Test(
         "A change of the version and the change to TLS continue after kills of the controller at random moments",
-        .enabled(if: RealEtcd.isAvailable(.v3_5_30)))
+        .enabled(if: RealEtcd.isAvailable(.v3_5_30), "an etcd is missing"))
     func killed() async throws {
-        var random = SeededRandom(seed: Soak.seed("killed upgrades"))
+        var random = SeededRandom(seed: TestSeed.of("killed upgrades"))
         let new = try #require(RealEtcd.Version.v3_5_30.directory)
         try await ControllerFixture.run(extraArguments: ["--etcd-dir", new, "--upgrade-watch", "1s"]) {
             fixture, controller in

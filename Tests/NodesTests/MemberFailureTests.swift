@@ -116,16 +116,15 @@ struct MemberFailureTests {
         }
     }
 
-    @Test("A full disk is reported at the start and while serving; the member restarts when there is free space")
+    @Test(
+        "A full disk is reported at the start and while serving; the member restarts when there is free space",
+        .enabled(if: SmallDisk.isPossible, "run as root, to mount"))
     func diskFull() async throws {
         let root = try TemporaryDirectory("full")
         let disk = root.file("disk")
         mkdir(disk, 0o700)
         let mounted = try await ChildProcess.run("/usr/bin/mount", ["-t", "tmpfs", "-o", "size=140m", "tmpfs", disk])
-        guard mounted.status == 0 else {
-            print("Skipped: a small tmpfs cannot be mounted here: \(mounted.errors)")
-            return
-        }
+        try #require(mounted.status == 0, "\(mounted.errors)")
         do {
             let member = try MemberFixture(root: root, home: "\(disk)/m0")
             let ballast = "\(disk)/ballast"
@@ -240,7 +239,7 @@ struct MemberFailureTests {
 
     @Test(
         "An older etcd version on the data of a newer one is reported as a downgrade",
-        .enabled(if: RealEtcd.isAvailable(.v3_5)))
+        .enabled(if: RealEtcd.isAvailable(.v3_5), "an etcd is missing"))
     func downgrade() async throws {
         var member = try await stopped(version: .v3_5)
         member.spec.binary = "\(try #require(RealEtcd.Version.v3_4.directory))/etcd"

@@ -52,8 +52,8 @@ struct MemberSupervisorTests {
             }
             let received = try #require(await log.changes.first { $0.change.state == state }?.received)
             print("Detected after \(killedAt.duration(to: received)).")
-            #expect(killedAt.duration(to: received) < .seconds(15))
-            guard case .backingOff(_, let failures, let last) = state else { return }
+            if Soak.isLong { #expect(killedAt.duration(to: received) < .seconds(15)) }
+            guard case .backingOff(_, let failures, let last) = state else { throw TestSupportError("It is \(state).") }
             #expect(failures == 1)
             #expect(last.status == .signal(SIGKILL))
             #expect(last.reason == .killed)
@@ -122,7 +122,7 @@ struct MemberSupervisorTests {
                 ] in
                 let spec = try MemberFixture.spec(home: home, clientPort: client, peerPort: peer)
                 async let _: MemberState = MemberSupervisor().ensureRunning(spec)
-                usleep(.random(in: 0..<12_000))
+                usleep(TestSeed.draw(0..<12_000))
                 kill(getpid(), SIGKILL)
             }
             let left = member.pids

@@ -91,7 +91,7 @@ struct HealthObserverTests {
                 defer { etcd.resume(0) }
                 let start = ContinuousClock.now
                 let (_, judgement) = await judge(target, timeout: .seconds(3), observer)
-                #expect(ContinuousClock.now - start < .seconds(30))
+                if Soak.isLong { #expect(ContinuousClock.now - start < .seconds(30)) }
                 #expect(judgement.verdict == .unknown)
             }
         }

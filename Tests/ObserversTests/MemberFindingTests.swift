@@ -13,7 +13,7 @@ import Transport
 struct MemberFindingTests {
     @Test(
         "A member with another version is found, and equal versions are not",
-        .enabled(if: RealEtcd.isAvailable(.v3_5_16) && RealEtcd.isAvailable(.v3_5_30)))
+        .enabled(if: RealEtcd.isAvailable(.v3_5_16) && RealEtcd.isAvailable(.v3_5_30), "an etcd is missing"))
     func differentVersions() async throws {
         try await withRealEtcd(members: 2, version: .v3_5_16) { etcd in
             var checkup = RealCheckup(etcd)
@@ -28,7 +28,7 @@ struct MemberFindingTests {
 
     @Test(
         "A version that can damage data after a crash is found, and a later one is not",
-        .enabled(if: RealEtcd.isAvailable(.v3_5) && RealEtcd.isAvailable(.v3_5_16)),
+        .enabled(if: RealEtcd.isAvailable(.v3_5) && RealEtcd.isAvailable(.v3_5_16), "an etcd is missing"),
         arguments: [(.v3_5, ["VersionDefective"]), (.v3_5_16, [])] as [(RealEtcd.Version, [String])])
     func defectiveVersion(version: RealEtcd.Version, expected: [String]) async throws {
         try await withRealEtcd(version: version) { etcd in
@@ -40,10 +40,9 @@ struct MemberFindingTests {
 
     @Test(
         "A flag that endangers data is found, and the same flag switched off is not",
-        .enabled(if: RealEtcd.isAvailable(.v3_5_16)),
-        arguments: [([], true), (["--unsafe-no-fsync=false"], false)] as [([String], Bool)])
+        .enabled(if: RealEtcd.isAvailable(.v3_5_16), "an etcd is missing"),
+        arguments: [(["--unsafe-no-fsync"], true), (["--unsafe-no-fsync=false"], false)] as [([String], Bool)])
     func dangerousFlag(arguments: [String], isDangerous: Bool) async throws {
-        // RealEtcd gives --unsafe-no-fsync to each member that has this flag, and the last value counts.
         try await withRealEtcd(version: .v3_5_16, extraArguments: arguments) { etcd in
             var checkup = RealCheckup(etcd)
             let judgement = await checkup.judge()

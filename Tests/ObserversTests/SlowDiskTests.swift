@@ -8,13 +8,13 @@ import Transport
 @testable import Observers
 
 /// Slow disks of real members, made with `strace`, which delays the system calls that store one file.
-@Suite(.timeLimit(.minutes(10)), .enabled(if: SlowFile.isPossible))
+@Suite(.timeLimit(.minutes(10)), .enabled(if: SlowFile.isPossible, "install strace"))
 struct SlowDiskTests {
     @Test(
         "The layer that makes a member slow is named, and a healthy member under the same load is not",
         arguments: [("snap/db", "DatabaseSlow", 300), ("wal", "LogDiskSlow", 200)])
     func layer(part: String, code: String, delay: Int) async throws {
-        try await withRealEtcd { etcd in
+        try await withRealEtcd(environment: RealEtcd.durable) { etcd in
             let engine = HTTPEngine(name: "slow-disk")
             defer { engine.shutdown() }
             let client = EtcdClient(engine: engine, endpoint: try Endpoint(url: etcd.endpoints[0]))

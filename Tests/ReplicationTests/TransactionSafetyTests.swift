@@ -1,4 +1,5 @@
 import Etcd
+import TestSupport
 import Testing
 
 @testable import Replication
@@ -32,7 +33,7 @@ struct TransactionSafetyTests {
 
     @Test("A replayed revision deletes single keys, or one range and nothing else", arguments: [false, true])
     func replay(deletesRange: Bool) {
-        var random = SystemRandomNumberGenerator()
+        var random = TestSeed.generator()
         for _ in 0..<2000 {
             let isMass = Bool.random(using: &random)
             var keys = (0..<Int.random(in: 1...40, using: &random)).map { _ in Self.key(&random) }
@@ -50,7 +51,7 @@ struct TransactionSafetyTests {
 
     @Test("The v2 tail writes no key inside a range that the same transaction deletes")
     func legacy() {
-        var random = SystemRandomNumberGenerator()
+        var random = TestSeed.generator()
         for _ in 0..<2000 {
             var batch = EtcdV2Batch()
             for _ in 0..<20 {

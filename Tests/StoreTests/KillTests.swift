@@ -88,8 +88,8 @@ private struct Writer {
     func runUntilKilled() async throws {
         let options = StoreOptions(directory: directory, kinds: [Namespace.kind, Widget.kind])
         let log = open("\(directory)/\(name).log", O_WRONLY | O_CREAT | O_APPEND, 0o600)
-        let delay = Duration.microseconds(Int.random(in: 0...120_000))
-        let isEarly = Int.random(in: 0..<4) == 0
+        let delay = Duration.microseconds(TestSeed.draw(0...120_000))
+        let isEarly = TestSeed.draw(0..<4) == 0
         if isEarly { scheduleKill(after: delay / 4) }
         let store = try await RecordStore.open(options)
         if !isEarly { scheduleKill(after: delay) }

@@ -111,7 +111,7 @@ struct ParkedWatchTests {
         let first = store.revision + 1
         let readers = (0..<20).map { number in
             Reader(store.watch(.widgets, from: .after(store.revision))) { count in
-                number > 0 && (count &* 31 &+ number) % (7 * number) == 0 && Bool.random()
+                number > 0 && (count &* 31 &+ number) % (7 * number) == 0 && TestSeed.draw(0...1) == 0
             }
         }
         for reader in readers { try await reader.catchUp() }

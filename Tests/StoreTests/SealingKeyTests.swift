@@ -119,7 +119,7 @@ struct SealingKeyTests {
             for _ in 0..<2 {
                 await #expect(processExitsWith: .signal(SIGKILL)) {
                     [directory = options.directory as String] in
-                    let delay = UInt32.random(in: 0...60_000)
+                    let delay = UInt32(TestSeed.draw(0...60_000))
                     DetachedThread.start {
                         usleep(delay)
                         kill(getpid(), SIGKILL)

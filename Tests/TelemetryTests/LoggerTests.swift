@@ -81,7 +81,7 @@ struct LoggerTests {
 
     @Test("Many tasks append to one log file without mixing lines")
     func file() async throws {
-        let path = "/tmp/lodestone-log-\(getpid())-\(UInt64.random(in: 0...UInt64.max)).log"
+        let path = "/tmp/lodestone-log-\(getpid()).log"
         defer { unlink(path) }
         for _ in 0..<2 {
             let logger = Logger(label: "x", sink: try .file(path, format: .text))

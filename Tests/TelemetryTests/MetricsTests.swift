@@ -117,7 +117,7 @@ struct MetricsTests {
         metrics.histogram("lodestone_pass_duration_seconds", "Time of passes.", labels: ["kind"])["x"].observe(0.3)
         metrics.histogram("lodestone_backup_size_bytes", "Sizes of backups.", buckets: .size).observe(1e6)
         metrics.addCollector(ProcessMetrics.collector)
-        let path = "/tmp/lodestone-metrics-\(getpid())-\(UInt64.random(in: 0...UInt64.max))"
+        let path = "/tmp/lodestone-metrics-\(getpid())"
         defer {
             unlink(path)
             unlink(path + ".out")

@@ -12,7 +12,7 @@ public struct BackupStorageConformance: Sendable {
     public init(_ storage: any BackupStorage, manyObjects: Int = 50) {
         self.storage = storage
         self.manyObjects = manyObjects
-        root = "conformance-\(String(UInt64.random(in: 0 ... .max), radix: 36))"
+        root = "conformance-\(uniqueName())"
     }
 
     /// Runs every check; the first broken promise is thrown as a sentence.

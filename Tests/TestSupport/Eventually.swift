@@ -1,6 +1,6 @@
 /// How long a condition is waited for that should be true within `timeout`: a machine that is busy with other things is
 /// slow, and what is waited for is whether something comes true, not when.
-private func patience(_ timeout: Duration) -> Duration { min(timeout * 4, timeout + .seconds(120)) }
+public func patience(_ timeout: Duration) -> Duration { min(timeout * 4, timeout + .seconds(120)) }
 
 /// Waits until `condition` holds, polling it, and fails with a sentence that names what was awaited.
 ///

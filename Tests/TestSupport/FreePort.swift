@@ -9,11 +9,18 @@ public enum FreePort {
     private static let range = 10_000..<32_000
     private static let held = Mutex<[Int: Int32]>([:])
 
+    private static let cursor: Atomic<Int> = Atomic(Int(getpid()) * 997)
+
+    /// The first of the next `count` ports to try; each process begins elsewhere.
+    private static func candidate(count: Int) -> Int {
+        range.lowerBound + cursor.add(count, ordering: .relaxed).oldValue % (range.count - count)
+    }
+
     /// A free port.
     public static func next() throws -> Int {
         try held.withLock { held in
             for _ in 0..<2_000 {
-                let port = Int.random(in: range)
+                let port = candidate(count: 1)
                 guard held[port] == nil, let reservation = reserve(port) else { continue }
                 guard isBindable(port) else {
                     close(reservation)
@@ -34,7 +41,7 @@ public enum FreePort {
     /// A range of free ports that follow each other.
     public static func range(of count: Int) throws -> ClosedRange<Int> {
         for _ in 0..<2_000 {
-            let first = Int.random(in: range.lowerBound..<(range.upperBound - count))
+            let first = candidate(count: count)
             let ports = first...(first + count - 1)
             let isOurs = held.withLock { held in
                 var taken: [Int: Int32] = [:]

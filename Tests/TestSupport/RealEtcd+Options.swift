@@ -40,8 +40,7 @@ extension RealEtcd {
             }
         }
 
-        private static let companions =
-            "/\(#filePath.split(separator: "/").dropLast(3).joined(separator: "/"))/.build-companions"
+        private static let companions: String = Companions.directory
         private static let directory34 = ["/usr/bin", "\(companions)/etcd-3.4.23"].first {
             system("'\($0)/etcd' --version 2>/dev/null | grep -q '^etcd Version: 3[.]4[.]'") == 0
         }
@@ -75,19 +74,8 @@ extension RealEtcd {
         }
     }
 
-    /// Whether `version` can be started here; prints why not, for use in `.enabled(if:)`.
-    public static func isAvailable(_ version: Version) -> Bool {
-        if version.directory != nil { return true }
-        let remedy =
-            switch version {
-            case .v3_4: "install the package etcd-server on Debian 12, run scripts/fetch-companions elsewhere"
-            case .v3_5: "run scripts/fetch-companions or set LODESTONE_ETCD_35"
-            case .v3_5_16, .v3_5_30: "run scripts/fetch-companions"
-            case .v3_6: "put the programs of a release into .build-companions/etcd-3.6 or set LODESTONE_ETCD_36"
-            }
-        print("Skipped: \(version) is not here; \(remedy).")
-        return false
-    }
+    /// Whether `version` can be started here; `CompanionTests` reports each one that cannot as skipped.
+    public static func isAvailable(_ version: Version) -> Bool { version.directory != nil }
 
     /// The oldest release of each line that can be started here, for `arguments:`.
     public static var availableVersions: [Version] {

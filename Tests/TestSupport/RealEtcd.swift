@@ -5,6 +5,9 @@ import Synchronization
 ///
 /// Prefer `withRealEtcd`, which ends it in all cases. The kernel kills the members should the test process die.
 public final class RealEtcd: Sendable {
+    /// The environment of members that wait for the disk; others do not, which a killed process does not notice.
+    public static let durable: [String: String] = ["ETCD_UNSAFE_NO_FSYNC": "false"]
+
     /// The release that the members were started with.
     public let version: Version
     /// Files of a TLS cluster.
@@ -35,7 +38,12 @@ public final class RealEtcd: Sendable {
         self.tls = tls
         self.directory = directory
         self.extraArguments = extraArguments
-        self.environment = environment.merging(["PATH": "/usr/bin:/bin"]) { given, _ in given }
+        var defaults = ["PATH": "/usr/bin:/bin"]
+        // etcd rejects a setting that is both a flag and a variable.
+        if !extraArguments.contains(where: { $0.hasPrefix("--unsafe-no-fsync") }) {
+            defaults["ETCD_UNSAFE_NO_FSYNC"] = "true"
+        }
+        self.environment = environment.merging(defaults) { given, _ in given }
         initialCluster = members.map { "\($0.name)=\($0.peerURL)" }.joined(separator: ",")
         state = Mutex(members)
     }
@@ -87,7 +95,7 @@ public final class RealEtcd: Sendable {
         }
         let binaries = version?.directory ?? member.binaryDirectory
         let process = try await ChildProcess.start(
-            "\(binaries)/etcd", arguments(of: member, binaries), environment: environment, output: member.logFile)
+            "\(binaries)/etcd", arguments(of: member), environment: environment, output: member.logFile)
         state.withLock {
             $0[index].process = process
             $0[index].pid = process.pid
@@ -193,7 +201,7 @@ public final class RealEtcd: Sendable {
         }.joined(separator: "\n")
     }
 
-    private func arguments(of member: Member, _ binaries: String) -> [String] {
+    private func arguments(of member: Member) -> [String] {
         var arguments = [
             "--name", member.name, "--data-dir", member.dataDirectory,
             "--listen-client-urls", member.clientURL, "--advertise-client-urls", member.clientURL,
@@ -201,7 +209,6 @@ public final class RealEtcd: Sendable {
             "--initial-cluster", initialCluster, "--initial-cluster-token", "token-\(members[0].peerPort)",
             "--initial-cluster-state", "new", "--logger", "zap", "--log-outputs", "stderr",
         ]
-        if binaries != Version.v3_4.directory { arguments.append("--unsafe-no-fsync") }
         if let tls {
             arguments += tls.serverArguments
             arguments += ["--listen-metrics-urls", "http://127.0.0.1:\(member.healthPort)"]

@@ -85,7 +85,7 @@ public final class RealS3: Sendable {
     public func makeBucket(
         _ engine: HTTPEngine, objectLock: Bool = false, retentionDays: Int? = nil
     ) async throws -> String {
-        let name = "bucket-\(String(UInt64.random(in: 0 ... .max), radix: 36))"
+        let name = "bucket-\(uniqueName())"
         var request = S3Request("PUT")
         if objectLock || retentionDays != nil { request.headers = [("x-amz-bucket-object-lock-enabled", "true")] }
         let client = S3Client(try place(name), engine: engine, options: S3Options())
@@ -242,7 +242,7 @@ public final class RealS3: Sendable {
     private func file(_ name: String) -> String { directory.file(name) }
 
     private static func uuid() -> String {
-        let digits = (0..<32).map { _ in String(Int.random(in: 0..<16), radix: 16) }.joined()
+        let digits = (0..<32).map { _ in String(TestSeed.draw(0..<16), radix: 16) }.joined()
         let cuts = [8, 12, 16, 20, 32]
         return zip([0] + cuts, cuts).map { start, end in
             String(digits.dropFirst(start).prefix(end - start))

@@ -3,11 +3,7 @@ import Glibc
 /// A file that a running process stores slowly, made with `strace`, which delays the system calls.
 public enum SlowFile {
     /// Whether `strace` may attach to a process here.
-    public static let isPossible: Bool = {
-        if system("strace -qq -o /dev/null true 2>/dev/null") == 0 { return true }
-        print("Skipped: strace is not installed or not permitted.")
-        return false
-    }()
+    public static let isPossible: Bool = system("strace -qq -o /dev/null true 2>/dev/null") == 0
 
     /// The file at a path, or the newest log segment in a directory.
     public static func newest(in path: String) -> String {

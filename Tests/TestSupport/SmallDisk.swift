@@ -3,13 +3,8 @@ import Glibc
 /// A small file system, for tests with a full disk.
 public enum SmallDisk {
     /// Whether this user can mount a file system.
-    ///
-    /// Prints a message if not.
-    public static let isPossible: Bool = {
-        if geteuid() == 0, access("/bin/mount", X_OK) == 0 { return true }
-        print("Skipped: only root can mount a small file system.")
-        return false
-    }()
+    public static let isPossible: Bool =
+        geteuid() == 0 && system("unshare -m mount -t tmpfs tmpfs /mnt 2>/dev/null") == 0
 
     /// Runs `body` with the path of an empty file system, which is unmounted afterwards.
     public static func with(kibibytes: Int, _ body: (String) async throws -> Void) async throws {
@@ -18,10 +13,7 @@ public enum SmallDisk {
             mkdir(path, 0o700)
             let mounted = try await ChildProcess.run(
                 "/bin/mount", ["-t", "tmpfs", "-o", "size=\(kibibytes)k", "tmpfs", path])
-            guard mounted.status == 0 else {
-                print("Skipped: this machine does not permit root to mount a file system: \(mounted.errors)")
-                return
-            }
+            guard mounted.status == 0 else { throw TestSupportError("\(path): \(mounted.errors)") }
             do {
                 try await body(path)
             } catch {

@@ -24,7 +24,7 @@ public final class TemporaryDirectory: Sendable {
         guard mkdir(root, 0o777) == 0 || errno == EEXIST else {
             throw TestSupportError(call: "mkdir(\(root))", code: errno)
         }
-        path = "\(root)/\(getpid())-\(label)-\(String(UInt64.random(in: 0 ... .max), radix: 36))"
+        path = "\(root)/\(getpid())-\(label)-\(uniqueName())"
         guard mkdir(path, 0o700) == 0 else { throw TestSupportError(call: "mkdir(\(path))", code: errno) }
         lock = Self.lock(path)
     }

@@ -7,10 +7,7 @@ public enum WrongClock {
         .map { "/usr/lib/\($0)/faketime/libfaketimeMT.so.1" }.first { access($0, R_OK) == 0 }
 
     /// Whether processes can have such a clock here.
-    public static let isPossible: Bool = {
-        if library == nil { print("Skipped: libfaketime is not installed.") }
-        return library != nil
-    }()
+    public static let isPossible: Bool = library != nil
 
     /// The environment of such a process.
     public static let environment: [String: String] = [

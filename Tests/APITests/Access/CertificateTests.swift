@@ -72,7 +72,7 @@ struct CertificateTests {
         func ask(_ server: APIServer, _ certificate: String?, token: String? = nil) async throws -> (
             status: String, user: String?, groups: [String], message: String
         ) {
-            let body = directory.file("answer-\(UInt32.random(in: 0 ... .max))")
+            let body = directory.file("answer-\(uniqueName())")
             var arguments = [
                 "-sS", "--noproxy", "*", "--max-time", "20", "--cacert", "\(directory.path)/api/ca.crt", "-o", body,
                 "-w", "%{http_code}",

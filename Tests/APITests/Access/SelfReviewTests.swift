@@ -82,21 +82,10 @@ struct SelfReviewTests {
         #expect(admin?["username"] == "admin" && admin?["groups"] == ["lodestone:admins", "system:authenticated"])
     }
 
-    private static let (kubectl28, kubectl33) = (kubectl(minor: 28), kubectl(minor: 33))
-
-    /// The path of kubectl 1.`minor`; nil if it is not installed.
-    private static func kubectl(minor: Int) -> String? {
-        let path = "/usr/lib/google-cloud-sdk/bin/kubectl.1.\(minor)"
-        return Glibc.access(path, X_OK) == 0 ? path : nil
-    }
-
     @Test(
-        "kubectl 1.28 auth can-i and whoami work", .enabled(if: kubectl28 != nil, "kubectl 1.28 is not installed"))
-    func kubectlAuth28() async throws { try await checkAuthCommands(of: try #require(Self.kubectl28)) }
-
-    @Test(
-        "kubectl 1.33 auth can-i and whoami work", .enabled(if: kubectl33 != nil, "kubectl 1.33 is not installed"))
-    func kubectlAuth33() async throws { try await checkAuthCommands(of: try #require(Self.kubectl33)) }
+        "kubectl auth can-i and whoami work", .enabled(if: Kubectl.isInstalled, "kubectl is not installed"),
+        arguments: Kubectl.programs)
+    func kubectlAuth(program: String) async throws { try await checkAuthCommands(of: program) }
 
     private func checkAuthCommands(of path: String) async throws {
         let directory = try TemporaryDirectory("auth")

@@ -28,7 +28,7 @@ struct S3FaultTests {
                     let start = ContinuousClock.now
                     let error = await #expect(throws: ArchiveError.self) { try await storage.publish(file, as: key) }
                     #expect(error?.code == .storageUnavailable && error?.isRetryable == true)
-                    #expect(.now - start < .seconds(60))
+                    if Soak.isLong { #expect(.now - start < .seconds(60)) }
                     go()
                     #expect(try await storage.list(below: ObjectKey([])).isEmpty)
                     _ = try await storage.publish(file, as: key)

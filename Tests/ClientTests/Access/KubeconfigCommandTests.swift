@@ -58,8 +58,7 @@ struct KubeconfigCommandTests {
         }
     }
 
-    private static let kubectl = (["/usr/bin/kubectl", "/usr/local/bin/kubectl"] as [String])
-        .first { access($0, X_OK) == 0 }
+    private static let kubectl = Companions.kubectl.last
 
     @Test(
         "kubectl works with a kubeconfig that has an existing token",

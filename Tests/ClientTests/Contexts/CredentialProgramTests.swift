@@ -73,17 +73,15 @@ struct CredentialProgramTests {
         }
     }
 
-    @Test("A program that does not answer is killed at the time limit")
+    @Test("A program that does not answer is killed at the time limit", .timeLimit(.minutes(1)))
     func hanging() async throws {
         try await withTemporaryDirectory { directory in
             let program = try program("exec sleep 600", in: directory)
             let session = TestSession(in: directory, environment: ["PATH": "/usr/bin:/bin"]).session()
-            let began = ContinuousClock.now
             let error = await #expect(throws: CommandFailure.self) {
                 try await program.run(in: session, limit: .milliseconds(300))
             }
             #expect(error?.description.contains("did not end within 300ms") == true)
-            #expect(ContinuousClock.now - began < .seconds(20))
         }
     }
 

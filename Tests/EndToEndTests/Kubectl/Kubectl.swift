@@ -91,7 +91,7 @@ struct Kubectl: Sendable {
 
     /// A file with some text, which may be executed.
     func file(_ text: String) throws -> String {
-        let path = fixture.file("file-\(UInt32.random(in: 0 ... .max)).yaml")
+        let path = fixture.file("file-\(uniqueName()).yaml")
         try writeTextFile(path, text)
         chmod(path, 0o700)
         return path
@@ -99,7 +99,7 @@ struct Kubectl: Sendable {
 
     /// A command that runs in the background of the test.
     func start(_ arguments: String...) async throws -> Running {
-        let output = fixture.file("output-\(UInt32.random(in: 0 ... .max))")
+        let output = fixture.file("output-\(uniqueName())")
         return Running(
             process: try await ChildProcess.start(binary.path, arguments, environment: environment, output: output),
             file: output)

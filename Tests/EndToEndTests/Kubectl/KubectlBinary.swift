@@ -15,14 +15,8 @@ struct KubectlBinary: Sendable, CustomTestStringConvertible {
 
     /// The newest version; in long runs, every version from 1.28 on.
     ///
-    /// They are on this machine, or `scripts/fetch-companions` downloaded them. From 1.28 on, kubectl has all commands
-    /// of the tests.
-    static let all: [KubectlBinary] = {
-        let downloaded = companions.filter { $0.minor >= 28 }
-        let missing = downloaded.filter { binary in !installed.contains { $0.minor == binary.minor } }
-        let found = (installed + missing).sorted { $0.minor < $1.minor }
-        return Soak.isLong ? found : found.suffix(1)
-    }()
+    /// From 1.28 on, kubectl has all commands of the tests.
+    static let all: [KubectlBinary] = companions.filter { $0.minor >= 28 }.suffix(Soak.rounds(1, long: .max))
 
     /// The downloaded versions before 1.28.
     static let old = companions.filter { $0.minor < 28 }
@@ -36,24 +30,5 @@ struct KubectlBinary: Sendable, CustomTestStringConvertible {
         KubectlBinary(path: $0.path, version: $0.version)
     }
 
-    /// The versions of an installation that keeps several, or else the one on the path.
-    private static let installed: [KubectlBinary] = {
-        let places = ["/usr/local/bin", "/usr/bin", "/bin"].map { "\($0)/kubectl" }
-        guard let found = places.first(where: { access($0, X_OK) == 0 }), let real = realpath(found, nil) else {
-            return []
-        }
-        defer { free(real) }
-        let path = String(cString: real)
-        let directory = String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
-        let several = directoryEntries(directory).filter { $0.hasPrefix("kubectl.1.") }.map {
-            KubectlBinary(path: "\(directory)/\($0)", version: String($0.dropFirst("kubectl.".count)))
-        }
-        let known = several.filter { $0.minor >= 28 }
-        return known.isEmpty ? [KubectlBinary(path: found, version: "of the path")] : known
-    }()
-
-    static let isInstalled = {
-        if all.isEmpty { print("No kubectl is installed: what it does with Lodestone is not tested.") }
-        return !all.isEmpty
-    }()
+    static let isInstalled = !all.isEmpty
 }

@@ -5,16 +5,11 @@ import TestSupport
 enum PythonCompanion {
     private static let directory = "\(Companions.directory)/python"
 
-    /// A program of the companion's environment; nil, with the reason printed, if it is not installed.
+    /// A program of the companion's environment; nil if it is not installed.
     static func program(_ name: String, needing package: String) -> String? {
         let path = "\(directory)/bin/\(name)"
         let libraries = directoryEntries("\(directory)/lib").map { "\(directory)/lib/\($0)/site-packages/\(package)" }
-        guard access(path, X_OK) == 0, libraries.contains(where: { access($0, R_OK) == 0 }) else {
-            print(
-                "The Python package \(package) is not installed (scripts/fetch-companions): what it does is not tested."
-            )
-            return nil
-        }
+        guard access(path, X_OK) == 0, libraries.contains(where: { access($0, R_OK) == 0 }) else { return nil }
         return path
     }
 

@@ -10,7 +10,7 @@ import Transport
 ///
 /// `LODESTONE_SOAK_CLUSTERS` sets the number of clusters, and `LODESTONE_SOAK_FAULT` selects faults by parts of their
 /// names, such as `leader is paused,an agent`. It needs root and the package libfaketime.
-@Suite(.enabled(if: Soak.isLong && geteuid() == 0, "needs root and LODESTONE_SOAK"), .timeLimit(.minutes(180)))
+@Suite(.enabled(if: Soak.isLong && geteuid() == 0, "only in make soak, as root"), .timeLimit(.minutes(180)))
 struct MachineFaultTests {
     /// What breaks.
     fileprivate enum Part: String, CaseIterable {
@@ -80,7 +80,7 @@ struct MachineFaultTests {
             case .leader: MachineFleet.Service(kind: .controller, machine: leader)
             case .follower: MachineFleet.Service(kind: .controller, machine: follower)
             case .store: MachineFleet.Service(kind: .store, machine: leader)
-            case .agent: MachineFleet.Service(kind: .agent, machine: fleet.hosts[Int.random(in: 0..<5)])
+            case .agent: MachineFleet.Service(kind: .agent, machine: fleet.hosts[TestSeed.draw(0..<5)])
             }
         print("\(part.rawValue) \(fault.rawValue): \(service.machine.name)")
         let start = ContinuousClock.now
@@ -111,7 +111,7 @@ struct MachineFaultTests {
         try await fleet.lodestone("migrate", "old", "new", "--name", "move", "--automatic", "--wait=false")
         for _ in 0..<3 {
             let leader = try await fleet.leader()
-            try await Task.sleep(for: .milliseconds(Int.random(in: 500...4000)))
+            try await Task.sleep(for: .milliseconds(TestSeed.draw(500...4000)))
             fleet.signal(MachineFleet.Service(kind: .controller, machine: leader), SIGKILL)
             let next = try await fleet.leader(besides: leader)
             let phase = try await fleet.records(EtcdMigration.self).first?.status.phase.rawValue ?? ""

@@ -128,7 +128,7 @@ struct KeyspaceProfileTests {
 
         /// Writes a database with these records and this compact revision, and opens it.
         func database(_ records: [Record], compacted: Int64? = nil) throws -> DatabaseFile {
-            let place = "\(path)/\(UInt64.random(in: 0 ... .max))"
+            let place = "\(path)/\(uniqueName())"
             try writeFile(SyntheticDatabase(records: records, scheduledCompact: compacted).bytes, to: place)
             return try DatabaseFile(path: place)
         }

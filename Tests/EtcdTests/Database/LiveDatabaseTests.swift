@@ -136,7 +136,7 @@ struct Server {
 
     @discardableResult
     func compare(_ when: Comment) async throws -> DatabaseSummary {
-        let path = "\(etcd.scratchDirectory)/snapshot-\(UInt64.random(in: 0 ... .max)).db"
+        let path = "\(etcd.scratchDirectory)/snapshot-\(uniqueName()).db"
         try await etcd.etcdctl("snapshot", "save", path)
         let file = try DatabaseFile(path: path)
         try file.verifyTrailer()

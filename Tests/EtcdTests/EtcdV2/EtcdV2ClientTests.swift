@@ -5,7 +5,7 @@ import Transport
 
 @testable import Etcd
 
-@Suite(.enabled(if: RealEtcd.isAvailable(.v3_4)), .timeLimit(.minutes(10)))
+@Suite(.enabled(if: RealEtcd.isAvailable(.v3_4), "an etcd is missing"), .timeLimit(.minutes(10)))
 struct EtcdV2ClientTests {
     private func client(_ etcd: RealEtcd, _ credentials: EtcdCredentials? = nil) throws -> EtcdV2Client {
         EtcdV2Client(

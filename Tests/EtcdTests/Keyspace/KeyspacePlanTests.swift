@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Etcd
@@ -50,7 +51,7 @@ struct KeyspacePlanTests {
                 delivered.append(contentsOf: arrived.removeValue(forKey: id) ?? [])
                 continue
             }
-            guard let index = underWay.indices.randomElement() else {
+            guard let index = TestSeed.shuffle(Array(underWay.indices)).first else {
                 Issue.record("The plan waits, but no request is open.")
                 break
             }

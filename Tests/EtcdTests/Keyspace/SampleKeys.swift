@@ -1,3 +1,4 @@
+import TestSupport
 @testable import Etcd
 
 /// Keyspaces with shapes that occur in practice, and with extreme shapes.
@@ -28,7 +29,7 @@ enum SampleKeys: CaseIterable {
         case .unpadded: (0..<20_000).map { bytes("item-\($0)") }
         case .hashes: (0..<12_000).map { bytes(String(UInt64($0) &* 0x9e37_79b9_7f4a_7c15, radix: 16)) }
         case .numbers: (0..<12_000).map { Self.bigEndian(UInt32($0 * 77_777)) }
-        case .randomBytes: (0..<12_000).map { _ in (0..<12).map { _ in UInt8.random(in: 0...255) } }
+        case .randomBytes: (0..<12_000).map { _ in (0..<12).map { _ in TestSeed.draw(0...255) } }
         case .kubernetes: Self.kubernetesKeys
         case .nested: (0..<3_000).map { [UInt8](repeating: 0x61, count: $0 % 1_000 + 1) + bytes(String($0)) }
         case .zeroBytes: (1..<400).map { [UInt8](repeating: 0, count: $0) }

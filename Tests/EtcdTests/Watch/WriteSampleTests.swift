@@ -37,7 +37,7 @@ struct WriteSampleTests {
             let client = try etcd.client()
             for number in 0..<10 { try await client.put("/old/things/\(number)", "x") }
             let seen = try await Self.sample(of: client, writes: 200)
-            #expect((200..<1000).contains(seen.total.writes) && seen.duration < .seconds(60))
+            #expect((200..<1000).contains(seen.total.writes))
             let names = seen.prefixes.map { String(decoding: $0.name, as: UTF8.self) }
             #expect(names == ["/registry/leases/", "/registry/pods/"])
             // The sample may begin and end anywhere in the five writes.

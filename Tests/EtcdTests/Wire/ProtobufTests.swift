@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Etcd
@@ -144,7 +145,7 @@ struct ProtobufTests {
 
     @Test("With random bytes the reader never leaves its buffer")
     func fuzz() {
-        var generator = SystemRandomNumberGenerator()
+        var generator = TestSeed.generator()
         for _ in 0..<20_000 {
             let bytes = (0..<Int.random(in: 0...40, using: &generator)).map { _ in
                 UInt8.random(in: 0...255, using: &generator)

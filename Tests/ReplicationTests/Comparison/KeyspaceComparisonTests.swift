@@ -83,7 +83,7 @@ struct KeyspaceComparisonTests {
 
     @Test("A difference planted into a running copy is found at once, without false differences")
     func plantedIntoCopy() async throws {
-        let seed = Soak.seed("comparison of a running copy")
+        let seed = TestSeed.of("comparison of a running copy")
         try await CopyEnds.with { ends in
             let client = try ends.from().preferred
             let copy = CopyReplication(source: try ends.from(), destination: try ends.to(), name: "m")

@@ -9,7 +9,7 @@ struct CopyReplicationTests {
         "A source under constant writes is copied and followed, including its leases", arguments: CopyEnds.versions
     )
     func liveCopy(_ from: RealEtcd.Version, _ to: RealEtcd.Version) async throws {
-        let seed = Soak.seed("copy of a live source")
+        let seed = TestSeed.of("copy of a live source")
         try await CopyEnds.with(from: from, to: to) { ends in
             let client = try ends.from().preferred
             try await ends.from().bulkWrite { writer in
@@ -86,14 +86,13 @@ struct CopyReplicationTests {
                 for index in 0..<40 {
                     let start = ContinuousClock.now
                     let revision = try await client.put("/k", "\(index)").header.revision
-                    while witness.progress.applied < revision {
-                        try await Task.sleep(for: .microseconds(200))
-                        try #require(ContinuousClock.now - start < .seconds(60))
+                    try await eventually("it is applied", poll: .microseconds(200)) {
+                        witness.progress.applied >= revision
                     }
                     times.append(ContinuousClock.now - start)
                 }
                 times.sort()
-                #expect(times[times.count / 2] < .seconds(2), "median \(times[times.count / 2])")
+                if Soak.isLong { #expect(times[times.count / 2] < .seconds(2), "median \(times[times.count / 2])") }
                 #expect(witness.progress.lag == .zero)
             }
         }

@@ -8,7 +8,7 @@ struct CopyResumptionTests {
     @Test(
         "A copy that is stopped at random moments and restarted ends with the same keys", arguments: CopyEnds.versions)
     func kills(_ from: RealEtcd.Version, _ to: RealEtcd.Version) async throws {
-        let seed = Soak.seed("copy ended at random moments")
+        let seed = TestSeed.of("copy ended at random moments")
         try await CopyEnds.with(from: from, to: to) { ends in
             var random = SeededRandom(seed: seed)
             let client = try ends.from().preferred
@@ -69,7 +69,7 @@ struct CopyResumptionTests {
 
     @Test("The leader of the destination is killed repeatedly while changes are applied")
     func killedLeader() async throws {
-        let seed = Soak.seed("destination whose leader is killed")
+        let seed = TestSeed.of("destination whose leader is killed")
         try await withRealEtcd { source in
             try await withRealEtcd(members: 3) { destination in
                 let ends = CopyEnds(source: source, destination: destination)
@@ -132,7 +132,7 @@ struct CopyResumptionTests {
 
     @Test("Constant compactions, both while every key is copied and while changes are followed")
     func compactions() async throws {
-        let seed = Soak.seed("copy under compactions")
+        let seed = TestSeed.of("copy under compactions")
         try await CopyEnds.with { ends in
             let client = try ends.from().preferred
             try await ends.from().bulkWrite { writer in

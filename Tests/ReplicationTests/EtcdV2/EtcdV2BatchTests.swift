@@ -47,7 +47,7 @@ struct EtcdV2BatchTests {
 
     @Test("Random changes have the same result in batches as one by one")
     func randomChanges() {
-        var random = SeededRandom(seed: Soak.seed("batches"))
+        var random = SeededRandom(seed: TestSeed.of("batches"))
         var (expected, actual): ([[UInt8]: [UInt8]], [[UInt8]: [UInt8]]) = ([:], [:])
         func apply(_ change: EtcdV2Batch.Change, _ state: inout [[UInt8]: [UInt8]]) {
             switch change {

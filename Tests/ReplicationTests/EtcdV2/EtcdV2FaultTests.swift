@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 import Transport
 
-@Suite(.enabled(if: RealEtcd.isAvailable(.v3_4)), .timeLimit(.minutes(Soak.isLong ? 15 : 3)))
+@Suite(.enabled(if: RealEtcd.isAvailable(.v3_4), "an etcd is missing"), .timeLimit(.minutes(Soak.isLong ? 15 : 3)))
 struct EtcdV2FaultTests {
     /// Writes a random change of any kind to a small tree.
     private func write(_ store: EtcdV2Store, _ random: inout SeededRandom) async throws {
@@ -28,7 +28,7 @@ struct EtcdV2FaultTests {
     func kills() async throws {
         try await EtcdV2Fixture.with { fixture in
             let store = fixture.store
-            let seed = Soak.seed("v2 kills")
+            let seed = TestSeed.of("v2 kills")
             var random = SeededRandom(seed: seed)
             for number in 0..<1_500 { try await store.put("/base/\(number % 40)/\(number)", "\(number)") }
             try await withThrowingTaskGroup(of: Void.self) { group in

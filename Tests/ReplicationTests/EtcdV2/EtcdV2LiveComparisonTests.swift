@@ -5,7 +5,7 @@ import Testing
 @testable import Replication
 
 /// Comparisons while clients write to the v2 store.
-@Suite(.enabled(if: RealEtcd.isAvailable(.v3_4)), .timeLimit(.minutes(5)))
+@Suite(.enabled(if: RealEtcd.isAvailable(.v3_4), "an etcd is missing"), .timeLimit(.minutes(5)))
 struct EtcdV2LiveComparisonTests {
     private func comparison(_ keys: [String], unlisted: Int = 0) -> EtcdV2Comparison {
         var result = EtcdV2Comparison()

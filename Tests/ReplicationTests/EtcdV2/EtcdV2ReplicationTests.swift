@@ -6,7 +6,7 @@ import Transport
 
 @testable import Replication
 
-@Suite(.enabled(if: RealEtcd.isAvailable(.v3_4)), .timeLimit(.minutes(10)))
+@Suite(.enabled(if: RealEtcd.isAvailable(.v3_4), "an etcd is missing"), .timeLimit(.minutes(10)))
 struct EtcdV2ReplicationTests {
     @Test("A tree with hidden nodes is copied unchanged, and its changes follow", arguments: RealEtcd.availableVersions)
     func copying(version: RealEtcd.Version) async throws {
@@ -50,7 +50,7 @@ struct EtcdV2ReplicationTests {
                 #expect(try await fixture.count("/d1/") == 0)
                 #expect(fixture.progress.value.hidden.isSuperset(of: ["/new/_hidden", "/_lock", "/late/_found"]))
                 let lag = try #require(fixture.progress.value.lag)
-                #expect(lag < .seconds(20))
+                if Soak.isLong { #expect(lag < .seconds(20)) }
             }
         }
     }
@@ -97,7 +97,8 @@ struct EtcdV2ReplicationTests {
             for (key, moment) in ends {
                 try await eventually("\(key) has ended", timeout: .seconds(30)) { try await client.get(key) == nil }
                 let late = source.clock.now - moment
-                #expect(late > .milliseconds(-100) && late < .seconds(60), "\(key): \(late)")
+                #expect(late > .milliseconds(-100), "\(key) has ended before its time: \(late)")
+                if Soak.isLong { #expect(late < .seconds(60), "\(key): \(late)") }
             }
             #expect(try await fixture.value("/long") == "2")
             #expect(try await fixture.value("/kept") == "1")

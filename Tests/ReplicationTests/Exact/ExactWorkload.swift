@@ -44,7 +44,7 @@ struct ExactWorkload: Sendable {
     func runOn(seed: UInt64) async throws {
         while true {
             try Task.checkCancellation()
-            try await run(30, seed: seed &+ UInt64.random(in: 0...1000))
+            try await run(30, seed: seed &+ TestSeed.draw(0...1000))
         }
     }
 

@@ -1,4 +1,5 @@
 import Etcd
+import TestSupport
 import Testing
 
 @testable import Replication
@@ -14,7 +15,7 @@ struct ReplaySampleTests {
                 keyValue: KeyValue(key: Array("k\(number)".utf8), modRevision: Int64(number)))
         }
         for _ in 0..<20 {
-            let samples = ExactReplay.samples(of: changes.shuffled())
+            let samples = ExactReplay.samples(of: TestSeed.shuffle(changes))
             #expect(samples.contains { $0.keyValue.modRevision == 200 })
             #expect(samples.count == 32 && samples.allSatisfy { $0.keyValue.modRevision > 140 })
         }

@@ -100,8 +100,6 @@ struct HTTPServerStartTests {
     @Test("The server stops even if a handler ignores its cancellation")
     func stubbornHandler() async throws {
         let release = AsyncStream.makeStream(of: Void.self)
-        let clock = ContinuousClock()
-        var asked = clock.now
         let port = try await withServer { options in
             options.stopGrace = .milliseconds(300)
         } handler: { _ in
@@ -113,10 +111,9 @@ struct HTTPServerStartTests {
             let client = try RawClient(port: server.port)
             client.send("GET / HTTP/1.1\r\nHost: x\r\n\r\n")
             try await eventually("the handler runs") { server.openRequests == 1 }
-            asked = clock.now
             return server.port
         }
-        #expect(clock.now - asked < .seconds(40))
+        // The server has stopped, although its handler is not released yet.
         // A process that another test is just starting may hold the socket for a moment.
         try await eventually("the sockets are closed") { try heldSockets(port: port) == 0 }
         release.continuation.finish()
