@@ -32,7 +32,7 @@ test: setup
 
 # The checks to run before each commit.
 check: setup
-	@scripts/lint
+	@scripts/lint --changed
 	@scripts/test quick
 
 # Writes the tables of docs/reference.md, which a test compares with the code.
@@ -42,7 +42,7 @@ reference: setup
 soak: setup
 	@scripts/soak
 
-lint:
+lint: setup
 	@scripts/lint
 
 format:

@@ -1,24 +1,19 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-/// LODESTONE_PLAIN_BUILD=1 omits all debug information, for a build that only runs the tests.
-let plain: [SwiftSetting] =
-    Context.environment["LODESTONE_PLAIN_BUILD"] == nil ? [] : [.unsafeFlags(["-gnone"], .when(configuration: .debug))]
-
 /// The layers of docs/architecture.md.
 ///
 /// A target may import only what is listed for it here, and the build
 /// (`--explicit-target-dependency-import-check error`) holds it to that.
-let strict: [SwiftSetting] =
-    plain + [
-        .swiftLanguageMode(.v6),
-        .enableUpcomingFeature("ExistentialAny"),
-        .enableUpcomingFeature("InternalImportsByDefault"),
-        .enableUpcomingFeature("MemberImportVisibility"),
-        .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
-        .enableUpcomingFeature("InferIsolatedConformances"),
-        .treatAllWarnings(as: .error),
-    ]
+let strict: [SwiftSetting] = [
+    .swiftLanguageMode(.v6),
+    .enableUpcomingFeature("ExistentialAny"),
+    .enableUpcomingFeature("InternalImportsByDefault"),
+    .enableUpcomingFeature("MemberImportVisibility"),
+    .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
+    .enableUpcomingFeature("InferIsolatedConformances"),
+    .treatAllWarnings(as: .error),
+]
 
 /// For modules that wait for others most of the time.
 ///
@@ -26,10 +21,6 @@ let strict: [SwiftSetting] =
 /// parse, hash or copy data keep them.
 let quick: [SwiftSetting] =
     strict + [.unsafeFlags(["-Xfrontend", "-disable-sil-perf-optzns"], .when(configuration: .release))]
-
-/// For tests, whose debug information takes a quarter of their compile time; LODESTONE_DEBUG_TESTS=1 keeps it.
-let testing: [SwiftSetting] =
-    strict + (Context.environment["LODESTONE_DEBUG_TESTS"] == nil ? [.unsafeFlags(["-gnone"])] : [])
 
 // The commit that `make release` builds. Only CBuild and Build are compiled again for another one.
 let commit = Context.environment["LODESTONE_COMMIT"] ?? "unknown"
@@ -44,7 +35,7 @@ func cLibrary(_ name: String, from package: String) -> Target {
 
 func tests(of name: String, _ dependencies: [Target.Dependency]) -> Target {
     .testTarget(
-        name: "\(name)Tests", dependencies: [.init(stringLiteral: name)] + dependencies, swiftSettings: testing)
+        name: "\(name)Tests", dependencies: [.init(stringLiteral: name)] + dependencies, swiftSettings: strict)
 }
 
 let package = Package(
@@ -161,9 +152,10 @@ let package = Package(
                 "Telemetry", "Transport", "Etcd", "Archive", "Crypto", "Report",
             ]),
         .testTarget(
-            name: "EndToEndTests", dependencies: ["lodestone", "TestSupport", "Model", "Crypto", "Etcd", "Transport"],
-            swiftSettings: testing),
-        .testTarget(name: "DocsTests", dependencies: ["TestSupport", "Inspectors"], swiftSettings: testing),
+            name: "EndToEndTests",
+            dependencies: ["lodestone", "TestSupport", "Model", "Crypto", "Etcd", "Transport", "Client"],
+            swiftSettings: strict),
+        .testTarget(name: "DocsTests", dependencies: ["TestSupport", "Inspectors"], swiftSettings: strict),
         tests(of: "ControllerRuntime", ["Model", "Store", "Telemetry", "TestSupport"]),
         tests(
             of: "API",
