@@ -44,7 +44,9 @@ final class ClientTraffic: Sendable {
 
     /// The number of writes a second; in short runs the processors also have other work.
     static let usualRate = Soak.rounds(100, long: 500)
-    /// The longest time without an answered read: one election. Only a run without other tests can judge it.
+    /// The longest time without an answered read: one election.
+    ///
+    /// Only a run without other tests can judge it.
     static let allowedGap = Duration.seconds(2)
 
     private let engine = HTTPEngine(name: "traffic")

@@ -1,7 +1,9 @@
 import TestSupport
 import Testing
 
-/// The versions that other suites take as arguments. They leave out a missing one, and it is reported here as a skip.
+/// The versions that other suites take as arguments.
+///
+/// They leave out a missing one, and it is reported here as a skip.
 struct CompanionTests {
     private static let fetch: Comment = "other suites run without this version too; run scripts/fetch-companions"
 

@@ -83,7 +83,7 @@ struct EtcdV2Benchmark {
                 let key = "/registry/d0/k0"
                 try await eventually("the tree is there", timeout: .seconds(120)) {
                     // What follows the first change is the tail.
-                    let mark = uniqueName()
+                    let mark = "\(UInt32.random(in: 0 ... .max))"
                     try await store.put(key, mark)
                     try await Task.sleep(for: .milliseconds(300))
                     return try await client.get(key)?.valueText == mark

@@ -39,7 +39,7 @@ struct MeasuredCommand: Sendable {
     ///
     /// - Throws: `BenchError` with the end of that if it fails.
     func run(in directory: String) async throws -> Usage {
-        let errors = "\(directory)/errors-\(uniqueName())"
+        let errors = "\(directory)/errors-\(UInt32.random(in: 0 ... .max))"
         defer { unlink(errors) }
         let before = Self.processorOfChildren()
         let start = ContinuousClock.now

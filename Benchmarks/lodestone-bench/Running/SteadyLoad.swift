@@ -1,4 +1,3 @@
-import TestSupport
 import Etcd
 import Transport
 
@@ -61,7 +60,7 @@ struct SteadyLoad: Sendable {
     private func send(_ number: Int) async -> Answer {
         let client = clients[number % clients.count]
         let isWrite = number % 2 == 0
-        let key = Array("\(Work.prefix)\(Work.key(TestSeed.draw(0..<keys)))".utf8)
+        let key = Array("\(Work.prefix)\(Work.key(Int.random(in: 0..<keys)))".utf8)
         let value = [UInt8](repeating: UInt8(truncatingIfNeeded: number), count: isWrite ? valueSize : 0)
         var hasFailed = false
         let start = ContinuousClock.now
