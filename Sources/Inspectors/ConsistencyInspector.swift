@@ -1,6 +1,6 @@
 public import Model
 
-/// Judges whether the members of a cluster hold the same data.
+/// Judges whether the members of a cluster hold the same keys, users and leases.
 ///
 /// The procedure never blames a healthy member. Revisions are compared between two linearizable reads. Key counts and
 /// hashes are compared at one revision, and only above equal compact revisions. A difference must be seen twice, and a
@@ -34,8 +34,11 @@ public struct ConsistencyInspector: Inspector {
         var findings = identityFindings(observation, remedies) + membershipFindings(observation, remedies)
         findings += RevisionComparison(of: observation, remedies).findings
         findings += comparison.findings
+        let inventories = InventoryComparison(of: observation, remedies)
+        findings += inventories.findings
         findings += lagFindings(observation)
-        let uncompared = comparison.uncompared
+        let unhashed = comparison.uncompared
+        let uncompared = unhashed + inventories.uncompared.filter { one in !unhashed.contains { $0.name == one.name } }
         let remedy = observation.isRefused ? remedies.correctAccess : remedies.restoreComparison
         if uncompared.count == observation.members.count, let first = uncompared.first {
             findings.append(
@@ -170,6 +173,7 @@ extension ConsistencyObservation {
         var failures = members.compactMap { $0.samples.last?.failure }
         failures += rounds.last.map { $0.hashes.compactMap(\.failure) + $0.keys.compactMap(\.failure) } ?? []
         failures += brackets.last.map { ([$0.before] + $0.members).compactMap(\.failure) } ?? []
+        failures += inventories.flatMap { $0.members.compactMap(\.failure) }
         return failures.contains { $0.failureClass == .refused }
     }
 }

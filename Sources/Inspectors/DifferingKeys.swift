@@ -12,6 +12,7 @@ extension Judgement {
             let sentence = difference.sentence(about: evidence[index].member)
             for place in findings.indices
             where findings[place].severity == .critical && findings[place].members.contains(evidence[index].member)
+                && ![.usersDiffer, .leasesDiffer].contains(findings[place].code)
                 && !findings[place].message.contains(sentence)
             {
                 findings[place].message += "; \(sentence)"

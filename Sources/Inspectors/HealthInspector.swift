@@ -223,11 +223,12 @@ public struct HealthInspector: Inspector {
         }
         let corrupt = alarms.filter { $0.kind == .corrupt && !$0.isFreeze }.map(\.memberID)
         if !corrupt.isEmpty { findings.append(corruption(corrupt, own, remedies)) }
-        guard let quota = observation.quota, quota.bytes > 0 else { return findings }
+        guard let quota = observation.quota, quota.bytes > 0, let limit = QuotaCheck.percent(for: cluster, thresholds)
+        else { return findings }
         for member in own {
             guard let sample = member.status.answer?.answer else { continue }
             let percent = Int64(Double(sample.dbSize) / Double(quota.bytes) * 100)
-            if percent >= thresholds.quotaPercent {
+            if percent >= limit {
                 let wasCritical = earlier.contains {
                     $0.code == .quotaNearlyUsed && $0.severity == .critical && $0.members == [member.name]
                 }

@@ -31,7 +31,7 @@ public struct CheckupObserver: Sendable {
         let membership = await finder.members(of: target, named: name, timeout: timeout / 3)
         let members = await withTaskGroup(of: (Int, CheckupMember).self) { group in
             for (index, member) in membership.members.enumerated() {
-                group.addTask { (index, await observe(member, in: membership.clusterID, until: deadline)) }
+                group.addTask { (index, await observe(member, of: target, in: membership.clusterID, until: deadline)) }
             }
             var found: [(Int, CheckupMember)] = []
             for await result in group { found.append(result) }
@@ -41,7 +41,8 @@ public struct CheckupObserver: Sendable {
     }
 
     private func observe(
-        _ dialled: DialledMember, in clusterID: UInt64?, until deadline: ContinuousClock.Instant
+        _ dialled: DialledMember, of target: ClusterTarget, in clusterID: UInt64?,
+        until deadline: ContinuousClock.Instant
     ) async -> CheckupMember {
         var member = CheckupMember(
             name: dialled.name, id: dialled.id, endpoint: dialled.endpoint, isLearner: dialled.isLearner)
@@ -62,7 +63,7 @@ public struct CheckupObserver: Sendable {
         case .unreachable, .timeout, .otherMember: return member
         default: break
         }
-        member.metrics = await finder.page("/metrics", of: client, timeout: limit()).map { reader.read($0) }
+        member.metrics = await finder.metrics(of: dialled, target, timeout: limit()).map { reader.read($0) }
         member.list = await .asking { () async throws(EtcdError) in
             try await client.memberList(linearizable: false, timeout: limit()).members.map { listed in
                 ListedMember(
@@ -70,7 +71,7 @@ public struct CheckupObserver: Sendable {
                     isLearner: listed.isLearner)
             }
         }
-        if case .answered(let bytes) = await finder.page("/debug/vars", of: client, timeout: limit()) {
+        if case .answered(let bytes) = await finder.page("/debug/vars", at: client.endpoint, timeout: limit()) {
             member.process = Self.process(String(decoding: bytes, as: UTF8.self))
         }
         member.clientCertificate = await certificates.read(client.endpoint, timeout: limit(), on: finder.engine)

@@ -42,8 +42,8 @@ extension ConsistencyObserver {
     private func compactions(_ probe: Probe) async -> [MemberCompaction]? {
         var compactions: [MemberCompaction] = []
         for index in probe.members.indices {
-            let page = await probe.one(index) { [finder] client, timeout in
-                await finder.page("/metrics", of: client, timeout: timeout)
+            let page = await probe.one(index) { [finder] _, timeout in
+                await finder.metrics(of: probe.members[index], probe.target, timeout: timeout)
             }
             guard let compaction = page.answer.flatMap({ MemberCompaction(metrics: $0) }) else { return nil }
             compactions.append(compaction)

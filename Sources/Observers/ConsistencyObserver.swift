@@ -4,9 +4,9 @@ import Transport
 
 /// Collects the evidence for comparing members, in an order that never makes a healthy member look wrong.
 ///
-/// It reads each member's Status twice, then linearizable revisions, and then key counts and hashes at one revision.
-/// The last two are read from one member after the other, the leader last, because they stop the member's writes. Every
-/// difference is read a second time.
+/// It reads each member's Status twice, then linearizable revisions, users and leases, and then key counts and hashes at
+/// one revision. The last two are read from one member after the other, the leader last, because they stop the
+/// member's writes. Every difference is read a second time.
 public struct ConsistencyObserver: Sendable {
     let finder: MemberFinder
     /// The time between the two reads of a member's Status.
@@ -35,7 +35,8 @@ public struct ConsistencyObserver: Sendable {
     ) async -> ConsistencyObservation {
         let deadline = ContinuousClock.now + timeout
         let membership = await finder.members(of: target, named: name, timeout: min(timeout / 4, .seconds(5)))
-        let probe = Probe(members: membership.members, clusterID: membership.clusterID, deadline: deadline)
+        let probe = Probe(
+            target: target, members: membership.members, clusterID: membership.clusterID, deadline: deadline)
         var observation = ConsistencyObservation(
             takenAt: .now,
             members: membership.members.map {
@@ -48,6 +49,7 @@ public struct ConsistencyObserver: Sendable {
             return observation
         }
         await compareRevisions(&observation, probe)
+        observation.inventories = await InventoryReader(finder: finder, probe: probe).rounds(after: observation)
         if let earlier { Self.carry(earlier, into: &observation, started: started) }
         let isIncomplete = Self.lacksComparison(observation)
         var needed: ComparisonEffort? = effort

@@ -9,10 +9,12 @@ import Transport
 /// is used; the Status also contains the alarms. Further probes run only to find out why one of these failed.
 public struct HealthObserver: Sendable {
     private let finder: MemberFinder
+    private let quotas: MemberQuotas
 
     /// Creates an observer.
     public init(finder: MemberFinder) {
         self.finder = finder
+        quotas = MemberQuotas(finder: finder)
     }
 
     /// Observes a cluster; returns after `timeout` at the latest, with the evidence so far.
@@ -39,6 +41,11 @@ public struct HealthObserver: Sendable {
         var observation = HealthObservation(
             takenAt: .now, members: members, membershipProblem: membership.problem, quota: target.quota,
             expectedClusterID: target.expectedClusterID, strangers: membership.strangers)
+        if target.quota == nil {
+            let own = zip(membership.members, members).filter { !observation.isForeign($1) }
+            observation.quota = await quotas.smallest(
+                of: own, target, named: name, timeout: min(timeout / 3, deadline - ContinuousClock.now))
+        }
         observation.removedMembers = membership.removed
         observation.lagLimit = target.lagLimit
         return observation

@@ -6,12 +6,40 @@ extension MemberFinder {
     /// A page of etcd has 180 kB; anything much larger is not etcd.
     private static let largestPage = 4 << 20
 
-    /// Reads a page that a member serves over HTTP, such as `/metrics`.
-    func page(_ path: String, of client: EtcdClient, timeout: Duration) async -> Evidence<[UInt8]> {
+    /// Reads `/metrics` of a member, from one of the target's metrics URLs or from its client port.
+    ///
+    /// A page counts only if it does not have the ID of another member.
+    func metrics(of member: DialledMember, _ target: ClusterTarget, timeout: Duration) async -> Evidence<[UInt8]> {
+        guard let own = member.client?.endpoint else { return .notAsked }
+        let deadline = ContinuousClock.now + timeout
+        let given = target.metricsURLs.compactMap { url in
+            try? Endpoint(url: url, tls: url.hasPrefix("https://") ? target.tls ?? TLSOptions() : nil)
+        }
+        for endpoint in given.filter({ $0.host == own.host }) + given.filter({ $0.host != own.host }) {
+            let limit = max(.milliseconds(50), (deadline - ContinuousClock.now) / 2)
+            guard let page = await page("/metrics", at: endpoint, timeout: limit).answer else { continue }
+            if Self.isPage(page, of: member) ?? false { return .answered(page) }
+        }
+        let answer = await page("/metrics", at: own, timeout: max(.milliseconds(50), deadline - ContinuousClock.now))
+        guard let page = answer.answer, Self.isPage(page, of: member) == false else { return answer }
+        return .failed(EvidenceFailure(.otherMember, "another member answers at \(own.url)/metrics"))
+    }
+
+    /// Whether a page of metrics is that of a member; nil if one of them has no ID.
+    private static func isPage(_ page: [UInt8], of member: DialledMember) -> Bool? {
+        guard let id = member.id else { return nil }
+        let any = MetricSeries("etcd_server_id")
+        let own = MetricSeries(any.name, ["server_id": [String(id, radix: 16)]])
+        let reading = MetricsReader(MetricSelection([any, own])).read(page)
+        return reading[any].map { _ in reading[own] != nil }
+    }
+
+    /// Reads a page that a member serves over HTTP, such as `/debug/vars`.
+    func page(_ path: String, at endpoint: Endpoint, timeout: Duration) async -> Evidence<[UInt8]> {
         var request = HTTPClientRequest(path: path, timeout: timeout)
         request.maximumAnswerByteCount = Self.largestPage
         do {
-            let answer = try await HTTPClient(engine: engine, endpoint: client.endpoint).send(request)
+            let answer = try await HTTPClient(engine: engine, endpoint: endpoint).send(request)
             guard answer.status == 200 else {
                 return .failed(EvidenceFailure(.other, "\(path) answered with status \(answer.status)"))
             }

@@ -3,6 +3,7 @@ import Model
 
 /// Sends requests to members until a common deadline.
 struct Probe: Sendable {
+    let target: ClusterTarget
     let members: [DialledMember]
     /// The cluster whose member list contains the members; nil without a list.
     let clusterID: UInt64?

@@ -77,7 +77,7 @@ public struct ReportBuilder: Sendable {
         let own =
             phaseFindings(cluster, report, inspected.flatMap(\.findings).map(\.finding)) + pauseFindings(cluster)
             + hibernationFindings(cluster) + backup.findings
-            + drill.findings
+            + drill.findings + MissingBackup.findings(of: cluster, backup.report, at: now)
             + restartFindings(cluster) + FailingChange.findings(of: cluster, at: now)
         let all = own.map { ReportedFinding($0) } + inspected.flatMap(\.findings)
         report.findings = Self.inOrder(Self.withoutDuplicates(all))
@@ -106,7 +106,11 @@ public struct ReportBuilder: Sendable {
                 $0.finding.code == reported.finding.code && $0.finding.members == reported.finding.members
                     && $0.finding.message == reported.finding.message
             }
-            if !isDuplicate { unique.append(reported) }
+            // The health inspection has newer figures of a database than the checkup.
+            let isOlder =
+                reported.finding.code == .quotaNearlyUsed && !reported.finding.check.isEmpty
+                && findings.contains { $0.finding.code == .quotaNearlyUsed && $0.finding.check.isEmpty }
+            if !isDuplicate, !isOlder { unique.append(reported) }
         }
         return unique
     }
@@ -137,7 +141,13 @@ public struct ReportBuilder: Sendable {
         if severities.contains(.critical) { return .critical }
         // The members of a new cluster cannot be inspected until they have started.
         let isNew = [.pending, .creating, .restoring].contains(report.phase)
-        if report.phase == .unknown || verdicts.contains(.unknown) && !isNew { return .unknown }
+        // A member that is known to be down cannot be compared, which leaves nothing unknown about the cluster's state.
+        let isMemberDown = report.members.contains { $0.status.phase != .running }
+        let isUnknown = report.inspections.contains { inspection in
+            let isExplained = inspection.type == .consistency && isMemberDown && !inspection.isStale
+            return inspection.verdict == .unknown && inspection.type != .checkup && !isExplained
+        }
+        if report.phase == .unknown || isUnknown && !isNew { return .unknown }
         if severities.contains(.warning) || report.phase != .running { return .attention }
         return .ok
     }

@@ -27,8 +27,9 @@ struct CheckupRecordTests {
                     _ = try await reconciler.reconcile(&inspection)
                     return inspection.status.lastRunTime != nil
                 }
-                #expect(inspection.status.verdict == .healthy, "\(inspection.status)")
-                #expect(inspection.status.findings.isEmpty)
+                #expect(inspection.status.verdict == .degraded, "\(inspection.status)")
+                // etcd 3.4 gets no fixes any more.
+                #expect(inspection.status.findings.map(\.code) == ["VersionUnsupported", "VersionDefective"])
                 let names = inspection.status.checks.map(\.name)
                 #expect(names.contains("latency") && names.contains("quota") && !names.contains("skew"))
                 #expect(inspection.status.checks.first { $0.name == "latency" }?.verdict == .healthy)

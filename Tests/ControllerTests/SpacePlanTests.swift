@@ -137,6 +137,20 @@ struct SpacePlanTests {
         #expect(next(ClusterMaintenance()) == "Defragment m-1 Space")
     }
 
+    @Test(
+        "An unknown quota is the size at the alarm, so the alarm ends when space is freed",
+        arguments: [(6, 64, "Disarm m-1 Space"), (64, 64, "Defragment m-1 Space"), (64, 6, "Defragment m-1 Space")]
+            as [(Int64, Int64, String)])
+    func unknownQuota(size: Int64, atAlarm: Int64, expected: String) {
+        let next = Self.full([(size, 6), (size, 6), (size, 6)]) { situation in
+            (situation.spec.provider, situation.spec.maintenance) = (.imported, ClusterMaintenance())
+            situation.health?.quota = nil
+            situation.status.maintenance = ClusterMaintenanceStatus()
+            situation.status.maintenance?.sizeAtAlarm = .mebibytes(atAlarm)
+        }
+        #expect(next == expected)
+    }
+
     // MARK: Maintenance
 
     /// 1970-01-12 13:46:40 UTC, a Monday.

@@ -10,7 +10,10 @@ struct LifeOfAClusterTests {
     func wholeLife() async throws {
         try await ControllerFixture.run { fixture, _ in
             let applied = try await fixture.apply(
-                ControllerFixture.manifest("orders", more: "  backup: {interval: 1h, retention: {keepLast: 3}}"))
+                ControllerFixture.manifest(
+                    "orders",
+                    more: "  backup: {interval: 1h, retention: {keepLast: 3}}\n"
+                        + "  inspections: {checkup: {checks: {version: {enabled: false}}}}"))
             #expect(applied.status == 0 && applied.output.contains("etcdcluster/orders created"), "\(applied)")
             let cluster = try await fixture.waitForCluster("orders")
             #expect(cluster.status.members.count == 3)

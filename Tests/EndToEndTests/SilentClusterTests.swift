@@ -12,7 +12,7 @@ struct SilentClusterTests {
           inspections:
             health: {interval: 5s}
             consistency: {interval: 30s}
-            checkup: {interval: 60s}
+            checkup: {interval: 60s, checks: {version: {enabled: false}, backup: {enabled: false}}}
         ---
         apiVersion: lodestone.dev/v1alpha1
         kind: EtcdNotifier

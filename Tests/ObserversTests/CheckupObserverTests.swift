@@ -15,7 +15,9 @@ struct CheckupObserverTests {
         let observer = CheckupObserver(finder: MemberFinder(engine: engine), selection: CheckCatalogue.selection)
         let observation = await observer.observe(
             ClusterTarget(endpoints: [etcd.endpoints[0]]), named: "test", timeout: .seconds(10))
-        return CheckupInspector().inspect(CheckupEvidence(observation), &memory, isRequested: true)
+        // Some releases of these tests are old, which is a finding of its own.
+        let inspector = CheckupInspector(catalogue: CheckCatalogue.all.filter { $0.name != "version" })
+        return inspector.inspect(CheckupEvidence(observation), &memory, isRequested: true)
     }
 
     @Test("A real cluster gives the evidence for every check", arguments: RealEtcd.availableReleases)

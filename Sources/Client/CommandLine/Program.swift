@@ -23,6 +23,7 @@ public struct Program: Sendable {
         SnapshotInspectCommand.self, SnapshotSaveCommand.self,
         SnapshotVerifyCommand.self, SnapshotDiffCommand.self, SnapshotExportCommand.self,
         ReportCommand.self, DashboardCommand.self, InspectCommand.self, WaitCommand.self, CheckCommand.self,
+        AdvisoriesCommand.self,
         LoadCommand.self, HostInviteCommand.self, HostRemoveCommand.self,
         HostListCommand.self, HostCordonCommand.self, HostUncordonCommand.self, HostDrainCommand.self,
         NotifierTestCommand.self, NotifierSilenceCommand.self, NotifierUnsilenceCommand.self,

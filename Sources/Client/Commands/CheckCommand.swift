@@ -6,6 +6,7 @@ import Transport
 /// `lodestone check`: checks any etcd cluster once, without a controller.
 struct CheckCommand: Command {
     var members = MemberOptions()
+    var metricsURLs: [String] = []
     var only: InspectionChoice?
     var timeout = Duration.seconds(30)
     var threshold = ReportCommand.Threshold.warning
@@ -19,7 +20,8 @@ struct CheckCommand: Command {
         the cluster.
 
         The consistency check reads the number of keys and the hash of each member at one revision, one member after the
-        other. A member takes no writes while it computes its hash: about half a second per gigabyte.
+        other. A member takes no writes while it computes its hash: about half a second per gigabyte. It also
+        compares their users, roles, auth revisions and leases.
 
         If the hashes differ, the command reads snapshots of the members and names the keys that differ. Values are
         never shown.
@@ -31,6 +33,9 @@ struct CheckCommand: Command {
         """
     static let options: [CommandOption<CheckCommand>] =
         MemberOptions.options.map { $0.within(\.members) } + [
+            CommandOption(
+                "metrics-url", \.metricsURLs, placeholder: "URL",
+                "URL at which a member serves /metrics, if its client port does not; one for each member"),
             CommandOption("only", \.only, "Run only this inspection, or one check of the checkup, such as latency"),
             CommandOption("timeout", \.timeout, "Maximum time for each check"),
             CommandOption(
@@ -54,19 +59,25 @@ struct CheckCommand: Command {
 
     func complaint() -> String? {
         if members.endpoints.isEmpty { return "name at least one member with \"--endpoints http://HOST:PORT\"" }
+        if let wrong = metricsURLs.first(where: { (try? Endpoint(url: $0)) == nil }) {
+            return "\"--metrics-url\": \"\(wrong)\" is not a metrics URL; write it like http://10.0.0.5:2381"
+        }
         return members.complaint()
     }
 
     func run(in session: Session) async throws -> ExitCode {
-        let target = try members.target(in: session, command: Self.name)
+        var target = try members.target(in: session, command: Self.name)
+        target.metricsURLs = metricsURLs
         let engine = HTTPEngine()
         defer { engine.shutdown() }
         let finder = MemberFinder(engine: engine)
         var report = CheckReport(time: session.now().wholeSeconds, endpoints: target.endpoints)
         // The members are probed in any case: the report always lists them.
-        let seen = await HealthObserver(finder: finder).observe(
+        var seen = await HealthObserver(finder: finder).observe(
             target, named: "check", timeout: isWanted(.health) ? timeout : min(timeout, .seconds(5)))
         report.add(seen)
+        // The checkup reports a database near its quota too.
+        if isWanted(.checkup) { seen.quota = nil }
         if isWanted(.health) {
             report.add(.health, HealthInspector(thresholds: InspectionThresholds()).inspect(seen))
         }

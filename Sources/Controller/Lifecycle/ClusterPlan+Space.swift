@@ -25,8 +25,7 @@ extension ClusterPlan {
         let samples = health.members.compactMap { member in
             member.status.answer.map { (name: member.name, sample: $0.answer) }
         }
-        // The alarm itself shows that the largest database has reached an unknown quota.
-        let quota = situation.quota ?? samples.map(\.sample.dbSize).max() ?? 0
+        guard let quota = situation.quota ?? situation.sizeAtAlarm?.bytes else { return nil }
         return (samples, quota, quota / 100 * Self.roomPercent)
     }
 
@@ -60,7 +59,8 @@ extension ClusterPlan {
                     .disarm, alarm.name, id: String(alarm.id, radix: 16), for: .space,
                     because: "every database has room again\(situation.missing)"))
         }
-        let why = "the databases have reached their quota of \(ByteCount(quota).rounded)"
+        let amount = situation.quota == nil ? "" : " of \(ByteCount(quota).rounded)"
+        let why = "the databases have reached their quota\(amount)"
         let age = situation.status.maintenance?.compactionTime.map { situation.now - $0 } ?? .seconds(3600)
         // A defragmentation alone would give little room if half of the quota is in use.
         let enough = age < Self.compactionPause || spareRevision == nil ? room : quota / 2
@@ -102,6 +102,13 @@ extension ClusterPlan {
     var needsQuota: Decision? {
         guard let (samples, quota, _) = fullness else { return nil }
         let used = samples.map(\.sample.dbSizeInUse).max() ?? 0
+        guard situation.quota != nil else {
+            return .stop(
+                reason: "DatabaseFull",
+                "the cluster rejects writes: its newest data needs \(ByteCount(used).rounded), and its quota is "
+                    + "unknown without spec.metricsURLs; delete keys, or raise --quota-backend-bytes and disarm the alarm"
+            )
+        }
         var wanted = ByteCount.mebibytes(64)
         while wanted.bytes < max(used, quota) / 2 * 3 { wanted.bytes *= 2 }
         let setting =
@@ -115,6 +122,16 @@ extension ClusterPlan {
 }
 
 extension ClusterSituation {
+    /// The largest database file since the alarm NOSPACE was raised; nil without the alarm, or if the quota is known.
+    ///
+    /// The alarm shows that this size has reached the quota. The present size does not: it falls when space is freed.
+    var sizeAtAlarm: ByteCount? {
+        let sizes = (health?.members ?? []).compactMap { $0.status.answer.map { ByteCount($0.answer.dbSize) } }
+        guard let largest = sizes.max() else { return status.maintenance?.sizeAtAlarm }
+        guard quota == nil, !members(with: .noSpace).isEmpty else { return nil }
+        return max(largest, status.maintenance?.sizeAtAlarm ?? largest)
+    }
+
     /// The smallest quota of the members that answer, in bytes; nil if it is unknown.
     ///
     /// A member that still waits for its restart has its former quota.

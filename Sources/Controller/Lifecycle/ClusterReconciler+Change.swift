@@ -50,6 +50,7 @@ extension ClusterReconciler {
         }
         if let wait = await followAction(&cluster, at: builder.now) { return wait }
         let situation = try await situation(of: cluster, builder)
+        cluster.status.maintenance?.sizeAtAlarm = situation.sizeAtAlarm
         if situation.needsProposal { await ClusterActuator(services: services, cluster: cluster).proposeNothing() }
         return try await carryOut(ClusterPlan(situation: situation).next(), &cluster, at: builder.now)
     }

@@ -93,6 +93,7 @@ extension ClusterReconciler {
             maintenance.compactedRevision = max(action.revision ?? 0, maintenance.compactedRevision ?? 0)
             maintenance.compactionTime = now.wholeSeconds
             cluster.status.maintenance = maintenance
+        case .disarm: cluster.status.maintenance?.sizeAtAlarm = nil
         default: break
         }
     }

@@ -65,15 +65,3 @@ struct UpgradeReview: Equatable {
         }
     }
 }
-
-extension AdvisoryUse {
-    /// What the spec of a cluster shows.
-    init(of spec: EtcdClusterSpec) {
-        self.init()
-        members = spec.size ?? 3
-        hasAuthentication = spec.auth != nil
-        tls = spec.tls == nil ? [] : ["client", "peer"]
-        // The controller always sets the logger.
-        flags = spec.args.merging(["logger": "zap"]) { own, _ in own }
-    }
-}

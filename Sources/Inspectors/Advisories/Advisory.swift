@@ -53,6 +53,9 @@ public struct Advisory: Sendable, Equatable {
     /// All conditions must hold.
     let conditions: [Condition]
 
+    /// The conditions as they stand in the table, such as `auth` or `tls=client`.
+    public var conditionNames: [String] { conditions.map { $0.value.isEmpty ? $0.name : "\($0.name)=\($0.value)" } }
+
     /// Whether it matters only during an upgrade between two minor versions.
     public var concernsUpgrades: Bool { conditions.contains { $0.name == "upgrade" } }
 

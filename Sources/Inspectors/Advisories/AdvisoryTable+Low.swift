@@ -12,7 +12,8 @@ extension AdvisoryTable {
         CVE-2023-32082 security 3.4.0-3.4.26 3.5.0-3.5.9 if auth leases
           A request for the remaining time of a lease lists keys that the user may not read.
         gateway-flaws-2020 security 3.3.0-3.3.23 3.4.0-3.4.10 if component=gateway
-          The TCP gateway can connect to itself, and does not check the TLS identity of endpoints.
+          The TCP gateway can connect to itself, and does not check the TLS identity of endpoints
+          (CVE-2020-15114, CVE-2020-15136).
         weak-ciphers security 3.3.0- 3.4.0-3.4.22 if tls=client
           Old cipher suites are accepted.
           > Set --cipher-suites.

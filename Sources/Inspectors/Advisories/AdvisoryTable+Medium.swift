@@ -102,9 +102,10 @@ extension AdvisoryTable {
         metrics-port-without-client-check security 3.5.0-3.5.15 if flags=listen-metrics-urls
           The metrics port with https does not require a client certificate.
         wal-panics-2020 security 3.3.0-3.3.23 3.4.0-3.4.10 on restart restore
-          A damaged write-ahead log can end the process.
+          A damaged write-ahead log can end the process (CVE-2020-15106, CVE-2020-15112).
         browser-reaches-localhost security 3.3.0-
-          Web pages in a browser on the same machine can send requests to the server.
+          Web pages in a browser on the same machine can send requests to the server (CVE-2018-1098,
+          CVE-2018-1099).
           > Upgrade to 3.4 or later and set --host-whitelist.
         tls-reload-ip-only availability 3.3.0-3.3.4 if tls=client
           New certificate files are ignored if the certificate has only IP addresses.

@@ -1,3 +1,5 @@
+public import Model
+
 /// How a cluster is used, as far as it decides which defects of etcd matter.
 public struct AdvisoryUse: Sendable, Equatable {
     /// The number of voting members.
@@ -23,6 +25,31 @@ public struct AdvisoryUse: Sendable, Equatable {
 
     /// Creates the default: three members without authentication and TLS.
     public init() {}
+
+    /// Creates what the spec of a Local cluster shows.
+    public init(of spec: EtcdClusterSpec) {
+        members = spec.size ?? 3
+        hasAuthentication = spec.auth != nil
+        tls = spec.tls == nil ? [] : ["client", "peer"]
+        // The controller always sets the logger.
+        flags = spec.args.merging(["logger": "zap"]) { own, _ in own }
+    }
+
+    /// Creates what the record of a running cluster shows.
+    public init(of cluster: EtcdCluster) {
+        self.init(of: cluster.spec)
+        let (all, isLocal) = (cluster.status.members, cluster.spec.provider == .local)
+        if !all.isEmpty { members = all.count(where: \.isVoter) }
+        hasLearner = all.contains { $0.role == .learner }
+        alarms = Set(cluster.status.alarms.map(\.type))
+        // A restored cluster has the users of its backup.
+        if cluster.spec.auth == nil, !isLocal || cluster.status.restore?.authEnabled ?? false {
+            hasAuthentication = nil
+        }
+        guard !isLocal else { return }
+        (flags, showsAllFlags) = ([:], false)
+        if cluster.spec.endpoints.contains(where: { $0.hasPrefix("https://") }) { tls = ["client", "peer"] }
+    }
 
     /// Whether a condition holds; nil if the cluster does not show it.
     func meets(_ condition: Advisory.Condition) -> Bool? {

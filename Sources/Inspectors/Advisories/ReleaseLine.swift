@@ -19,6 +19,12 @@ public struct ReleaseLine: Sendable, Equatable {
         ReleaseLine(newest: EtcdVersion(3, 7, 1), isSupported: true, leastForNext: EtcdVersion(3, 7, 0)),
     ]
 
+    /// The nearest minor version that gets fixes, for a release that gets none; nil if the release gets them.
+    public static func supported(after version: EtcdVersion) -> ReleaseLine? {
+        guard of(version)?.isSupported != true else { return nil }
+        return all.first { $0.isSupported && $0.newest > version }
+    }
+
     /// The minor version of a release; nil if it is not known.
     public static func of(_ version: EtcdVersion) -> ReleaseLine? { all.first { $0.newest.line == version.line } }
 }

@@ -44,7 +44,12 @@ struct ConfigurationCheck: Check {
                         + "smallest quota stops the writes of the whole cluster",
                     remedy: Self.alignQuotas(evidence, least.0)))
         }
-        guard known > 0 else { return .unknown("no member shows its command line at /debug/vars", findings) }
+        guard known > 0 else {
+            let reason = "no member shows its command line at /debug/vars"
+            // A port for metrics does not serve this page.
+            let isHidden = evidence.cluster?.spec.provider != .local && !quotas.isEmpty
+            return isHidden ? .notApplicable(reason, findings) : .unknown(reason, findings)
+        }
         // Settings from the environment or from a file are in force, but no member shows them.
         guard evidence.cluster?.spec.provider == .local else {
             return .notApplicable(

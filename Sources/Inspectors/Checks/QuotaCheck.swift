@@ -7,8 +7,8 @@ extension FindingCode {
 
 /// Reports when the used data reaches the quota, at which the cluster rejects writes.
 ///
-/// The health inspection reports a database of a Local cluster that is already close to its quota. It does not know the
-/// quota of other clusters, so this check reports those.
+/// The health inspection reports a database that is already close to its quota. This check does so too unless the cluster
+/// is Local, because it may be the only one that runs.
 struct QuotaCheck: Check {
     let name = "quota"
     let summary = "how much of its quota a database uses, and when the quota will be reached"
@@ -34,6 +34,19 @@ struct QuotaCheck: Check {
     /// Data that falls more often is judged by its growth alone.
     private static let daily: ClosedRange<Duration> = .seconds(3 * 3600) ... .seconds(26 * 3600)
 
+    /// Data that reaches the quota within this many hours is reported without an hour of history.
+    private static let suddenHours: Double = 1
+
+    /// The part of the quota from which the health inspection reports a database, in percent; nil if it must not.
+    ///
+    /// The settings of this check count for an Imported cluster.
+    static func percent(for cluster: EtcdCluster?, _ thresholds: InspectionThresholds) -> Int64? {
+        guard let cluster, cluster.spec.provider == .imported,
+            let settings = cluster.spec.inspections.checkup.checks[QuotaCheck().name]
+        else { return thresholds.quotaPercent }
+        return settings.enabled ? settings.limits["usedPercent"] ?? thresholds.quotaPercent : nil
+    }
+
     func judge(_ evidence: CheckupEvidence, _ limits: CheckLimits) -> CheckOpinion {
         guard let quota = evidence.quota, quota != 0 else {
             return .unknown("the quota is unknown: \(evidence.metricsFailure)")
@@ -44,8 +57,8 @@ struct QuotaCheck: Check {
         }
         let percent = Int64(Double(largest.status.dbSizeInUse) / quota * 100)
         let use = "\(percent) % of \(ByteCount(Int64(quota)).rounded) in use"
-        return CheckOpinion(
-            use, [nearlyUsed(evidence, quota, limits), forecast(evidence, quota, largest, limits)].compactMap(\.self))
+        let ahead = forecast(evidence, quota, largest, limits) ?? sudden(evidence, quota, largest)
+        return CheckOpinion(use, [nearlyUsed(evidence, quota, limits), ahead].compactMap(\.self))
     }
 
     /// The finding on files that are close to the quota, which counts free space in them too.
@@ -79,9 +92,32 @@ struct QuotaCheck: Check {
             limits["criticalHours"], of: .quotaFillsUp, as: .critical, isLowerWorse: true)
         let isCritical = hours < criticalHours
         if !isCritical, !evidence.isOpen(.quotaFillsUp), Self.isUsual(used, evidence) { return nil }
+        return fillsUp(isCritical ? .critical : .warning, evidence, quota, largest, growth: growth)
+    }
+
+    /// The finding on data that has grown so fast in the last two rounds that no hour is left to observe it.
+    ///
+    /// It is a warning, because an import may end in time. Data that was as large before a compaction is not reported.
+    private func sudden(
+        _ evidence: CheckupEvidence, _ quota: Double, _ largest: (name: String, status: StatusSample)
+    ) -> Finding? {
+        let (recent, used) = (evidence.past.recentSpace, Double(largest.status.dbSizeInUse))
+        let slopes = zip(recent, recent.dropFirst()).map(Self.slope)
+        guard slopes.count >= 2, let growth = slopes.min(), growth > 0, used < quota,
+            (quota - used) / growth < evidence.edge(Self.suddenHours, of: .quotaFillsUp, isLowerWorse: true),
+            evidence.past.fall.map({ used >= Double($0.bytes) * 1.25 }) ?? true
+        else { return nil }
+        return fillsUp(.warning, evidence, quota, largest, growth: growth)
+    }
+
+    private func fillsUp(
+        _ severity: Severity, _ evidence: CheckupEvidence, _ quota: Double,
+        _ largest: (name: String, status: StatusSample), growth: Double
+    ) -> Finding {
+        let hours = (quota - Double(largest.status.dbSizeInUse)) / growth
         let when = evidence.observation.takenAt + .seconds(Int64(hours * 3600))
         return Finding(
-            .quotaFillsUp, isCritical ? .critical : .warning, members: [largest.name],
+            .quotaFillsUp, severity, members: [largest.name],
             "the data of \(largest.name) grows by \(ByteCount(Int64(growth)).rounded) an hour and reaches the "
                 + "quota of \(ByteCount(Int64(quota)).rounded) at about \(when.wholeSeconds); the cluster then "
                 + "rejects all writes",
@@ -92,6 +128,11 @@ struct QuotaCheck: Check {
     private static func isUsual(_ used: Double, _ evidence: CheckupEvidence) -> Bool {
         guard let fall = evidence.past.fall else { return false }
         return daily.contains(evidence.observation.takenAt - fall.time) && used < Double(fall.bytes) * 1.25
+    }
+
+    /// The growth between two sizes, in bytes an hour.
+    private static func slope(_ start: CheckupMemory.Space, _ end: CheckupMemory.Space) -> Double {
+        Double(end.bytes - start.bytes) / (end.time - start.time).seconds * 3600
     }
 
     /// The growth in bytes an hour; nil if the history is too short.
@@ -105,9 +146,6 @@ struct QuotaCheck: Check {
             let hourAgo = space.lastIndex(where: { last.time - $0.time >= window }),
             let lately = space.last(where: { last.time - $0.time >= pause })
         else { return nil }
-        func slope(_ start: CheckupMemory.Space, _ end: CheckupMemory.Space) -> Double {
-            Double(end.bytes - start.bytes) / (end.time - start.time).seconds * 3600
-        }
         let lastHour = Array(space[min(hourAgo, space.count - 4)...])
         let hasFallen = zip(lastHour, lastHour.dropFirst()).contains { $1.bytes < $0.bytes }
         let points = hasFallen ? space : lastHour

@@ -42,17 +42,19 @@ struct RaftCheck: Check {
         guard readings.contains(where: { $0[Self.hasLeader] != nil }) else {
             return .unknown(evidence.metricsFailure)
         }
-        let changes = evidence.past.leaderChanges.count
+        let changes = evidence.past.leaderChanges.count + Self.uncounted(evidence)
         let pending = readings.compactMap { $0[Self.pending] }.max() ?? 0
         var findings: [Finding] = []
         if Double(changes) >= evidence.edge(limits["leaderChanges"], of: .leaderChanges) {
             // The leader that cannot send heartbeats in time causes the elections, not the member that counts them.
             let late = readings.filter { $0.growth(of: Self.heartbeatFailures) ?? 0 > 0 }.map(\.name)
             let cause = late.isEmpty ? "" : "; \(late.listed) sent heartbeats too late"
+            // Only a record shows requests.
+            let unasked = evidence.cluster == nil ? "" : " without a request"
             findings.append(
                 Finding(
                     .leaderChanges, .warning, members: late,
-                    "the leader changed \(changes) times in 15 minutes without a request, and each change delays all "
+                    "the leader changed \(changes) times in 15 minutes\(unasked), and each change delays all "
                         + "writes\(cause)",
                     remedy: evidence.remedies.checkDisk(of: late.isEmpty ? readings.map(\.name) : late)))
         }
@@ -78,9 +80,44 @@ struct RaftCheck: Check {
         let progress = evidence.observation.members.compactMap { $0.process.answer?.progress.values }.flatMap { $0 }
         let lag = (progress.max() ?? 0) - (progress.min() ?? 0)
         return CheckOpinion(
-            "\(changes == 0 ? "no" : String(changes)) unexpected \(changes == 1 ? "change" : "changes") of the leader, "
-                + "\(Int64(pending)) writes wait"
+            "\(Self.describe(changes, evidence)), \(Int64(pending)) writes wait"
                 + (lag > 0 ? ", the slowest member is \(lag) entries behind" : ""), findings)
+    }
+
+    /// The changes of the leader that a member has seen since its start, without the first election.
+    private static func sinceStart(_ reading: CheckupEvidence.Reading) -> Int {
+        Int(min(max((reading[leaderChanges] ?? 0) - 1, 0), 1e9))
+    }
+
+    /// The recent changes of the leader that no earlier round has counted, for a cluster that is checked once.
+    ///
+    /// Those are all changes that a member has seen if it started recently, and those between two close observations.
+    private static func uncounted(_ evidence: CheckupEvidence) -> Int {
+        guard evidence.cluster == nil else { return 0 }
+        let now = evidence.observation.takenAt
+        if let earlier = evidence.earlier {
+            guard now - earlier.takenAt < CheckupMemory.shortestWindow else { return 0 }
+            let growths = evidence.readings.filter { $0.earlier != nil }.compactMap { $0.growth(of: leaderChanges) }
+            return Int(min(max(growths.max() ?? 0, 0), 1e9))
+        }
+        return evidence.readings.map { reading in
+            guard let start = reading[.processStart] else { return 0 }
+            // The changes of an older member are spread over its time.
+            let share = window.seconds / max(window.seconds, Double(now.secondsSinceEpoch) - start)
+            return Int(Double(sinceStart(reading)) * share)
+        }.max() ?? 0
+    }
+
+    /// The changes of the leader in words; it denies them only if no member has counted one.
+    private static func describe(_ recent: Int, _ evidence: CheckupEvidence) -> String {
+        func changes(_ count: Int) -> String { count == 1 ? "change" : "changes" }
+        guard let most = evidence.readings.max(by: { sinceStart($0) < sinceStart($1) }), sinceStart(most) > recent
+        else {
+            let kind = evidence.cluster == nil && recent > 0 ? "recent" : "unexpected"
+            return "\(recent == 0 ? "no" : String(recent)) \(kind) \(changes(recent)) of the leader"
+        }
+        let all = "\(sinceStart(most)) \(changes(sinceStart(most))) of the leader since \(most.name) started"
+        return recent == 0 ? all : "\(all), \(recent) of them in the last 15 minutes"
     }
 
     /// The members at which more writes wait than the cluster agrees on in a second.

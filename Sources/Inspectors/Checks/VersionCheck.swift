@@ -3,21 +3,22 @@ import Model
 extension FindingCode {
     /// The members run different versions of etcd, and no upgrade is in progress.
     static let versionsDiffer: FindingCode = "VersionsDiffer"
-    /// The version of etcd can damage data after a crash or restart, and a newer one cannot.
+    /// The version of etcd has a grave defect that a newer patch release fixes.
     static let versionDefective: FindingCode = "VersionDefective"
+    /// The minor version of etcd gets no fixes any more.
+    static let versionUnsupported: FindingCode = "VersionUnsupported"
 }
 
-/// Compares the versions of the members with each other and with the known defects of etcd.
+/// Compares the versions of the members with each other, with the supported ones and with the known defects of etcd.
 ///
-/// A warning needs a grave defect that a newer release fixes, whose conditions all hold and whose trigger is
-/// unavoidable: a crash or a restart. Grave defects that may matter are only named, and all others only counted,
-/// because each older version has many that never matter.
+/// A grave defect that a newer patch release fixes is a warning if all its conditions hold. It is information if the
+/// cluster does not show that, and so is a serious vulnerability. All other defects are only counted, because each older
+/// version has many that never matter.
 struct VersionCheck: Check {
     let name = "version"
-    let summary = "members with different versions, and versions with a grave defect"
+    let summary = "members with different versions, unsupported versions, and versions with a grave defect"
     let causedByWork: Set<FindingCode> = [.versionsDiffer]
 
-    private static let unavoidable: Set<String> = ["crash", "restart", "power-loss"]
     /// What makes a defect grave that is not critical.
     private static let grave: Set<String> = ["data-loss", "inconsistency", "start-failure"]
 
@@ -31,9 +32,9 @@ struct VersionCheck: Check {
         guard let newest = versions.last else { return .unknown("no member reports its version") }
         let use = evidence.advisoryUse
         let known = versions.map { (version: $0, defects: AdvisoryTable.defects(of: $0, in: use)) }
-        let defective = known.compactMap { version, defects in
-            defects.first { Self.isSure($0, in: version) }.map { (version: version, advisory: $0.advisory) }
-        }
+        let defective = known.map { version, defects in
+            (version: version, defects: defects.filter { Self.severity(of: $0, in: version) != nil })
+        }.filter { !$0.defects.isEmpty }
         // The newest version of a member can have a defect too, and no upgrade may lead to it.
         let fixed = ReleaseLine.of(newest).map { max($0.newest, newest) } ?? newest
         var findings: [Finding] = []
@@ -48,17 +49,34 @@ struct VersionCheck: Check {
                     "\(old.listed) \(old.count == 1 ? "runs" : "run") an older version than etcd \(newest)",
                     remedy: evidence.remedies.upgrade(to: target)))
         }
-        if !defective.isEmpty {
-            let names = members.filter { member in defective.contains { $0.version == member.version } }.map(\.name)
-            let problems = defective.map { version, advisory in
-                "etcd \(version) has the defect \(advisory.id): \(advisory.summary)"
-            }
+        let ended = members.filter { ReleaseLine.supported(after: $0.version) != nil }
+        if let oldest = ended.map(\.version).min(), let supported = ReleaseLine.supported(after: oldest) {
             findings.append(
                 Finding(
-                    .versionDefective, .warning, members: names, problems.joined(separator: " "),
-                    remedy: evidence.remedies.upgrade(to: fixed)))
+                    .versionUnsupported, .warning, members: ended.map(\.name),
+                    "etcd \(oldest.line) gets no fixes any more, not even for vulnerabilities; "
+                        + "\(supported.newest) is the nearest supported version",
+                    remedy: evidence.remedies.upgrade(to: ended.count < members.count ? fixed : Self.step(from: oldest))
+                ))
+        }
+        let severities = defective.flatMap { one in one.defects.compactMap { Self.severity(of: $0, in: one.version) } }
+        if let severity = severities.max(), let first = defective.first {
+            let names = members.filter { member in defective.contains { $0.version == member.version } }.map(\.name)
+            let list: Remedy =
+                evidence.cluster.map { "\($0.metadata.command("advisories \($0.metadata.name)"))" }
+                ?? "`lodestone advisories \(first.version)`"
+            findings.append(
+                Finding(
+                    .versionDefective, severity, members: names, defective.map(Self.problem).joined(separator: " "),
+                    remedy: "\(evidence.remedies.upgrade(to: fixed)) To read about all defects, run \(list)."))
         }
         return CheckOpinion(known.map { Self.describe($0, $1) }.joined(separator: "; "), findings)
+    }
+
+    /// The newest release of the next minor version; etcd cannot skip one.
+    private static func step(from version: EtcdVersion) -> EtcdVersion {
+        let next = EtcdVersion(version.major, version.minor + 1, 0)
+        return ReleaseLine.of(next)?.newest ?? next
     }
 
     /// Whether a defect is grave, and a newer release of the same minor version fixes it.
@@ -67,10 +85,22 @@ struct VersionCheck: Check {
             && advisory.releases(around: version)?.fixed != nil
     }
 
-    /// Whether a grave defect will matter sooner or later.
-    private static func isSure(_ defect: Defect, in version: EtcdVersion) -> Bool {
-        defect.isCertain && isGrave(defect.advisory, in: version) && !defect.advisory.triggers.isEmpty
-            && defect.advisory.triggers.isSubset(of: unavoidable)
+    /// The severity of the finding about a defect; nil if it is none.
+    private static func severity(of defect: Defect, in version: EtcdVersion) -> Severity? {
+        let advisory = defect.advisory
+        if isGrave(advisory, in: version) { return defect.isCertain ? .warning : .info }
+        let isOpen = advisory.severity == .high && advisory.kind == "security" && defect.isCertain
+        return isOpen && advisory.releases(around: version)?.fixed != nil ? .info : nil
+    }
+
+    /// The names of the defects of a version, and the summary of the one that matters most.
+    private static func problem(_ version: EtcdVersion, _ defects: [Defect]) -> String {
+        guard let worst = defects.first(where: { severity(of: $0, in: version) == .warning }) ?? defects.first else {
+            return ""
+        }
+        let others = defects.map(\.advisory.id).filter { $0 != worst.advisory.id }
+        return "etcd \(version) has the defect \(worst.advisory.id), which a newer patch release fixes: "
+            + worst.advisory.summary + (others.isEmpty ? "" : " It also has \(others.listed).")
     }
 
     /// A version with the end of its support and its defects.
@@ -90,7 +120,7 @@ extension CheckupEvidence {
         var use = AdvisoryUse()
         use.members = observation.members.count { !$0.isLearner }
         use.hasLearner = observation.members.contains(where: \.isLearner)
-        use.hasAuthentication = hasAuthentication
+        use.hasAuthentication = cluster.flatMap { AdvisoryUse(of: $0).hasAuthentication }
         if observation.members.contains(where: { $0.endpoint.hasPrefix("https://") }) { use.tls.insert("client") }
         if observation.members.contains(where: { $0.peerCertificate != .notAsked }) { use.tls.insert("peer") }
         let seen = observation.members.compactMap { flags(of: $0) }
@@ -99,14 +129,5 @@ extension CheckupEvidence {
         use.showsAllFlags = cluster?.spec.provider == .local && !seen.isEmpty
         use.alarms = Set(samples.flatMap(\.status.alarms).map(\.kind.rawValue))
         return use
-    }
-
-    /// Whether users must log in; nil if the record does not show it.
-    private var hasAuthentication: Bool? {
-        guard let cluster else { return nil }
-        if cluster.spec.auth != nil { return true }
-        // A restored cluster has the users of its backup.
-        let isKnown = cluster.spec.provider == .local && !(cluster.status.restore?.authEnabled ?? false)
-        return isKnown ? false : nil
     }
 }

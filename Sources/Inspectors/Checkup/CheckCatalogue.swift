@@ -18,6 +18,7 @@ public enum CheckCatalogue {
         CapacityCheck(),
         HostCheck(),
         KeyspaceCheck(),
+        MetricsCheck(),
     ]
 
     /// The series of `/metrics` that the checks need.

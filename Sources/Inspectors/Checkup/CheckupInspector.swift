@@ -173,7 +173,9 @@ extension CheckupEvidence {
     /// Whether evidence is missing that could show that a finding is over.
     func cannotClear(_ finding: Finding) -> Bool {
         // The history of sizes begins with the controller.
-        if finding.code == .quotaFillsUp, QuotaCheck.growth(past.space) == nil { return true }
+        if finding.code == .quotaFillsUp, QuotaCheck.growth(past.space) == nil {
+            guard let since = finding.since, let first = past.space.first, since > first.time else { return true }
+        }
         if finding.code == .prefixHot, writes.failure != nil { return true }
         // Machines and certificates are judged without these answers of the members.
         guard let check = CheckCatalogue.check(named: finding.check), !check.isSteady, !(check is HostCheck) else {

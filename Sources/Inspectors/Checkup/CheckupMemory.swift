@@ -22,6 +22,8 @@ public struct CheckupMemory: Sendable, Equatable {
     private var clean: [FindingCode: Int] = [:]
     /// The used data of the largest member, oldest first.
     private(set) var space: [Space] = []
+    /// The same for the last three rounds that were at least a minute apart.
+    private(set) var recentSpace: [Space] = []
     /// When the used data last fell by a tenth, and its largest size in the hours before; nil if it has not.
     private(set) var fall: Space?
     /// The times of unexpected changes of the leader.
@@ -124,6 +126,11 @@ public struct CheckupMemory: Sendable, Equatable {
             }
             space.append(Space(time: now, bytes: bytes))
             if space.count > Self.spaceCount { space.removeFirst() }
+        }
+        if let bytes = evidence.samples.map(\.status.dbSizeInUse).max(),
+            recentSpace.last.map({ now - $0.time >= Self.shortestWindow }) ?? true
+        {
+            recentSpace = recentSpace.suffix(2) + [Space(time: now, bytes: bytes)]
         }
         leaderChanges.removeAll { now - $0 > RaftCheck.window }
         // A shorter window is counted with the next round. Work since the earlier round explains a new leader.

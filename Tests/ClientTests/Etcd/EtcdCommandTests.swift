@@ -26,7 +26,9 @@ struct EtcdCommandTests {
             let loaded = try await run(
                 "load --endpoints \(etcd.endpoints.joined(separator: ",")) --keys 3000 --value-bytes 200")
             #expect(loaded.output.hasPrefix("wrote 3000 keys ("))
-            let check = try await run("check --endpoints \(endpoint)")
+            // The only warnings are about the age of etcd 3.4.23.
+            let check = try await run("check --endpoints \(endpoint)", .findings)
+            #expect(check.output.ranges(of: "WARNING").count == 2 && check.output.contains("to etcd 3.5.33"))
             for part in [
                 "Leader", "Health  Healthy", "Consistency  Consistent", "3001 keys", "Findings      none", "HASH",
             ] {

@@ -84,6 +84,22 @@ struct QuotaForecastTests {
         #expect(cluster.codes == expected)
     }
 
+    @Test(
+        "A cluster that fills within the hour is reported in time, and no longer when its growth ends",
+        arguments: [(300, 3), (60, nil)] as [(Int64, Int?)])
+    func withinTheHour(mebibytes: Int64, expected: Int?) {
+        var cluster = SimulatedCluster()
+        func pass(mebibytes: Int64) -> Bool {
+            cluster.pass()
+            for index in 0..<3 { cluster.members[index].status.dbSizeInUse += mebibytes << 20 }
+            cluster.findings = cluster.inspect().findings.continuing([], at: cluster.time)
+            return cluster.codes == ["QuotaFillsUp"]
+        }
+        // With 300 MiB in each round of five minutes, the quota is reached after 34 minutes.
+        #expect((0...3).map { pass(mebibytes: $0 == 0 ? 0 : mebibytes) }.firstIndex(of: true) == expected)
+        #expect((0..<3).map { _ in pass(mebibytes: 0) }.last == false)
+    }
+
     @Test("A critical forecast stays critical while the time that is left is near the limit")
     func nearLimit() {
         var cluster = SimulatedCluster()

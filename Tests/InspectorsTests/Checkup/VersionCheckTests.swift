@@ -15,28 +15,35 @@ struct VersionCheckTests {
     @Test("Each version is judged, and no remedy leads to a defective one")
     func mixed() throws {
         let findings = Self.judge(["3.4.27", "3.5.2", "3.5.2"]).findings
-        #expect(Set(findings.map(\.code)) == [.versionsDiffer, .versionDefective])
-        #expect(findings.first { $0.code == .versionDefective }?.members == ["m2", "m3"])
+        #expect(Set(findings.map(\.code)) == [.versionsDiffer, .versionDefective, .versionUnsupported])
+        #expect(findings.first { $0.code == .versionDefective }?.members == ["m1", "m2", "m3"])
         let newest = try #require(ReleaseLine.of(EtcdVersion(3, 5, 2))?.newest)
         for finding in findings { #expect(finding.remedy.contains("to etcd \(newest)."), "\(finding)") }
     }
 
     @Test(
-        "A loss of data after a crash is reported where its conditions hold",
-        arguments: [(["3.5.4"], [.versionDefective]), (["3.5.4", "3.5.4", "3.5.4"], [])]
-            as [([String], [FindingCode])])
-    func conditions(versions: [String], codes: [FindingCode]) {
-        #expect(Self.judge(versions).findings.map(\.code) == codes)
+        "An unsupported line and a grave defect that a patch fixes are findings with the version to take",
+        arguments: [
+            ("3.4.23", 3, ["VersionUnsupported Warning 3.5.33", "VersionDefective Warning 3.4.45"]),
+            ("3.4.45", 3, ["VersionUnsupported Warning 3.5.33"]), ("3.3.27", 1, ["VersionUnsupported Warning 3.4.45"]),
+            ("3.2.1", 1, ["VersionUnsupported Warning 3.3.27"]), ("3.5.4", 1, ["VersionDefective Warning 3.5.33"]),
+            ("3.5.16", 3, ["VersionDefective Warning 3.5.33"]), ("3.5.16", 1, ["VersionDefective Info 3.5.33"]),
+            ("3.6.4", 3, ["VersionDefective Warning 3.6.14"]), ("3.5.30", 3, []), ("3.7.1", 3, []), ("3.8.0", 3, []),
+        ] as [(String, Int, [String])])
+    func findings(version: String, members: Int, expected: [String]) {
+        let found = Self.judge(Array(repeating: version, count: members)).findings.map { finding in
+            let target = ReleaseLine.all.map(\.newest).first { finding.remedy.contains("to etcd \($0).") }
+            return "\(finding.code.rawValue) \(finding.severity.rawValue) \(target?.description ?? "none")"
+        }
+        #expect(found == expected)
     }
 
-    @Test("The end of support and grave defects that may matter are named, but are no finding")
-    func named() {
-        let possible = Self.judge(["3.5.16", "3.5.16", "3.5.16"])
-        #expect(possible.findings.isEmpty)
-        #expect(possible.checks.first?.message.contains("transaction-half-applied") == true)
-        let old = Self.judge(["3.4.45", "3.4.45", "3.4.45"])
-        #expect(old.findings.isEmpty)
-        #expect(old.checks.first?.message == "etcd 3.4.45 gets no fixes any more")
+    @Test("The finding names every grave defect, and its remedy lists the others")
+    func named() throws {
+        let finding = try #require(Self.judge(["3.5.16", "3.5.16", "3.5.16"]).findings.first)
+        #expect(
+            finding.message.contains("snapshot-while-defrag") && finding.message.contains("transaction-half-applied"))
+        #expect(finding.remedySteps.commands.map(\.arguments) == [["lodestone", "advisories", "3.5.16"]])
     }
 
     @Test(
@@ -56,9 +63,9 @@ struct VersionCheckTests {
         var memory = CheckupMemory()
         let judgement = CheckupInspector(catalogue: [VersionCheck()]).inspect(
             cluster.evidence, &memory, isRequested: true)
-        let isSure = judgement.findings.contains { $0.code == .versionDefective }
-        let isNamed = judgement.checks.first?.message.contains("auth-not-loaded-at-start") ?? false
-        let answer = isSure ? "sure" : isNamed ? "possible" : "silent"
+        let isNamed = judgement.findings.contains { $0.message.contains("auth-not-loaded-at-start") }
+        let isPossible = judgement.checks.first?.message.contains("auth-not-loaded-at-start") ?? false
+        let answer = isPossible ? "possible" : isNamed ? "sure" : "silent"
         #expect(answer == expected, "\(judgement)")
     }
 
