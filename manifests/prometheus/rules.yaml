@@ -48,7 +48,7 @@ groups:
         expr: |
           max without (instance, pod, inspection) (
             lodestone_finding{code!~"ClusterQuorumLost|DrillFailed|HashesDiffer|KeyCountsDiffer|RevisionOutOfBracket|RevisionsDiffer",
-              code!~"MemberReadFails|MemberSilent|MemberUnreachable|MemberWithoutQuorum",
+              code!~"MemberReadFails|MemberSilent|MemberUnreachable|MemberWithoutQuorum|LeasesDiffer|UsersDiffer",
               code!~"CertificateExpires|ClusterUnreachable|DifferentClusters|QuorumLost|QuotaNearlyUsed|ReadsTimeOut"}
             or lodestone_finding{code=~"ClusterUnreachable|QuorumLost|ReadsTimeOut"}
               unless on (namespace, cluster) lodestone_cluster_phase{phase=~"Failed|QuorumLost|Restoring"}
