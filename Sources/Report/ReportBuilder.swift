@@ -79,6 +79,7 @@ public struct ReportBuilder: Sendable {
             + hibernationFindings(cluster) + backup.findings
             + drill.findings + MissingBackup.findings(of: cluster, backup.report, at: now)
             + restartFindings(cluster) + FailingChange.findings(of: cluster, at: now)
+            + SourceFindings.findings(of: cluster)
         let all = own.map { ReportedFinding($0) } + inspected.flatMap(\.findings)
         report.findings = Self.inOrder(Self.withoutDuplicates(all))
         report.state = Self.state(report)

@@ -36,6 +36,8 @@ public struct BackupManifest: Structure {
     /// What the storage already had of later revisions, because the cluster's data was replaced by an older state; nil
     /// if it was not.
     public var replaced: Replaced?
+    /// What the cluster passes on to a restore, as `SourceSettings` writes it; nil if it has only defaults.
+    public var settings: Value?
 
     /// The format that this release writes.
     public static let currentFormat = 2
@@ -61,6 +63,7 @@ public struct BackupManifest: Structure {
         Field(
             "replaced", \.replaced,
             "The later revisions that were stored before the cluster's data was replaced by an older state."),
+        Field("settings", \.settings, "What the cluster passes on to a restore, without passwords and keys."),
     ]
 
     /// The identity of the backup.

@@ -1,6 +1,6 @@
 import Crypto
 public import Etcd
-import Model
+public import Model
 import Threads
 
 /// Copies a snapshot from a member to a storage: receives, hashes and verifies it, reads its figures, publishes it and
@@ -29,6 +29,8 @@ public struct BackupPipeline: Sendable {
         ///
         /// See `BackupArchive.newestRevisions(of:)`. Without them, a backup does not show that the data was replaced.
         public var stored = BackupManifest.Replaced()
+        /// What the cluster passes on to a restore.
+        public var settings: Value?
 
         /// Creates the description of a source.
         public init(
@@ -191,6 +193,7 @@ public struct BackupPipeline: Sendable {
         // A member that differs from the others can have a lower revision although no data was replaced.
         manifest.replaced = origin.doubt.isEmpty ? origin.stored.newer(than: manifest.content.revision) : nil
         manifest.writer = writer
+        manifest.settings = origin.settings
     }
 
     /// Publishes the snapshot, then the manifest.

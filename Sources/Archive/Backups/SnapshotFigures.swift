@@ -8,6 +8,8 @@ public struct SnapshotFigures: Sendable {
     public var size: Int64
     /// The size of the largest record in bytes.
     public var largestRecord: Int
+    /// Whether the file has keys of Kubernetes; nil if that was not checked.
+    public var isKubernetes: Bool?
 
     /// Creates known figures.
     package init(content: BackupManifest.Content, size: Int64, largestRecord: Int) {

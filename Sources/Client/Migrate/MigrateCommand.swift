@@ -9,6 +9,7 @@ struct MigrateCommand: Command {
     var method = MigrationMethod.exact
     var version: String?
     var size: Int?
+    var without: String?
     var select: String?
     var conflictPolicy = MigrationConflictPolicy.refuse
     var padRevisions = false
@@ -33,6 +34,9 @@ struct MigrateCommand: Command {
         and resource versions stay valid. Method Copy writes into a cluster that is already in use; with --etcd-version
         or --size it creates a missing destination, also with an older version of etcd.
 
+        A new destination inherits the settings of the source: TLS with the same authority, users, quota, flags,
+        placement, backups and labels. --without leaves settings out.
+
         The migration continues if you interrupt the command: "lodestone migrate watch" shows it again, and
         "lodestone migrate cancel" cancels it. The migration writes nothing to the source, except the alarm that freezes
         it.
@@ -54,6 +58,9 @@ struct MigrateCommand: Command {
                 "size", \.size, placeholder: "NUMBER",
                 "Number of members of a new destination; the size of the source if not given"),
             CommandOption(
+                "without", \.without, placeholder: "FIELD,...",
+                "Fields of the source's spec that a new destination does not inherit, such as tls or args.NAME"),
+            CommandOption(
                 "select", \.select, placeholder: "PREFIX[=TO],...",
                 "Move only keys with these prefixes; TO replaces the prefix (methods Copy and V2ToV3)"),
             CommandOption("conflict-policy", \.conflictPolicy, "What to do with keys that the destination already has"),
@@ -74,7 +81,7 @@ struct MigrateCommand: Command {
         ] + ConnectionOptions.options.map { $0.within(\.connection) }
     static let examples = [
         CommandExample(
-            "lodestone migrate orders orders2 --etcd-version 3.5.1", "Move a cluster to a newer version of etcd."),
+            "lodestone migrate orders orders2 --etcd-version 3.5.30", "Move a cluster to a newer version of etcd."),
         CommandExample("lodestone migrate orders orders2 --automatic", "Move a cluster and cut over without approval."),
         CommandExample(
             "lodestone migrate k8s events --method Copy --select /registry/events/",
@@ -129,10 +136,11 @@ struct MigrateCommand: Command {
         record.spec.cutover.freeze = freeze
         // If only selected keys move, the clients of all other keys still write to the source.
         record.spec.cutover.source = releaseSource || method == .v2ToV3 || select != nil ? .released : .frozen
-        if version != nil || size != nil {
+        if version != nil || size != nil || without != nil {
             var destination = MigrationDestination()
             destination.version = version
             destination.size = size
+            destination.without = without.fieldNames
             record.spec.destination = destination
         }
         record.spec.selection = (select ?? "").split(separator: ",").map { text in

@@ -3,6 +3,7 @@ import Model
 /// `lodestone migrate failover`: opens the destination after the loss of the source.
 struct MigrateFailoverCommand: Command {
     var isSure = false
+    var revisionBump: Int?
     var change = MigrationChange()
 
     static let name = "migrate failover"
@@ -12,11 +13,18 @@ struct MigrateFailoverCommand: Command {
         for the source. Writes that were not copied are lost. The command shows how many revisions are missing and needs
         --yes.
 
+        With method Exact, the revision of Kubernetes' data is raised, so that its clients read everything again.
+
         Never let clients write to both clusters.
         """
     static let operands = [MigrationChange.operand.within(\MigrateFailoverCommand.change)]
     static let options: [CommandOption<MigrateFailoverCommand>] =
-        [CommandOption("yes", \.isSure, "Confirm the loss of writes that were not copied")]
+        [
+            CommandOption("yes", \.isSure, "Confirm the loss of writes that were not copied"),
+            CommandOption(
+                "revision-bump", \.revisionBump, placeholder: "NUMBER",
+                "Add this number to the revision and compact all older ones; 1000000000 for Kubernetes, else 0"),
+        ]
         + MigrationChange.options.map { $0.within(\.change) }
     static let examples = [
         CommandExample("lodestone migrate failover orders-to-orders2 --yes", "Open the destination for clients.")
@@ -47,6 +55,7 @@ struct MigrateFailoverCommand: Command {
                         + "\(former ?? ""); use --yes to continue")
             }
             record.spec.goal = .failedOver
+            record.spec.failoverRevisionBump = revisionBump.map { Int64($0) } ?? record.spec.failoverRevisionBump
         }
     }
 }

@@ -56,9 +56,35 @@ struct MigrationFollower {
                 "etcdmigration/\(name) is \(finished.status.phase.rawValue): \(finished.status.message)")
         case .ready where finished.spec.cutover.mode == .manual && !finished.spec.cutover.approved:
             try session.console.note("run \(finished.metadata.command("migrate approve \(name)")) to cut over")
+        case .completed where goal == .moved && finished.spec.method.restoresDestination:
+            try await awaitDestination(finished.spec.destinationRef.name, connection, session)
         default: break
         }
         return .success
+    }
+
+    /// Waits until the destination serves for good: after a failover, it can restart to raise its revision.
+    private func awaitDestination(_ name: String, _ connection: Connection, _ session: Session) async throws {
+        let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: name)
+        guard var record = try await connection.client.find(query) else { return }
+        let isDone: @Sendable (Value) throws -> Bool = { document in
+            let status = try EtcdCluster(answer: document).status
+            guard let restore = status.restore, restore.phase != .failed else { return true }
+            return restore.phase == .succeeded && (restore.revisionBump == nil || status.phase != .creating)
+        }
+        if try !isDone(record) {
+            record = try await FollowedRecord(
+                client: connection.client, query: query, limit: limit,
+                late: { [limit] _ in
+                    "etcdcluster/\(name) does not serve after \(limit.goText); see \(connection.command("describe ec \(name)"))"
+                }, gone: "etcdcluster/\(name) was deleted"
+            ).follow(from: record) { _ in isDone }
+        }
+        let destination = try EtcdCluster(answer: record)
+        if let restore = destination.status.restore, restore.phase == .failed {
+            throw CommandFailure("etcdcluster/\(name) does not serve: \(restore.message)")
+        }
+        for line in CopyNotes(cluster: destination).lines { try session.console.note(line) }
     }
 
     private static func hasReached(_ migration: EtcdMigration, _ goal: Goal) -> Bool {

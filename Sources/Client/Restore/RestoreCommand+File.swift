@@ -11,6 +11,8 @@ extension RestoreCommand {
         let spec: SentSnapshotSpec
         /// The version of its cluster, such as `3.5.0`; nil if the file does not contain it.
         let clusterVersion: EtcdVersion?
+        /// Whether it has keys of Kubernetes.
+        let isKubernetes: Bool
     }
 
     /// The size of one request; the controller accepts at most 4 MiB.
@@ -32,7 +34,8 @@ extension RestoreCommand {
         spec.size = Int64(plain.byteCount)
         spec.sha256 = plain.sha256
         return LocalSnapshot(
-            plain: plain, spec: spec, clusterVersion: summary.clusterVersion.flatMap { EtcdVersion($0) })
+            plain: plain, spec: spec, clusterVersion: summary.clusterVersion.flatMap { EtcdVersion($0) },
+            isKubernetes: try await BlockingTask.run { try KubernetesKeys.areIn(opened.database) })
     }
 
     /// The installed version that fits the data best: the newest patch release of its minor version, else the next newer

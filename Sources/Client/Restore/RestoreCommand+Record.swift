@@ -2,7 +2,7 @@ import Model
 
 /// Makes the record of the new cluster.
 extension RestoreCommand {
-    /// The record, with version, labels and backup policy of the source cluster.
+    /// The record, with version and settings of the source cluster; the controller adds what only the backup knows.
     func record(_ connection: Connection, _ local: LocalSnapshot?) async throws -> EtcdCluster {
         var record = EtcdCluster()
         record.metadata = ObjectMeta(name: cluster)
@@ -10,6 +10,7 @@ extension RestoreCommand {
         record.spec.version = version
         record.spec.size = size
         var restore = ClusterRestore()
+        (restore.inherit, restore.without) = (true, without.fieldNames)
         if let local {
             restore.snapshot = local.spec
             record.spec.version = try await chosenVersion(for: local, connection)
@@ -25,7 +26,7 @@ extension RestoreCommand {
             let name = found[path: "spec", "clusterRef", "name"]?.string ?? ""
             let owner = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: name)
             if let source = try await connection.client.find(owner) {
-                record.succeed(try EtcdCluster(answer: source))
+                succeed(try EtcdCluster(answer: source), &record)
             }
         } else if let sourceCluster {
             let parts = sourceCluster.split(separator: "/").map(String.init)
@@ -47,13 +48,21 @@ extension RestoreCommand {
         restore.revision = revision.map { Int64($0) }
         restore.time = time
         restore.revisionBump = revisionBump.map { Int64($0) }
+        if let local {
+            let raise = RevisionRaise(mayBeBehind: true, keepsEndpoints: false, isKubernetes: local.isKubernetes)
+            restore.revisionBump = restore.revisionBump ?? raise.amount
+        }
+        if tls, record.spec.tls == nil {
+            record.spec.tls = ClusterTLS()
+            record.spec.tls?.automatic = true
+        }
         if let keySecret {
             var encryption = BackupEncryption()
             encryption.secretRef = LocalReference(name: keySecret)
             restore.encryption = encryption
         }
         record.spec.restore = restore
-        if let authSecret {
+        if let authSecret, authSecret != record.spec.auth?.secretRef.name {
             var auth = ClusterAuth()
             auth.secretRef = LocalReference(name: authSecret)
             record.spec.auth = auth
@@ -62,7 +71,13 @@ extension RestoreCommand {
         return record
     }
 
-    /// Copies version, labels and backup policy from the record of the source cluster, if it exists.
+    /// Copies the settings of the source; without `--size`, the copy tolerates as many failures as the source, and one.
+    private func succeed(_ source: EtcdCluster, _ record: inout EtcdCluster) {
+        record.succeed(source, without: without.fieldNames)
+        record.spec.size = size ?? source.spec.size.map { max(3, $0) }
+    }
+
+    /// Copies version and settings from the record of the source cluster, if it exists.
     private func take(
         from owner: BackedUpCluster, _ connection: Connection, _ restore: inout ClusterRestore,
         _ record: inout EtcdCluster
@@ -73,12 +88,12 @@ extension RestoreCommand {
         take(from: try EtcdCluster(answer: document), &restore, &record)
     }
 
-    /// Copies version, labels and backup policy from the record of the source cluster.
+    /// Copies version and settings from the record of the source cluster.
     ///
     /// Without a storage from the command line, also copies storage and encryption, and the incarnation if none is
     /// given.
     func take(from source: EtcdCluster, _ restore: inout ClusterRestore, _ record: inout EtcdCluster) {
-        record.succeed(source)
+        succeed(source, &record)
         record.spec.version = version ?? source.spec.version
         if record.spec.version == nil, !source.status.version.isEmpty { record.spec.version = source.status.version }
         guard !storage.isGiven else { return }

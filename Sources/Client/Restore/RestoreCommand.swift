@@ -19,6 +19,8 @@ struct RestoreCommand: Command {
     var size: Int?
     var authSecret: String?
     var keySecret: String?
+    var without: String?
+    var tls = false
     var dryRun = false
     var waits = true
     var timeout = Duration.seconds(3600)
@@ -32,7 +34,9 @@ struct RestoreCommand: Command {
         after the data of every member was verified. The original cluster is not changed. The restore continues if you
         interrupt the command or its time limit ends: "lodestone get ec" shows it.
 
-        The new cluster gets the labels and the backup policy of the original cluster, if its record still exists.
+        The new cluster inherits the settings of the original cluster, from its record or from the backup: TLS with
+        the same authority, users, quota, flags, placement, backups and labels. --without leaves settings out. The
+        revision of Kubernetes' data is raised, so that its clients read everything again.
 
         Name the source with --from-backup, or with --source-cluster and one of --latest, --at-revision, --at-time and
         --stored-backup. The command reads the backup storage, the keys and the etcd version from the record of the
@@ -74,7 +78,7 @@ struct RestoreCommand: Command {
                 "at-time", \.time, placeholder: "TIME", "Restore the state at this time, such as 2026-11-21T14:00:00Z"),
             CommandOption(
                 "revision-bump", \.revisionBump, placeholder: "NUMBER",
-                "Add this number to the revision and compact all older revisions; use it for Kubernetes"),
+                "Add this number to the revision and compact all older ones; 1000000000 for Kubernetes, else 0"),
             CommandOption(
                 "etcd-version", \.version, placeholder: "VERSION",
                 "Version of etcd for the new cluster; the version of the source if not given"),
@@ -84,7 +88,14 @@ struct RestoreCommand: Command {
             CommandOption(
                 "key-secret", \.keySecret, placeholder: "NAME", completing: .records(Secret.kind),
                 "Secret with the keys of an encrypted backup; the Secret in its record if not given"),
-            CommandOption("size", \.size, placeholder: "NUMBER", "Number of members: 1, 3, 5 or 7; 3 if not given"),
+            CommandOption(
+                "size", \.size, placeholder: "NUMBER",
+                "Number of members: 1, 3, 5 or 7; that of the source, but at least 3, if not given"),
+            CommandOption(
+                "without", \.without, placeholder: "FIELD,...",
+                "Fields of the source's spec not to inherit, such as tls, backup or args.NAME"),
+            CommandOption(
+                "tls", \.tls, "Require TLS with client certificates, also if the source is not known to do so"),
             CommandOption(
                 "dry-run", \.dryRun, "Check the record on the controller and print it as YAML, but change nothing"),
             CommandOption("wait", \.waits, "Wait until the cluster is restored; --wait=false returns at once"),
@@ -108,7 +119,7 @@ struct RestoreCommand: Command {
 
     func complaint() -> String? {
         if revision.map({ $0 < 1 }) ?? false { return "\"--at-revision\" must be at least 1" }
-        if revisionBump.map({ $0 < 1 }) ?? false { return "\"--revision-bump\" must be at least 1" }
+        if revisionBump.map({ $0 < 0 }) ?? false { return "\"--revision-bump\" must not be negative" }
         if revision != nil, time != nil { return "\"--at-revision\" and \"--at-time\" cannot be used together" }
         if let complaint = storage.complaint { return complaint }
         if file != nil {
@@ -168,6 +179,7 @@ struct RestoreCommand: Command {
             throw CommandFailure("etcdcluster/\(cluster) is not restored: \(reason)")
         }
         for line in RestoreFigures(finished).lines(session.console.paint) { try session.console.print(line) }
+        for line in CopyNotes(cluster: finished).lines { try session.console.note(line) }
         if finished.spec.backup == nil {
             try session.console.note(
                 "no backups are scheduled for \(finished.displayName); to schedule them, run "
@@ -176,11 +188,17 @@ struct RestoreCommand: Command {
         return .success
     }
 
-    /// Returns the record after the members were observed at their own addresses, or after 15 seconds.
+    /// Returns the record after the members were observed at their own addresses and have their users, or after 15 seconds.
     private func settled(_ record: EtcdCluster, _ connection: Connection) async throws -> EtcdCluster {
         let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
         var latest = record
-        for _ in 0..<30 where latest.status.restore?.phase == .succeeded && latest.status.phase == .unknown {
+        for _ in 0..<30 where latest.status.restore?.phase == .succeeded {
+            let users = latest.status.conditions["UsersReady"]
+            let isApplying =
+                latest.spec.auth?.enabled ?? false && ["Preparing", "Applying", nil].contains(users?.reason)
+            // Members that reject the controller stay unknown.
+            let isUnseen = latest.status.phase == .unknown && latest.status.restore?.authEnabled == false
+            guard isApplying || isUnseen else { break }
             try await Task.sleep(for: .milliseconds(500))
             guard let answer = try await connection.client.find(query) else { break }
             latest = try EtcdCluster(answer: answer)

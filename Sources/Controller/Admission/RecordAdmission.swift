@@ -52,8 +52,8 @@ public struct RecordAdmission: Sendable {
     ///   - kind: The kind.
     /// - Returns: The sentences, for `Warning` headers.
     public func warnings(_ new: Value, of kind: Kind) async -> [String] {
-        guard kind == EtcdCluster.kind, let cluster = try? EtcdCluster(document: new) else { return [] }
-        var warnings: [String] = []
+        var warnings = await SourceWarnings(store: store).warnings(new, of: kind)
+        guard kind == EtcdCluster.kind, let cluster = try? EtcdCluster(document: new) else { return warnings }
         for (field, name) in Self.secrets(of: cluster) {
             // If the store does not answer, the write that follows reports it.
             let secret = try? await store.find(Secret.self, named: name, in: cluster.metadata.namespace)

@@ -28,7 +28,11 @@ extension RecordRules {
         }
         if let problem = problem(ofRequestIn: new, replacing: old) { problems.append(problem) }
         guard let old else { return problems }
-        if new.spec.restore != old.spec.restore {
+        var restore = new.spec.restore
+        // The list accepts differences from the source, also later. A manifest need not repeat what a command has set.
+        restore?.without = old.spec.restore?.without ?? []
+        restore?.inherit = old.spec.restore?.inherit
+        if restore != old.spec.restore {
             problems.append(
                 FieldProblem(
                     "spec.restore", .forbidden,

@@ -165,6 +165,8 @@ public struct BackupReconciler: Reconciler {
             try origin.requireHistory(of: id.cluster.incarnation, cluster, services)
             var description = origin.description
             description.stored = stored
+            description.settings = try await BackedUpSettings(store: services.store).document(
+                of: cluster, member: origin.client, at: description.endpoint)
             let snapshot = try await origin.client.snapshot()
             defer { snapshot.cancel() }
             let manifest = try await pipeline.run(id, from: description, snapshot, progress: { handle.report($0) })

@@ -34,6 +34,7 @@ public struct ClusterReconciler: Reconciler {
             if let outcome = try await plan(&cluster, &builder) { return outcome }
             adoptSettings(&cluster)
             try await finishUndeletion(&cluster)
+            if let outcome = try await Succession(services: services).follow(&cluster) { return outcome }
             try await CertificateKeeper(services: services).advance(&cluster, at: builder.now)
             if let outcome = try await ClusterRestorer(services: services).advance(&cluster, at: builder.now) {
                 return outcome
@@ -92,6 +93,9 @@ public struct ClusterReconciler: Reconciler {
                 }
                 if try await planAdoption(&cluster, at: builder.now) {
                     return .again(after: .zero, because: "the adoption is stored before it is made")
+                }
+                if let outcome = try await Succession(services: services).prepare(&cluster, at: builder.now) {
+                    return outcome
                 }
                 let plan = try await services.local.plan(cluster)
                 cluster.status.incarnation = plan.incarnation

@@ -149,6 +149,9 @@ struct ClusterStatusBuilder {
         case .quorumLost: return wasFormed ? .quorumLost : obstacle == nil ? .creating : .failed
         default:
             if obstacle != nil { return .failed }
+            // Restored members that require an unknown user have started, although they do not show their cluster.
+            let isRefused = health?.members.contains { $0.linearizableRead.failure?.failureClass == .refused } ?? false
+            if isRefused, cluster.status.restore?.phase == .succeeded { return .unknown }
             if cluster.spec.provider == .local, !wasFormed || cluster.isStarting(at: now) {
                 return cluster.status.members.isEmpty ? .pending : .creating
             }

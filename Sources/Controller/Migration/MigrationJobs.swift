@@ -170,20 +170,22 @@ struct MigrationJobs {
         cluster.spec.provider = .local
         cluster.spec.version = wish.version ?? source.copyVersion
         cluster.spec.size = wish.size ?? source.copySize
-        cluster.spec.storage = source.cluster.spec.storage
-        let flags = await source.flags()
-        cluster.spec.storage.quota = wish.quota ?? flags.quota
-        cluster.spec.args = flags.args.merging(wish.args) { _, wanted in wanted }
+        (cluster.spec.storage.quota, cluster.spec.args) = (wish.quota, wish.args)
         cluster.spec.auth =
             wish.authSecretRef.map { reference in
                 var auth = ClusterAuth()
                 auth.secretRef = reference
                 return auth
-            } ?? source.cluster.spec.auth
+            }
         var restore = ClusterRestore()
         restore.migrationRef = LocalReference(name: migration.metadata.name)
+        var settings = SourceSettings(of: source.cluster)
+        (settings.spec.args, settings.spec.storage.quota) = await source.flags()
+        // A lower quota in the migration is as explicit as a dropped field.
+        let isLower = wish.quota.map { $0 < settings.spec.storage.quota ?? $0 } ?? false
+        (restore.inherit, restore.without) = (true, wish.without + (isLower ? ["storage"] : []))
         cluster.spec.restore = migration.spec.method.restoresDestination ? restore : nil
-        cluster.succeed(source.cluster)
+        cluster.succeed(settings, without: wish.without)
         // Otherwise a record would be stored that cannot be read.
         if let problem = cluster.validate().first {
             throw MigrationFailure(

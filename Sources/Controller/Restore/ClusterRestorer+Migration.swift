@@ -11,11 +11,15 @@ extension ClusterRestorer {
         guard let name = cluster.spec.restore?.migrationRef?.name else { return nil }
         let migration = try await migration(named: name, of: cluster)
         if restore.replacesData {
-            let why = migration?.status.reseedReason ?? ""
+            let why = cluster.isRaised(restore) ? "its revision is raised" : migration?.status.reseedReason ?? ""
             try await services.local.quarantineData(
                 cluster, reason: "refilled by EtcdMigration \(name): \(why)", .complete)
             restore.replacesData = false
             return .again(after: .zero, because: "the data of the former copy is quarantined")
+        }
+        guard !cluster.isRaised(restore) else {
+            guard try await FailoverRaise(services: services).abandon(&restore, cluster) else { return nil }
+            return try await enter(.succeeded, &restore, &cluster, nil, at: now)
         }
         var order = MigrationOrder.next(restore, migration)
         // Members that are stopped now could not start at private addresses until all machines answer.
@@ -82,6 +86,11 @@ extension ClusterRestorer {
             show(restore, in: &cluster, "Opening", restore.message, at: now)
             return .again(after: .seconds(5), because: "members that exited are restarted")
         case .serve:
+            if let migration,
+                let outcome = try await FailoverRaise(services: services).begin(&restore, cluster, after: migration)
+            {
+                return outcome
+            }
             return try await enter(.succeeded, &restore, &cluster, nil, at: now)
         case .giveUp(let why):
             guard await services.restores.forget(cluster) else {

@@ -42,10 +42,15 @@ struct ClusterRestorer {
             cluster.status.restore = restore
             return outcome
         }
-        let work = await work(of: restore.phase, for: cluster)
+        var work = await work(of: restore.phase, for: cluster)
+        // After a failover, this is the only copy of the data: it is neither given up nor fetched again.
+        if cluster.isRaised(restore), case .failed(let failure) = work.state {
+            work.state = .failed(RestoreFailure(failure.reason, failure.description, .again))
+        }
         let action = RestorePlan.next(
             in: restore.phase, work.state, failures: restore.failures,
-            isMigration: cluster.spec.restore?.migrationRef != nil, opensInPlace: restore.opensInPlace(cluster))
+            isMigration: cluster.spec.restore?.migrationRef != nil && !cluster.isRaised(restore),
+            opensInPlace: restore.opensInPlace(cluster))
         let outcome = try await perform(action, &restore, &cluster, work, at: now)
         cluster.status.restore = restore
         return outcome
@@ -156,7 +161,12 @@ struct ClusterRestorer {
     ) async throws -> Outcome {
         if let manifest = result?.manifest { restore.take(manifest) }
         if let seed = result?.seed { restore.take(seed.snapshot, etcdVersion: seed.etcdVersion) }
-        if let replayed = result?.replayed { restore.take(replayed, bumpedBy: cluster.spec.restore?.revisionBump) }
+        if let replayed = result?.replayed {
+            restore.take(replayed, bumpedBy: result?.revisionBump ?? cluster.spec.restore?.revisionBump)
+        }
+        if phase == .restoring, cluster.isRaised(restore) {
+            (restore.replacesData, cluster.status.clusterID) = (true, "")
+        }
         if let id = result?.clusterID { cluster.status.clusterID = String(id, radix: 16) }
         if phase == .opening {
             try await services.local.release(fence: restore.fence, of: cluster)
@@ -186,7 +196,9 @@ struct ClusterRestorer {
         restore.fence = [:]
         restore.completionTime = now.wholeSeconds
         let what =
-            if let migration = cluster.spec.restore?.migrationRef {
+            if cluster.isRaised(restore) {
+                "failed over"
+            } else if let migration = cluster.spec.restore?.migrationRef {
                 "filled by EtcdMigration \(migration.name) and equal to the source; the first snapshot had"
             } else {
                 "restored \(restore.backup)\(restore.cluster.map { " of \($0.name)" } ?? "")"

@@ -28,8 +28,16 @@ extension LocalProvider {
         let (uid, machines) = (cluster.metadata.uid, try placed(cluster).map(\.host))
         switch source {
         case .backup:
-            return try await everywhere(machines) { host, isFirst in
-                try await host.stage(source, for: uid) { if isFirst { progress($0, $1) } }
+            do {
+                return try await everywhere(machines) { host, isFirst in
+                    try await host.stage(source, for: uid) { if isFirst { progress($0, $1) } }
+                }
+            } catch let error as ArchiveError
+                where error.code == .invalidManifest && machines.contains(where: { $0.name != home.name })
+            {
+                // An agent of an earlier version rejects newer members of a manifest; `createData` passes the snapshot on.
+                try await removeStaging(of: cluster, besides: home)
+                return try await home.stage(source, for: uid, progress: progress)
             }
         case .member:
             let first = machines.first ?? home
@@ -49,7 +57,9 @@ extension LocalProvider {
         _ changes: SnapshotChanges, for cluster: EtcdCluster, progress: @escaping @Sendable (Double) -> Void
     ) async throws -> SnapshotFigures {
         let uid = cluster.metadata.uid
-        return try await everywhere(try placed(cluster).map(\.host)) { host, isFirst in
+        var holders: [any MemberHost] = []
+        for (host, _) in try placed(cluster) where try await stagedSize(of: uid, on: host) != 0 { holders.append(host) }
+        return try await everywhere(holders) { host, isFirst in
             try await host.replay(changes, for: uid) { if isFirst { progress($0) } }
         }
     }
@@ -86,6 +96,21 @@ extension LocalProvider {
             _ = try await host.stage(.sent(file), for: uid) { _, _ in }
             return
         }
+    }
+
+    /// Raises the revision of the snapshot of a member, which only one machine has.
+    func raiseStaged(of cluster: EtcdCluster, by bump: Int64, etcdVersion: String) async throws -> SnapshotFigures {
+        let uid = cluster.metadata.uid
+        for host in try placed(cluster).map(\.host) + [home] {
+            guard let size = try await stagedSize(of: uid, on: host), size > 0 else { continue }
+            let file = SnapshotSource.SentFile(
+                name: "the snapshot", sha256: try await send(stagedOf: uid, size: size, from: host, to: host),
+                etcdVersion: etcdVersion, revisionBump: bump)
+            if let figures = try await host.stage(.sent(file), for: uid, progress: { _, _ in }).bumped {
+                return figures
+            }
+        }
+        throw ArchiveError(.stalled, "the snapshot", "it was removed before its revision was raised")
     }
 
     /// Sends the staged snapshot of one machine to a machine, as a client sends a file; returns its SHA-256.

@@ -113,7 +113,7 @@ extension ClusterRestoreStatus {
 
     /// Copies the figures after the change log was replayed.
     mutating func take(_ replayed: SnapshotFigures, bumpedBy bump: Int64?) {
-        (backupRevision, revisionBump) = (revision, bump)
+        (backupRevision, revisionBump) = (revision, bump == 0 ? nil : bump)
         take(replayed.content, size: replayed.size)
     }
 

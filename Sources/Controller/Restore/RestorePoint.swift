@@ -13,7 +13,7 @@ extension ClusterRestore {
     }
 
     /// Whether the restored database differs from that of the backup.
-    var isRewritten: Bool { point != nil || revisionBump != nil }
+    var isRewritten: Bool { point != nil || revisionBump ?? 0 > 0 }
 
     /// The newest backup from which the change log reaches the wanted point in time; nil if the record names no such
     /// point.
@@ -112,7 +112,7 @@ extension RestoreWork {
         // after a gap are different: the replay rejects them.
         let former = manifest.replaced?.log ?? own
         if point == .latest, try await log.segments().allSatisfy({ $0.through <= former }) {
-            guard wish.revisionBump != nil else { return nil }
+            guard wish.revisionBump ?? 0 > 0 else { return nil }
             point = .revision(own)
         }
         do {
@@ -127,6 +127,22 @@ extension RestoreWork {
             throw RestoreFailure(
                 "LogDamaged", "\(error); restore an earlier point in time into a new EtcdCluster", .over)
         }
+    }
+
+    /// By how much to raise a restored revision if the record does not say it; nil to keep it.
+    ///
+    /// The source can have served later revisions at any time since. A trial restore has no clients, and a recovery makes
+    /// the decision itself. An agent of an earlier release does not say whether the data is that of Kubernetes.
+    func defaultBump(of source: RestoreSource, at revision: Int64, isKubernetes: Bool?) async -> Int64? {
+        guard cluster.spec.restore?.revisionBump == nil, !cluster.isDrill, cluster.recoveredChoice == nil else {
+            return nil
+        }
+        let owner = source.id.cluster
+        let record = try? await services.store.get(EtcdCluster.self, named: owner.name, in: owner.namespace)
+        return RevisionRaise(
+            mayBeBehind: true, keepsEndpoints: false, isKubernetes: isKubernetes ?? true,
+            knownGap: (record?.status.revision ?? 0) - revision
+        ).amount
     }
 
     /// Up to where the recorder confirmed that the log is complete, if it still records this cluster.

@@ -84,7 +84,8 @@ extension RestoreWork {
 
     /// Whether the cluster replaces a lost source.
     func isFailover() async throws -> Bool {
-        guard cluster.spec.restore?.migrationRef != nil else { return false }
+        // The migration may be deleted while the revision is raised.
+        guard cluster.spec.restore?.migrationRef != nil, !cluster.isRaised(restore) else { return false }
         return try await migration().spec.goal == .failedOver
     }
 

@@ -18,6 +18,10 @@ struct RestoreResult: Sendable {
     var clusterID: UInt64?
     /// The data that is left of a cluster without quorum, after it was compared.
     var choices: [RecoveryChoice] = []
+    /// By how much the revision was raised, if the record does not say it.
+    var revisionBump: Int64?
+    /// Whether the members have keys of Kubernetes, after they were asked.
+    var isKubernetes: Bool?
     /// The members of that cluster that have data, but cannot serve with it.
     var damagedMembers: [String] = []
 }
@@ -37,6 +41,8 @@ struct RestoreWork: Sendable {
     /// Does the work of the stored phase.
     func run(_ report: @escaping Report) async throws -> RestoreResult {
         switch restore.phase {
+        case .fetching where cluster.isRaised(restore):
+            try await FailoverRaise(services: services).snapshot(self, report)
         case .fetching where cluster.spec.restore?.migrationRef != nil: try await seed(report)
         case .fetching:
             if let choice = cluster.recoveredChoice, !choice.isBackup {
@@ -75,10 +81,23 @@ struct RestoreWork: Sendable {
         try requireLogin(staged.users, of: restore.backup)
         guard let manifest = staged.manifest else { return RestoreResult() }
         let source = RestoreSource(storage: storage, id: id, encryption: restore.encryption)
-        let replayed = try await replay(source, in: place, manifest, keys) { part in
+        var replayed = try await replay(source, in: place, manifest, keys) { part in
             report(share + (1 - share) * part, "replaying the change log")
         }
-        return RestoreResult(manifest: manifest, replayed: replayed)
+        // The changes are replayed first: they can bring the first keys of Kubernetes, and a raise would compact the
+        // versions by which changes of another history are recognized.
+        let revision = replayed?.content.revision ?? manifest.content.revision
+        let isKubernetes = replayed.map(\.isKubernetes) ?? staged.isKubernetes
+        guard let bump = await defaultBump(of: source, at: revision, isKubernetes: isKubernetes) else {
+            return RestoreResult(manifest: manifest, replayed: replayed)
+        }
+        report(0.9, "raising the revision by \(bump)")
+        replayed = try await services.local.replay(
+            SnapshotChanges(
+                of: id.cluster, in: place, keys: keys, to: .revision(revision), etcdVersion: manifest.etcdVersion,
+                revisionBump: bump), for: cluster
+        ) { _ in }
+        return RestoreResult(manifest: manifest, replayed: replayed, revisionBump: bump)
     }
 
     /// Creates and verifies the members' data directories.
@@ -91,8 +110,8 @@ struct RestoreWork: Sendable {
         return RestoreResult()
     }
 
-    /// Runs the members at private addresses until all of them serve, and checks the data of each.
-    private func start(_ report: @escaping Report) async throws -> RestoreResult {
+    /// Runs the members at private addresses until all of them serve.
+    func serveFenced(_ report: @escaping Report) async throws -> (HealthObservation, ClusterTarget) {
         var target = try await services.access.target(for: cluster)
         target.knownMembers = restore.fence.sorted { $0.key < $1.key }.map { .init(name: $0.key, endpoint: $0.value) }
         target.expectedClusterID = nil
@@ -102,6 +121,12 @@ struct RestoreWork: Sendable {
         let health = try await waitUntilServing(target, named: name, isFailover: isFailover, report) {
             try await services.local.runFenced(cluster, restore.fence)
         }
+        return (health, target)
+    }
+
+    /// Runs the members at private addresses, and checks the data of each.
+    private func start(_ report: @escaping Report) async throws -> RestoreResult {
+        let (health, target) = try await serveFenced(report)
         try await liftFreezes(health, target)
         let id = try await judge(health, target)
         if restore.opensInPlace(cluster), restore.leases ?? 0 > 0 { try await renewLeases(health, target) }
@@ -196,6 +221,12 @@ struct RestoreWork: Sendable {
         let members = health.members.filter(serves)
         let samples = members.compactMap { $0.status.answer?.answer }
         if restore.authEnabled, members.allSatisfy({ $0.status.failure?.failureClass == .refused }) {
+            return nil
+        }
+        // The password in the Secret can be newer than the backup.
+        if restore.authEnabled, membersAnswer, cluster.spec.restore?.migrationRef == nil,
+            members.contains(where: { $0.linearizableRead.answer == nil })
+        {
             return nil
         }
         let removal = cluster.metadata.command("delete ec \(cluster.metadata.name)")

@@ -55,6 +55,12 @@ struct CertificateKeeper {
             if case .supplied(_, let own) = issuer.source {
                 objection = peers.objection(to: own.certificatePEM, of: cluster.plannedMembers) ?? ""
             }
+            // The first certificates of a restored cluster are issued before its data shows that it needs a user.
+            if issuer.source == .own, issuer.clients[""] == "root", let general = book.clients[""],
+                try !Certificate(pem: general.certificatePEM).subject.contains("CN=root")
+            {
+                book.clients[""] = nil
+            }
             let former = Set(book.clients.keys)
             let news = try issuer.update(&book)
             for user in former.subtracting(book.clients.keys) {

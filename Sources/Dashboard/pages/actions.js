@@ -177,7 +177,7 @@ function migrate({ report, spec, versions, namespace, scope }) {
   propose({
     title: `Migrate ${name} to a new cluster`, action: "Migrate", inputs: { destination: entry("Name of the new cluster", `${name}-2`), version: choice("etcd version", all, spec.version ?? report.version), size: choice("Members", members, number) },
     text: (values) => `lodestone migrate ${name} ${values.destination} --etcd-version ${values.version} --size ${values.size}${scope}`,
-    facts: (values) => [`${values.destination} gets ${bytes(size(report.dbSize))} of data with the same revisions, leases and users, and follows all changes.`, `${name} keeps serving. Its clients move only after you approve the cut-over.`],
+    facts: (values) => [`${values.destination} gets ${bytes(size(report.dbSize))} of data with the same revisions, leases and users, and follows all changes.`, `It inherits the settings of ${name}: TLS, users, quota, flags and backups.`, `${name} keeps serving. Its clients move only after you approve the cut-over.`],
     steps: (values) => [{ method: "POST", path: recordPath("etcdmigrations", namespace), body: {
       apiVersion: "lodestone.dev/v1alpha1", kind: "EtcdMigration", metadata: { name: target(values), namespace },
       spec: { sourceRef: { name }, destinationRef: { name: values.destination }, destination: { version: values.version, size: Number(values.size) }, method: "Exact" },
@@ -188,7 +188,7 @@ function migrate({ report, spec, versions, namespace, scope }) {
 
 /** Proposes a new cluster with the state of another one at a time, or of one backup. */
 export function restore({ report, record, scope, namespace, point, backup }) {
-  const { spec, status, metadata } = record, name = entry("Name of the new cluster", `${report.name}-restored`), members = choice("Members", ["1", "3", "5", "7"], 3);
+  const { spec, status } = record, name = entry("Name of the new cluster", `${report.name}-restored`), members = choice("Members", ["1", "3", "5", "7"], Math.max(3, spec.size ?? 3));
   const version = backup?.status.etcdVersion ?? spec.version ?? status.version, policy = spec.backup;
   const source = backup ? { backupRef: { name: backup.metadata.name } }
     : { cluster: { name: report.name, incarnation: status.incarnation }, storage: policy?.storage, encryption: policy?.encryption, ...(point ? { time: point } : { latest: true }) };
@@ -197,11 +197,12 @@ export function restore({ report, record, scope, namespace, point, backup }) {
     title: `Restore ${report.name} into a new cluster`, action: "Restore", inputs: { name, members },
     text: (values) => `lodestone restore ${values.name} ${from} --size ${values.members}${scope}`,
     facts: (values) => [`${values.name} gets the state of ${report.name} ${backup ? `in the backup of ${stamp(backup.status.startTime ?? backup.status.completionTime)}` : point ? `at ${stamp(point)}` : "at the latest stored time"}${backup ? `, ${bytes(size(backup.status.size))}` : ""}.`,
+      `It inherits the settings of ${report.name}: TLS, users, quota, flags and backups.`, "If the data is that of Kubernetes, its revision is raised, so that clients read everything again.",
       `${report.name} is not changed.`, "Clients can connect after the data of every member was verified."],
     steps: (values) => [{ method: "POST", path: records("etcdclusters", namespace).split("?")[0], body: {
       apiVersion: "lodestone.dev/v1alpha1", kind: "EtcdCluster",
-      metadata: { name: values.name, namespace, labels: Object.fromEntries(Object.entries(metadata.labels ?? {}).filter(([label]) => !label.startsWith("lodestone.dev/"))) },
-      spec: { version, size: Number(values.members), backup: policy, restore: source },
+      metadata: { name: values.name, namespace },
+      spec: { version, size: Number(values.members), restore: { ...source, inherit: true } },
     } }],
     done: (created) => { location.hash = `#/clusters/${encodeURIComponent(namespace)}/${encodeURIComponent(created.metadata.name)}`; },
   });

@@ -54,6 +54,8 @@ public struct FindingCode: OpenName {
     public static let alarmNoSpace: FindingCode = "AlarmNoSpace"
     /// etcd detected corrupt data.
     public static let alarmCorrupt: FindingCode = "AlarmCorrupt"
+    /// A restored or migrated cluster has less protection than its source.
+    public static let weakerThanSource: FindingCode = "WeakerThanSource"
     /// A migration froze the cluster, which rejects writes.
     public static let frozenByMigration: FindingCode = "FrozenByMigration"
     /// A migration that has no record froze the cluster.

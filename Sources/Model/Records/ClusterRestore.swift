@@ -21,7 +21,13 @@ public struct ClusterRestore: Structure {
     /// The point in time to restore to; needs a change log that starts at an earlier backup.
     public var time: Timestamp?
     /// By how much to increase the revision of the new cluster; all earlier revisions are compacted.
+    ///
+    /// 0 keeps the revision. Without a number, ``RevisionRaise`` decides.
     public var revisionBump: Int64?
+    /// Whether the controller fills the fields that the spec leaves open with the settings of the source.
+    public var inherit: Bool?
+    /// The fields of the spec in which the cluster is meant to have less than its source.
+    public var without: [String] = []
 
     /// The encryption of the backup; that of the EtcdBackup if not given.
     public var encryption: BackupEncryption?
@@ -57,9 +63,17 @@ public struct ClusterRestore: Structure {
         Field(
             "revisionBump", \.revisionBump,
             "By how much to increase the revision of the new cluster. All earlier revisions are compacted, so that "
-                + "clients which saw later revisions of the old cluster read everything again. For clusters that serve "
-                + "Kubernetes.",
-            .range(1...1_000_000_000_000)),
+                + "clients which saw later revisions of the old cluster read everything again. If not given, 1000000000 "
+                + "for the data of Kubernetes and 0 for other data; 0 keeps the revision.",
+            .range(0...1_000_000_000_000)),
+        Field(
+            "inherit", \.inherit,
+            "Whether the controller fills the fields that the spec leaves open with the settings of the source, from "
+                + "its record or from the backup. Commands and the dashboard set it."),
+        Field(
+            "without", \.without,
+            "The fields of the spec in which the cluster is meant to have less than its source, such as tls, or "
+                + "args.NAME for one flag. They are not inherited and not reported.", .atMost(128)),
         Field(
             "encryption", \.encryption, "The encryption of the backup; that of the EtcdBackup if not given."),
     ]
@@ -69,12 +83,13 @@ public struct ClusterRestore: Structure {
         func problem(_ field: String, _ reason: FieldProblem.Reason, _ message: String) {
             problems.append(FieldProblem(path.appending(field), reason, message))
         }
+        problems += Inheritance.problems(ofDropped: without, at: path.appending("without"))
         if revision != nil, time != nil {
             problem("time", .forbidden, "must not be given together with revision; remove one of them")
         }
         guard migrationRef == nil else {
             var plain = ClusterRestore()
-            plain.migrationRef = migrationRef
+            (plain.migrationRef, plain.inherit, plain.without) = (migrationRef, inherit, without)
             if self != plain {
                 problem(
                     "migrationRef", .forbidden,
@@ -85,6 +100,7 @@ public struct ClusterRestore: Structure {
         if let snapshot {
             var plain = ClusterRestore()
             (plain.snapshot, plain.revisionBump) = (snapshot, revisionBump)
+            (plain.inherit, plain.without) = (inherit, without)
             if self != plain {
                 problem(
                     "snapshot", .forbidden, "can only be combined with revisionBump; remove the other fields")

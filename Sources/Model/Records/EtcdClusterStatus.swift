@@ -56,6 +56,8 @@ public struct EtcdClusterStatus: Structure {
     public var backup: ClusterBackupStatus?
     /// The restore that created the cluster, if it was created from a backup or by a migration.
     public var restore: ClusterRestoreStatus?
+    /// What protected the cluster whose data this cluster received.
+    public var source: SourceProtection?
     /// The trial restores of its backups.
     public var drill: ClusterDrillStatus?
     /// The change to the members that the controller makes now or next.
@@ -108,6 +110,7 @@ public struct EtcdClusterStatus: Structure {
         Field(
             "restore", \.restore,
             "The restore that created the cluster, if it was created from a backup or by a migration."),
+        Field("source", \.source, "What protected the cluster whose data this cluster received."),
         Field("drill", \.drill, "The trial restores of the cluster's backups."),
         Field("action", \.action, "The change to the members that the controller makes now or next."),
         Field("operation", \.operation, "The last operation that a user requested."),

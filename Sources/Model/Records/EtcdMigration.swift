@@ -56,9 +56,11 @@ public struct EtcdMigration: SpecifiedResource {
         func problem(_ path: FieldPath, _ reason: FieldProblem.Reason, _ message: String) {
             problems.append(FieldProblem(path, reason, message))
         }
-        if spec.sourceRef.name == spec.destinationRef.name {
+        // The v2 store and the keys of one cluster are separate data.
+        if spec.sourceRef.name == spec.destinationRef.name, spec.method != .v2ToV3 {
             problem("spec.destinationRef.name", .invalid, "must name another cluster than spec.sourceRef")
         }
+        problems += Inheritance.problems(ofDropped: spec.destination?.without ?? [], at: "spec.destination.without")
         let copies = spec.method == .copy
         if !copies, spec.method != .v2ToV3, !spec.selection.isEmpty {
             problem(
@@ -192,6 +194,8 @@ public struct EtcdMigrationSpec: Structure {
     public var verification = MigrationVerification()
     /// How long after the cut-over the goal `RolledBack` is accepted.
     public var rollbackWindow = Duration.seconds(86400)
+    /// By how much a failover increases the revision of the destination; nil leaves it to ``RevisionRaise``.
+    public var failoverRevisionBump: Int64?
     /// The goal.
     public var goal = MigrationGoal.migrated
     /// Whether the migration starts no new phase; changes are still copied.
@@ -236,6 +240,11 @@ public struct EtcdMigrationSpec: Structure {
                 + "of the period changes nothing else.",
             .between(.zero, .seconds(365 * 86400))),
         Field(
+            "failoverRevisionBump", \.failoverRevisionBump,
+            "By how much a failover with method Exact increases the revision of the destination; all earlier revisions "
+                + "are compacted. If not given, 1000000000 for the data of Kubernetes and 0 for other data.",
+            .range(0...1_000_000_000_000)),
+        Field(
             "goal", \.goal,
             "The goal: Migrated; Cancelled, to end the migration before the cut-over; RolledBack, to return to the "
                 + "source "
@@ -256,6 +265,8 @@ public struct MigrationDestination: Structure {
     public var authSecretRef: LocalReference?
     /// Additional etcd flags by name, without the leading dashes; those of the source come first.
     public var args: [String: String] = [:]
+    /// The fields of the source's spec that the destination does not inherit.
+    public var without: [String] = []
 
     /// Creates the default.
     public init() {}
@@ -273,6 +284,10 @@ public struct MigrationDestination: Structure {
             "args", \.args,
             "Additional etcd flags by name, without the leading dashes, such as max-request-bytes. The flags of the "
                 + "source are copied if it is Local or runs on the controller's machine.", .atMost(64)),
+        Field(
+            "without", \.without,
+            "The fields of the source's spec that the destination does not inherit, such as tls, or args.NAME for one "
+                + "flag.", .atMost(64)),
     ]
 }
 

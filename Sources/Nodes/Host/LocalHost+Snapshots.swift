@@ -34,6 +34,7 @@ extension LocalHost {
             let archive = BackupArchive(
                 storage: try place.open(staging: directory, engine: engine), scratch: directory, keys: keys)
             staged.manifest = try await archive.fetch(id, to: path, progress: progress)
+            staged.isKubernetes = try await isKubernetes(cluster)
         case .member(let endpoint, let credentials, let version, let subject):
             try await makeEmpty(directory)
             let client = EtcdClient(engine: engine, endpoint: endpoint, credentials: credentials)
@@ -59,9 +60,16 @@ extension LocalHost {
         _ changes: SnapshotChanges, for cluster: String, progress: @escaping @Sendable (Double) -> Void
     ) async throws -> SnapshotFigures {
         let storage = try changes.place.open(staging: staging(of: cluster), engine: engine)
-        return try await ChangeLog(of: changes.cluster, in: storage, keys: changes.keys).replay(
+        var figures = try await ChangeLog(of: changes.cluster, in: storage, keys: changes.keys).replay(
             changes.point, onto: snapshot(of: cluster), etcdVersion: changes.etcdVersion,
             bumpedBy: changes.revisionBump, knownThrough: changes.knownThrough, progress: progress)
+        if changes.revisionBump == 0 { figures.isKubernetes = try await isKubernetes(cluster) }
+        return figures
+    }
+
+    private func isKubernetes(_ cluster: String) async throws -> Bool {
+        let path = snapshot(of: cluster)
+        return try await BlockingTask.run { try KubernetesKeys.areIn(try DatabaseFile(path: path)) }
     }
 
     /// Whether data for members of this etcd version can be created from a snapshot.

@@ -44,6 +44,8 @@ public struct StagedSnapshot: Sendable {
     public var clusterVersion: String?
     /// The users, if requests to the source need one.
     public var users: [StoredUser] = []
+    /// Whether a backup has keys of Kubernetes; nil if that was not checked.
+    public var isKubernetes: Bool?
 }
 
 /// A piece of a staged snapshot, on its way to another host.

@@ -107,6 +107,7 @@ extension SnapshotFigures: WireRecord {
         try fields("content", &content)
         try fields("size", &size)
         try fields("largestRecord", &largestRecord)
+        try fields("isKubernetes", &isKubernetes)
     }
 }
 
@@ -139,6 +140,7 @@ extension StagedSnapshot: WireRecord {
         try fields("bumped", &bumped)
         try fields("clusterVersion", &clusterVersion)
         try fields("users", &users)
+        try fields("isKubernetes", &isKubernetes)
     }
 }
 

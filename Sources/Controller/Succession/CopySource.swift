@@ -1,0 +1,79 @@
+import Archive
+import Model
+import Store
+
+/// The cluster whose data a new cluster receives, as far as its record or its backup describes it.
+struct CopySource {
+    /// The name of the source.
+    var name: String
+    /// What the source passes on.
+    var settings: SourceSettings
+    /// Its record; nil if it is lost, or is in another namespace than the copy.
+    var record: EtcdCluster?
+    /// Whether the Secrets that the settings name are in the namespace of the copy.
+    var sharesSecrets: Bool = true
+    /// The fields that the migration does not pass on.
+    var dropped: [String] = []
+
+    /// The source of a cluster; nil if neither a restore nor a migration fills it.
+    ///
+    /// - Throws: `RestoreFailure`, `ArchiveError`, `StoreError`.
+    static func find(for cluster: EtcdCluster, _ services: ControllerServices) async throws -> CopySource? {
+        if let snapshot = cluster.spec.restore?.snapshot {
+            var settings = SourceSettings()
+            settings.makeRoom(for: snapshot.size)
+            return CopySource(name: snapshot.title, settings: settings)
+        }
+        guard cluster.spec.restore != nil, cluster.spec.restore?.migrationRef == nil else {
+            return try await migrated(to: cluster, services.store)
+        }
+        let backup = try await RestoreSource.find(for: cluster, services: services)
+        let archive = try await services.archives.archive(backup.storage, with: services.access.secrets(of: cluster))
+        let owner = backup.id.cluster
+        let isNear = owner.namespace == cluster.metadata.namespace
+        let record =
+            isNear ? try await services.store.find(EtcdCluster.self, named: owner.name, in: owner.namespace) : nil
+        var source = CopySource(
+            try await archive.manifest(of: backup.id),
+            record: record?.metadata.uid == cluster.metadata.uid ? nil : record)
+        source.sharesSecrets = isNear
+        return source
+    }
+
+    /// The source of the migration that fills a cluster; nil if there is none, or if its record is lost.
+    static func migrated(to cluster: EtcdCluster, _ store: RecordStore) async throws -> CopySource? {
+        let (namespace, named) = (cluster.metadata.namespace, cluster.spec.restore?.migrationRef?.name)
+        let migration = try await store.list(EtcdMigration.self, in: namespace).first {
+            $0.spec.destinationRef.name == cluster.metadata.name
+                && (named == nil ? !$0.status.phase.isOver : $0.metadata.name == named)
+        }
+        guard let migration, migration.spec.sourceRef.name != cluster.metadata.name,
+            let record = try await store.find(EtcdCluster.self, named: migration.spec.sourceRef.name, in: namespace),
+            ["", record.status.clusterID].contains(migration.status.sourceClusterID)
+        else { return nil }
+        return CopySource(
+            name: record.metadata.name, settings: SourceSettings(of: record), record: record,
+            dropped: migration.spec.destination?.without ?? [])
+    }
+}
+
+extension CopySource {
+    /// Joins what a backup says about its cluster with the record of that name, if there is one.
+    ///
+    /// The record has the settings that the clients use now. If it belongs to another incarnation, it may be a new cluster
+    /// with less protection, so the settings in the backup fill what it leaves open.
+    init(_ manifest: BackupManifest, record: EtcdCluster?) {
+        var stored = manifest.settings.map(SourceSettings.init(document:)) ?? SourceSettings()
+        // Backups of earlier releases have no settings.
+        if manifest.member.endpoint.hasPrefix("https://") { stored.requireTLS() }
+        var settings = record.map(SourceSettings.init(of:)) ?? stored
+        if let record, record.status.incarnation != manifest.cluster.incarnation {
+            Inheritance.fill(&settings.spec, from: stored.spec, without: [])
+        } else if record?.spec.provider == .imported {
+            // Only the members of an Imported cluster know them.
+            (settings.spec.storage, settings.spec.args) = (stored.spec.storage, stored.spec.args)
+        }
+        settings.makeRoom(for: manifest.file.size)
+        self.init(name: manifest.cluster.name, settings: settings, record: record)
+    }
+}

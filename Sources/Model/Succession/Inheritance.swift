@@ -1,0 +1,69 @@
+/// The table of what a copy of a cluster inherits: every field of the spec has one row.
+///
+/// A copy is a cluster that a restore or a migration fills. Its own values always stay.
+public enum Inheritance {
+    /// What a copy gets in one field.
+    public enum Rule: Sendable {
+        /// The value of the source; the function fills what the copy, its first argument, leaves open.
+        case inherited(@Sendable (inout EtcdClusterSpec, EtcdClusterSpec) -> Void)
+        /// The command or the migration chooses the value, with that of the source as its starting point.
+        case chosen
+        /// Nothing: the field says who or where the source is, or in which state it is kept.
+        case own
+    }
+
+    /// The rule for each field of the spec.
+    public static let table: [(field: String, rule: Rule)] = [
+        ("provider", .own),
+        ("version", .chosen),
+        ("size", .chosen),
+        ("endpoints", .own),
+        ("endpointMap", .own),
+        ("metricsURLs", .own),
+        ("tls", .inherited { $0.tls = $0.tls ?? $1.tls }),
+        ("auth", .inherited { $0.auth = $0.auth ?? $1.auth }),
+        ("storage", .inherited { $0.storage.quota = $0.storage.quota ?? $1.storage.quota }),
+        ("placement", .inherited { $0.placement = $0.placement ?? $1.placement }),
+        ("args", .inherited { $0.args.merge($1.args) { own, _ in own } }),
+        ("restore", .own),
+        ("backup", .inherited { $0.backup = $0.backup ?? $1.backup }),
+        ("inspections", .inherited { if $0.inspections == InspectionSwitches() { $0.inspections = $1.inspections } }),
+        ("repair", .inherited { if $0.repair == .automatic { $0.repair = $1.repair } }),
+        ("maintenance", .inherited { $0.maintenance = $0.maintenance ?? $1.maintenance }),
+        ("hibernated", .own),
+        ("paused", .own),
+        // The default keeps the data, and Delete is a decision about one cluster.
+        ("deletionPolicy", .own),
+        (
+            "deletionProtection",
+            .inherited { if $1.deletionProtection == true { $0.deletionProtection = $0.deletionProtection ?? true } }
+        ),
+    ]
+
+    /// The names of the inherited fields.
+    public static let fields: [String] = table.compactMap { row in
+        guard case .inherited = row.rule else { return nil }
+        return row.field
+    }
+
+    /// Fills what a spec leaves open with the values of a source.
+    ///
+    /// - Parameters:
+    ///   - spec: The spec of the copy.
+    ///   - source: The spec of the source, as that of a Local cluster.
+    ///   - dropped: The fields to leave out; `args.NAME` stands for one flag.
+    public static func fill(_ spec: inout EtcdClusterSpec, from source: EtcdClusterSpec, without dropped: [String]) {
+        var source = source
+        source.args = source.args.filter { !dropped.contains("args.\($0.key)") }
+        for case (let field, .inherited(let take)) in table where !dropped.contains(field) { take(&spec, source) }
+    }
+
+    /// The problems of a list of fields that a copy does not inherit.
+    static func problems(ofDropped dropped: [String], at path: FieldPath) -> [FieldProblem] {
+        dropped.enumerated().filter { !fields.contains($1) && !($1.hasPrefix("args.") && $1.count > 5) }.map {
+            FieldProblem(
+                path.appending($0), .unsupported,
+                "\"\($1)\" is not inherited; use \(fields.joined(separator: ", ")), or args.NAME for one flag")
+        }
+    }
+}

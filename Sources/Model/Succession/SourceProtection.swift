@@ -1,0 +1,102 @@
+/// What protected the cluster whose data a copy has; the copy is compared with it.
+public struct SourceProtection: Structure {
+    /// The name of the source.
+    public var name: String = ""
+    /// Whether it required TLS.
+    public var tls: Bool = false
+    /// Whether its record named a user.
+    public var auth: Bool = false
+    /// Its quota; nil for etcd's default.
+    public var quota: ByteCount?
+    /// The names of its additional flags.
+    public var args: [String] = []
+    /// The labels that its machines had to have.
+    public var hostSelector: [String: String] = [:]
+    /// Whether it had a backup policy.
+    public var backup: Bool = false
+    /// Whether its backups were encrypted.
+    public var backupEncryption: Bool = false
+    /// Whether `spec.deletionProtection` was true.
+    public var deletionProtection: Bool = false
+    /// Whether a migration still fills the copy, which takes the changes of the source's settings when it serves.
+    public var isFollowed: Bool = false
+
+    /// Creates the description of a source without protections.
+    public init() {}
+
+    /// Describes a source.
+    public init(_ settings: SourceSettings, named name: String) {
+        let spec = settings.spec
+        self.name = name
+        tls = spec.tls != nil
+        auth = spec.auth != nil
+        quota = spec.storage.quota
+        args = spec.args.keys.sorted()
+        hostSelector = spec.placement?.hostSelector ?? [:]
+        backup = spec.backup != nil
+        backupEncryption = spec.backup?.encryption != nil
+        deletionProtection = spec.deletionProtection == true
+    }
+
+    /// The fields.
+    public static let fields: [Field<SourceProtection>] = [
+        Field("name", \.name, "The name of the source."),
+        Field("tls", \.tls, "Whether it required TLS."),
+        Field("auth", \.auth, "Whether its record named a user."),
+        Field("quota", \.quota, "Its quota, if it was not etcd's default."),
+        Field("args", \.args, "The names of its additional flags."),
+        Field("hostSelector", \.hostSelector, "The labels that its machines had to have."),
+        Field("backup", \.backup, "Whether it had a backup policy."),
+        Field("backupEncryption", \.backupEncryption, "Whether its backups were encrypted."),
+        Field("deletionProtection", \.deletionProtection, "Whether its spec.deletionProtection was true."),
+        Field(
+            "isFollowed", \.isFollowed,
+            "Whether a migration still fills the copy, which takes the changes of the source's settings when it serves."
+        ),
+    ]
+
+    /// One field in which a copy has less than its source.
+    public struct Shortfall: Sendable, Equatable, CustomStringConvertible {
+        /// The name of the field in the spec, or `args.NAME`.
+        public let field: String
+        /// What the copy lacks.
+        public let text: String
+
+        /// The field and what the copy lacks.
+        public var description: String { "spec.\(field): \(text)" }
+    }
+
+    /// Where a copy has less than the source, except for the fields that `spec.restore.without` names.
+    public func shortfalls(of copy: EtcdCluster) -> [Shortfall] {
+        let (spec, dropped) = (copy.spec, copy.spec.restore?.without ?? [])
+        var found: [Shortfall] = []
+        func check(_ field: String, _ isLess: Bool, _ text: String) {
+            if isLess, !dropped.contains(field) { found.append(Shortfall(field: field, text: text)) }
+        }
+        check(
+            "tls", tls && SourceSettings(of: copy).spec.tls == nil,
+            "\(name) requires TLS, but this cluster serves its data without TLS and client certificates")
+        // Restored data brings its users; whether it has any is known once the snapshot is read.
+        let restore = copy.status.restore
+        let hasUsers = spec.restore != nil && (restore?.revision == nil || restore?.authEnabled ?? false)
+        check(
+            "auth", auth && !hasUsers && spec.auth?.enabled != true,
+            "\(name) requires a user, but the data of this cluster does not")
+        let own = spec.storage.quota ?? .gibibytes(2)
+        if let quota { check("storage", own < quota, "\(name) needs a quota of \(quota), but this cluster has \(own)") }
+        for flag in args where !dropped.contains("args") {
+            check("args.\(flag)", spec.args[flag] == nil, "\(name) has this flag, but this cluster does not")
+        }
+        check(
+            "placement", !hostSelector.isEmpty && spec.placement?.hostSelector.isEmpty ?? true,
+            "\(name) runs only on selected machines, but this cluster on any")
+        check("backup", backup && spec.backup == nil, "\(name) has a backup policy, but this cluster has none")
+        check(
+            "backup", backupEncryption && spec.backup != nil && spec.backup?.encryption == nil,
+            "the backups of \(name) are encrypted, but those of this cluster are not")
+        check(
+            "deletionProtection", deletionProtection && spec.deletionProtection == false,
+            "\(name) is protected from deletion, but this cluster is not")
+        return found
+    }
+}
