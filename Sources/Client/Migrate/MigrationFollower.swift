@@ -63,7 +63,7 @@ struct MigrationFollower {
         return .success
     }
 
-    /// Waits until the destination serves for good: after a failover, it can restart to raise its revision.
+    /// Waits until the destination serves: after a failover, it can restart to raise its revision.
     private func awaitDestination(_ name: String, _ connection: Connection, _ session: Session) async throws {
         let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: name)
         guard var record = try await connection.client.find(query) else { return }
