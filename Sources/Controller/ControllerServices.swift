@@ -42,6 +42,8 @@ public struct ControllerServices: Sendable {
     let events: EventRecorder
     let wakeups: Wakeups
     let drillTurns: DrillTurns
+    /// The rule that a namespace reaches only its own data.
+    public let reach: ReachControl
     /// How long the first member with a new etcd version is watched before the next one gets it.
     let upgradeWatch: Duration
 
@@ -55,17 +57,20 @@ public struct ControllerServices: Sendable {
     ///   - spools: The recorded changes of migrations.
     ///   - backupsAtOnce: How many backups run at once.
     ///   - upgradeWatch: How long the first member with a new etcd version is watched before the next one gets it.
+    ///   - storeEndpoints: The URLs of the etcd with the records, if several controllers share them.
     ///   - events: The recorder of events.
     ///   - wakeups: Wakes the loops.
     ///   - logger: The logger of the jobs.
     public init(
         store: RecordStore, engine: HTTPEngine, local: LocalProvider, archives: BackupArchives,
-        spools: MigrationSpools, backupsAtOnce: Int = 2, upgradeWatch: Duration = .seconds(30), events: EventRecorder,
+        spools: MigrationSpools, backupsAtOnce: Int = 2, upgradeWatch: Duration = .seconds(30),
+        storeEndpoints: [String] = [], events: EventRecorder,
         wakeups: Wakeups, logger: Logger
     ) {
         self.store = store
         secretUsers = SecretUsers()
-        access = ClusterAccess(store: store, secretUsers: secretUsers, local: local)
+        reach = ReachControl(store: store, local: local, storeEndpoints: storeEndpoints)
+        access = ClusterAccess(store: store, secretUsers: secretUsers, local: local, reach: reach)
         connections = ClusterConnections(access)
         members = MemberFinder(engine: engine)
         health = HealthObserver(finder: members)

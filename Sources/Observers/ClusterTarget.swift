@@ -39,6 +39,8 @@ public struct ClusterTarget: Sendable, Equatable {
     public var lagLimit: Int64 = InspectionThresholds().lag
     /// The ID of the cluster that the record is for; nil while it is unknown.
     public var expectedClusterID: UInt64?
+    /// The URLs that belong to clusters which the record may not reach.
+    public var barred: BarredAddresses = BarredAddresses()
 
     /// Creates a target.
     public init(

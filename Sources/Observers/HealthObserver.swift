@@ -85,7 +85,8 @@ public struct HealthObserver: Sendable {
         guard let client = member.client else {
             let reason =
                 member.endpoint.isEmpty
-                ? "its client URL is unknown because it has not started yet" : "\(member.endpoint) is not a valid URL"
+                ? "its client URL is unknown because it has not started yet"
+                : "\(member.endpoint) is not a valid URL, or belongs to another namespace"
             health.connection = .failed(EvidenceFailure(.unreachable, reason))
             return health
         }

@@ -65,6 +65,9 @@ public final class MemberFinder: Sendable {
 
     /// The client for a URL of a cluster.
     public func client(for url: String, of target: ClusterTarget) throws(EndpointError) -> EtcdClient {
+        guard target.knownMembers.contains(where: { $0.endpoint == url }) || !target.barred.contains(url) else {
+            throw .barred(url)
+        }
         let key = ClientKey(url, of: target)
         if let known = state.withLock({ $0.clients[key] }) { return known }
         let endpoint = try Endpoint(url: url, tls: target.tls(for: url))

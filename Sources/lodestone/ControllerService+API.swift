@@ -41,6 +41,9 @@ extension ControllerService {
         }
         options.hosts = HostAdmission(machines)
         options.admission = Self.admission(to: store, InstalledEtcd(current.services))
+        options.admission.reach = { [reach = current.services.reach] new, old, kind, isStatus, mayWrite in
+            await reach.admit(new, replacing: old, of: kind, isStatus: isStatus, mayWrite: mayWrite)
+        }
         // Clients that wait for readiness then read the kubeconfig, so it must exist before the controller is ready.
         let isKubeconfigWritten = Mutex(false)
         options.readiness = [

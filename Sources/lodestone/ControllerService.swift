@@ -132,7 +132,7 @@ struct ControllerService {
                 scratchDirectory: data + "/scratch", writer: "lodestone \(Version.current)", engine: basis.engine,
                 lentBuckets: command.buckets),
             spools: MigrationSpools(in: data + "/members/.migration"), backupsAtOnce: command.backupsAtOnce,
-            upgradeWatch: command.upgradeWatch,
+            upgradeWatch: command.upgradeWatch, storeEndpoints: command.records.members.endpoints,
             events: EventRecorder(store: store, logger: logger, metrics: basis.metrics), wakeups: Wakeups(),
             logger: logger)
     }

@@ -49,6 +49,14 @@ struct AccessGuard: Sendable {
         throw action.refusal(of: requester.user, because: reason)
     }
 
+    /// Whether the user may write any record of a kind, or its status, in a namespace; the empty one stands for all.
+    func mayWrite(_ kind: Kind, isStatus: Bool, in namespace: String) -> Bool {
+        [AccessVerb.create, .update, .patch].contains { verb in
+            let action = AccessAttributes(verb, kind, namespace: namespace, subresource: isStatus ? "status" : "")
+            return index.policy.decide(user: requester.user, groups: requester.groups, action).isAllowed
+        }
+    }
+
     /// Rejects the deletion of a built-in role.
     func checkRemoval(of id: RecordID) throws(APIStatus) {
         if let problem = Self.problem(removing: id) { throw Self.builtIn(id.name, problem) }

@@ -22,6 +22,14 @@ public struct Admission: Sendable {
     /// Returns the reason why a record cannot be deleted, in a sentence; nil if it can.
     public var objection: @Sendable (_ record: Value, _ kind: Kind) async -> String? = { _, _ in nil }
 
+    /// Returns the fields of a write that reach beyond the user's rights, and a merge patch for the stored record.
+    ///
+    /// `mayWrite` returns whether the user may make the same write in a namespace; the empty one stands for all.
+    public var reach:
+        @Sendable (
+            _ new: Value, _ old: Value?, _ kind: Kind, _ isStatus: Bool, _ mayWrite: @Sendable (String) -> Bool
+        ) async -> (problems: [FieldProblem], patch: Value) = { _, _, _, _, _ in ([], [:]) }
+
     /// Creates the rules; the other rules allow everything until they are set.
     ///
     /// - Parameter problems: Returns the problems of a write; empty to allow it.

@@ -60,6 +60,7 @@ extension RecordEndpoint {
         }
         document = LastApplied.noting(wanted, in: document, for: parameters.manager)
         try requireRules(in: document, replacing: live, rules, target.kind.kind)
+        document = try await confined(document, replacing: live, target)
         var warnings = checked.warnings
         if target.subresource != .status {
             warnings += try await admit(document, replacing: live, target.kind, parameters)

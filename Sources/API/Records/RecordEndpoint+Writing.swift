@@ -18,8 +18,9 @@ extension RecordEndpoint {
             let checked = try target.kind.checked(document, parameters.validation)
             let ownership = ownership(of: target)
             try requireRules(in: checked.document, replacing: nil, ownership, target.kind.kind)
+            let owned = try await confined(
+                ownership.updated(checked.document, from: nil, by: parameters.manager), replacing: nil, target)
             let warnings = try await admit(checked.document, replacing: nil, target.kind, parameters)
-            let owned = ownership.updated(checked.document, from: nil, by: parameters.manager)
             do throws(StoreError) {
                 let record = try await store.create(
                     owned, kind: target.kind.kind, isTrial: parameters.isDryRun,
@@ -131,11 +132,12 @@ extension RecordEndpoint {
                 ? Self.keepingSpec(of: current, in: checked.document, target.kind) : checked.document
             let ownership = ownership(of: target)
             try requireRules(in: document, replacing: current, ownership, target.kind.kind)
+            let owned = try await confined(
+                ownership.updated(document, from: current, by: parameters.manager), replacing: current, target)
             var warnings = checked.warnings
             if target.subresource != .status {
                 warnings += try await admit(document, replacing: current, target.kind, parameters)
             }
-            let owned = ownership.updated(document, from: current, by: parameters.manager)
             do throws(StoreError) {
                 let record = try await write(owned, replacing: current, target, parameters)
                 return answer(record, target, warnings)
@@ -243,6 +245,22 @@ extension RecordEndpoint {
         }
         document["metadata"] = metadata
         return document
+    }
+
+    /// Rejects a record that names something beyond the user's rights, and returns it with a note of its reach.
+    ///
+    /// It comes before `admit`, whose rules already use what the record names.
+    func confined(_ new: Value, replacing old: Value?, _ target: RecordTarget) async throws(APIStatus) -> Value {
+        let (kind, isStatus) = (target.kind.kind, target.subresource == .status)
+        let (problems, patch) = await admission.reach(new, old, kind, isStatus) { [rules] namespace in
+            rules.mayWrite(kind, isStatus: isStatus, in: namespace)
+        }
+        guard !problems.isEmpty else { return new.merging(patch: patch) }
+        let name = new[path: "metadata", "name"]?.string ?? ""
+        throw APIStatus(
+            .forbidden,
+            "\(kind.qualifiedPlural) \"\(name)\" is forbidden for user \"\(rules.requester.user)\": "
+                + problems.map(\.description).joined(separator: "; "), details: APIStatus.Details(kind, name: name))
     }
 
     /// Checks the access and admission rules, and returns warnings for the client.

@@ -35,6 +35,7 @@ struct ClusterAccess: Sendable {
     let store: RecordStore
     let secretUsers: SecretUsers
     let local: LocalProvider
+    let reach: ReachControl
 
     /// The Secrets that a record may use.
     func secrets(of record: some Resource) -> RecordSecrets {
@@ -46,12 +47,15 @@ struct ClusterAccess: Sendable {
     /// - Throws: `AccessProblem` if a Secret is missing or incomplete, or if other processes listen at the addresses of
     ///   a Local cluster; `StoreError` if a Secret cannot be read.
     func target(for cluster: EtcdCluster) async throws -> ClusterTarget {
+        let barred = try await reach.require(cluster)
         try await local.requireOwnAddresses(of: cluster)
         var secrets: [String: Secret] = [:]
         for name in ClusterTarget.secretNames(of: cluster) {
             // For a missing Secret, the initialiser of the target reports the field.
             secrets[name] = try await self.secrets(of: cluster).find(name)
         }
-        return try ClusterTarget(of: cluster, secrets: secrets)
+        var target = try ClusterTarget(of: cluster, secrets: secrets)
+        target.barred = barred
+        return target
     }
 }

@@ -61,6 +61,7 @@ public struct BackupReconciler: Reconciler {
         let storage = services.archives.resolved(
             backup.spec.storage ?? cluster.spec.backup?.storage ?? BackupStorageSpec())
         do {
+            try await services.reach.require(backup)
             _ = try await services.archives.storage(storage, with: services.access.secrets(of: backup))
         } catch let problem as AccessProblem {
             return wait(&backup, problem)

@@ -88,6 +88,7 @@ public struct ClusterReconciler: Reconciler {
         if !hasFinalizer { cluster.metadata.finalizers.append(Self.finalizer) }
         if cluster.status.incarnation.isEmpty || cluster.status.members.isEmpty {
             do {
+                try await services.reach.require(cluster)
                 if try await planUndeletion(&cluster, at: builder.now) {
                     return .again(after: .zero, because: "the members are stored before their data is moved")
                 }

@@ -162,6 +162,7 @@ struct MigrationJobs {
 
     /// Builds the record of the destination: like the source, except for the settings in spec.destination.
     func destinationRecord() async throws -> EtcdCluster {
+        try await services.reach.require(migration)
         let source = try await MigrationEnds(services: services, migration: migration).source()
         let wish = migration.spec.destination ?? MigrationDestination()
         var cluster = EtcdCluster()

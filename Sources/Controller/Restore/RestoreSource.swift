@@ -19,6 +19,7 @@ struct RestoreSource {
         guard let wish = cluster.spec.restore else {
             throw RestoreFailure("NothingToRestore", "the record names no backup", .over)
         }
+        try await services.reach.require(cluster)
         if let reference = wish.backupRef { return try await find(reference, of: cluster, services) }
         guard let storage = wish.storage.map({ services.archives.resolved($0) }), let owner = wish.cluster else {
             throw RestoreFailure("NothingToRestore", "the record names no backup", .over)

@@ -88,7 +88,7 @@ struct Succession {
             copy.spec.tls?.secretRef = LocalReference(name: name)
         }
         guard copy == stored, stored.metadata.generation == cluster.metadata.generation else {
-            if copy != stored { try await store(copy, from: source) }
+            if copy != stored { try await store(copy, replacing: stored, from: source) }
             return .again(after: .zero, because: "the inherited settings are stored before they are used")
         }
         if cluster.spec.tls?.secretRef == nil, settings.spec.tls != nil, !dropped.contains("tls") {
@@ -98,8 +98,9 @@ struct Succession {
     }
 
     /// Stores a completed record, unless a user could not have written it; a manifest can contain anything.
-    private func store(_ copy: EtcdCluster, from source: CopySource) async throws {
-        if let problem = (copy.validate() + RecordRules.problems(ofCluster: copy, replacing: nil)).first {
+    private func store(_ completed: EtcdCluster, replacing old: EtcdCluster, from source: CopySource) async throws {
+        let (copy, outside) = await services.reach.admit(copy: completed, replacing: old)
+        if let problem = (outside + copy.validate() + RecordRules.problems(ofCluster: copy, replacing: nil)).first {
             throw RestoreFailure(
                 "SettingsInvalid",
                 "the settings of \(source.name) cannot be inherited: \(problem); name the field in spec.restore.without",

@@ -14,6 +14,8 @@ public enum EndpointError: Error, Sendable, Equatable, CustomStringConvertible {
     case credentials
     /// TLS options are set, but the scheme is http.
     case tlsWithoutHTTPS(String)
+    /// The caller may not connect to the URL.
+    case barred(String)
 
     /// A sentence with the URL and the remedy.
     public var description: String {
@@ -32,6 +34,8 @@ public enum EndpointError: Error, Sendable, Equatable, CustomStringConvertible {
             "the URL of an endpoint must not contain a user name or password: store them in a Secret"
         case .tlsWithoutHTTPS(let url):
             "endpoint \"\(url)\" has TLS options but is not encrypted: write https:// or remove the options"
+        case .barred(let url):
+            "endpoint \"\(url)\" belongs to a cluster of another namespace, so the controller does not connect to it"
         }
     }
 }

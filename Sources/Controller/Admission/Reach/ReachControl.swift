@@ -1,0 +1,138 @@
+public import Model
+import Observers
+import Store
+import Synchronization
+
+/// Applies `NamespaceReach` when a user writes a record, and again when the controller uses one.
+public final class ReachControl: Sendable {
+    /// How long the addresses of all clusters are reused for records in use; admission always reads them.
+    private static let lifetime: Duration = .seconds(3)
+
+    private let store: RecordStore
+    private let local: LocalProvider
+    private let storeEndpoints: [String]
+    private let recent: Mutex<(clusters: ManagedClusters, time: ContinuousClock.Instant)?> = Mutex(nil)
+
+    init(store: RecordStore, local: LocalProvider, storeEndpoints: [String]) {
+        (self.store, self.local, self.storeEndpoints) = (store, local, storeEndpoints)
+    }
+
+    // MARK: Admission
+
+    /// Judges the write of a user.
+    ///
+    /// - Parameters:
+    ///   - new: The record as it would be stored.
+    ///   - old: The stored record; nil for a new one.
+    ///   - kind: The kind.
+    ///   - isStatus: Whether the write changes only the status.
+    ///   - mayWrite: Whether the user may make the same write in a namespace; the empty one stands for all.
+    /// - Returns: The problems that forbid the write, and a merge patch with which the record must be stored.
+    public func admit(
+        _ new: Value, replacing old: Value?, of kind: Kind, isStatus: Bool, mayWrite: @Sendable (String) -> Bool
+    ) async -> (problems: [FieldProblem], patch: Value) {
+        guard kind.isNamespaced else { return ([], [:]) }
+        if isStatus, let old {
+            guard !mayWrite(""), let field = ReachFields.changedStatus(new, replacing: old, of: kind) else {
+                return ([], [:])
+            }
+            let message = "decides which addresses and files the controller uses; this needs rights in all namespaces"
+            return ([FieldProblem(field, .forbidden, message)], [:])
+        }
+        let marks = [new, old].map { $0?[path: "metadata", "annotations", ReachGrants.key]?.string }
+        guard !mayWrite("") || marks != [nil, nil] else { return ([], [:]) }
+        do {
+            let claims = [new, old].compactMap(\.self).flatMap { ReachFields.claims(in: $0, of: kind) }
+            let reach = try await gather(for: claims, in: new[path: "metadata", "namespace"]?.string ?? "")
+            let (problems, text) = reach.admit(new, replacing: old, of: kind, mayWrite: mayWrite)
+            guard text != marks[0] else { return (problems, [:]) }
+            return (problems, ["metadata": ["annotations": [ReachGrants.key: text.map { .string($0) } ?? .null]]])
+        } catch {
+            return ([FieldProblem("metadata", .forbidden, "cannot be checked: \(error); try again")], [:])
+        }
+    }
+
+    /// Judges values that the controller copies into a record, as if a user of its namespace wrote them.
+    ///
+    /// - Returns: The record with the grants for these values, and the problems that forbid them.
+    func admit(copy: EtcdCluster, replacing old: EtcdCluster) async -> (EtcdCluster, [FieldProblem]) {
+        guard ReachGrants.limit(old.metadata.annotations[ReachGrants.key]) != nil else { return (copy, []) }
+        let (problems, patch) = await admit(
+            copy.document, replacing: old.document, of: EtcdCluster.kind, isStatus: false
+        ) { _ in false }
+        var granted = copy
+        if let text = patch[path: "metadata", "annotations", ReachGrants.key]?.string {
+            granted.metadata.annotations[ReachGrants.key] = text
+        }
+        return (granted, problems)
+    }
+
+    /// Finds out what the claims name.
+    private func gather(for claims: [Claim], in namespace: String) async throws(StoreError) -> NamespaceReach {
+        var reach = NamespaceReach(namespace: namespace)
+        var (needsClusters, needsPrecedents) = (false, false)
+        for subject in Set(claims.map(\.subject)) {
+            switch subject {
+            case .backups: break
+            case .address, .clusterID: needsClusters = true
+            case .directory, .flag: needsPrecedents = true
+            case .deletedCluster(let uid):
+                reach.homes[subject] = await local.deletedClusters().first { $0.uid == uid }?.namespace
+            case .owner(let name, let owner, let uid):
+                guard let kind = RegisteredKind.named(name)?.kind else { continue }
+                let found = try? await store.get(
+                    RecordID(kind, namespace: kind.isNamespaced ? namespace : "", name: owner))
+                if found?.document[path: "metadata", "uid"]?.string == uid { reach.homes[subject] = namespace }
+            }
+        }
+        if needsClusters { reach.clusters = try await readClusters() }
+        if needsPrecedents { for subject in try await precedents(in: namespace) { reach.homes[subject] = namespace } }
+        return reach
+    }
+
+    /// The directories and flags that records of a namespace have already, so that their copies may have them too.
+    private func precedents(in namespace: String) async throws(StoreError) -> [Claim.Subject] {
+        let clusters = try await store.list(EtcdCluster.self, in: namespace).flatMap {
+            ReachFields.claims(in: $0.document, of: EtcdCluster.kind).map(\.subject)
+        }
+        let backups = try await store.list(EtcdBackup.self, in: namespace).compactMap { $0.status.storage?.path }
+        return backups.map { .directory($0) }
+            + clusters.filter { subject in
+                switch subject {
+                case .directory, .flag: true
+                default: false
+                }
+            }
+    }
+
+    private func readClusters() async throws(StoreError) -> ManagedClusters {
+        let time = ContinuousClock.now
+        let clusters = ManagedClusters(
+            try await store.readable(EtcdCluster.self).objects, storeEndpoints: storeEndpoints)
+        recent.withLock { $0 = (clusters, time) }
+        return clusters
+    }
+
+    // MARK: Use
+
+    /// Checks a stored record before the controller follows its fields.
+    ///
+    /// - Returns: The addresses to which the record must not lead, because members can advertise any URL.
+    /// - Throws: `AccessProblem` if the record reaches further than it was granted; `StoreError`.
+    @discardableResult
+    func require<Object: Resource>(_ record: Object) async throws -> BarredAddresses {
+        let metadata = record.metadata
+        guard let grants = ReachGrants.limit(metadata.annotations[ReachGrants.key]) else { return BarredAddresses() }
+        let known = recent.withLock { $0 }.flatMap { ContinuousClock.now - $0.time < Self.lifetime ? $0.clusters : nil }
+        let clusters = if let known { known } else { try await readClusters() }
+        let reach = NamespaceReach(namespace: metadata.namespace, clusters: clusters)
+        let created = metadata.creationTimestamp
+        if let problem = reach.breach(in: record.document, of: Object.kind, grants, since: created) {
+            throw AccessProblem(
+                reason: "OutsideNamespace",
+                description: "\(problem). An administrator can allow it with the annotation \(ReachGrants.key): "
+                    + ReachGrants.everything)
+        }
+        return BarredAddresses { !reach.rights(for: .address($0), since: created).allSatisfy(grants.allows) }
+    }
+}
