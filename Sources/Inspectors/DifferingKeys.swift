@@ -31,7 +31,7 @@ extension [MemberEvidence] {
 extension DataDifference {
     /// The number of keys with the names of the first ones.
     func sentence(about member: String) -> String {
-        let names = keys.prefix(3).map { "\"\($0.key)\"" } + (count > 3 ? ["\(count - 3) more"] : [])
+        let names = keys.prefix(3).map { "\"\($0.key.inert)\"" } + (count > 3 ? ["\(count - 3) more"] : [])
         guard count > 0 else { return "\(member) and \(comparedWith) have the same data up to revision \(revision)" }
         return "\(count == 1 ? "1 key differs" : "\(count) keys differ") from \(comparedWith): \(names.listed)"
     }

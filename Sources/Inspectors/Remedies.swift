@@ -198,9 +198,13 @@ struct Remedies {
 
     /// Whether a Local cluster has a member of this name or ID that the controller has not added.
     private func isStray(_ name: String) -> Bool {
-        guard let members = cluster?.status.members, isLocal else { return false }
-        return members.contains { $0.name == name && $0.peerURL.isEmpty }
-            || !members.isEmpty && !members.contains { $0.name == name || $0.id == name || $0.id.isEmpty }
+        let members = cluster?.status.members ?? []
+        let planned = members.filter { !$0.peerURL.isEmpty }
+        guard isLocal, !planned.isEmpty, !planned.contains(where: { $0.name == name || $0.id == name }) else {
+            return false
+        }
+        // The ID of a member that joins is stored a moment after etcd lists it.
+        return members.contains { $0.name == name } || !planned.contains { $0.id.isEmpty }
     }
 
     /// For members of a Local cluster that were added by hand; nil if there is none among the names.

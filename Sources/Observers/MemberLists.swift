@@ -48,8 +48,13 @@ struct MemberLists {
     /// The members with different names, as figures, findings and metrics must distinguish them.
     ///
     /// etcd checks a name only at the first start: members that restart without `--name` are all called `default`.
+    /// It also accepts any character, so names are made inert here, before they reach any text.
     var distinctMembers: [EtcdMember] {
-        let members = members
+        let members = members.map { member in
+            var member = member
+            member.name = member.name.inert
+            return member
+        }
         return members.map { member in
             guard !member.name.isEmpty, members.contains(where: { $0.id != member.id && $0.name == member.name })
             else { return member }

@@ -44,11 +44,14 @@ struct InspectionMarkdown {
 
     private func item(_ reported: ReportedFinding) -> [String] {
         let finding = reported.finding
-        let members = finding.members.isEmpty ? "" : " (\(finding.members.joined(separator: ", ")))"
+        let members = finding.members.isEmpty ? "" : " (\(finding.members.joined(separator: ", ").markdown))"
         let since = finding.since.map { ", since \($0)" } ?? ""
+        let steps = finding.remedySteps.steps.map { step in
+            step.text.markdown + (step.command.isEmpty ? "" : "\(ShellCommand(arguments: step.command))")
+        }
         return [
             "- **\(finding.severity.rawValue) \(finding.code.rawValue)**\(members)\(since): \(finding.message.markdown)",
-            "  Remedy: \(finding.remedy.printable)",
+            "  Remedy: \(steps.joined())",
         ]
     }
 

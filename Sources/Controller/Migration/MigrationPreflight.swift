@@ -148,6 +148,11 @@ struct MigrationPreflight {
 
     private func requireNew(_ record: EtcdCluster) throws(MigrationFailure) {
         let name = record.metadata.name
+        let removal = record.metadata.command("delete ec \(name) --unprotect")
+        guard record.metadata.deletionTimestamp == nil else {
+            throw refusal(
+                "DestinationNotNew", "EtcdCluster \"\(name)\" is being deleted; the migration waits until it is gone")
+        }
         guard record.spec.restore?.migrationRef?.name == migration.metadata.name else {
             throw refusal(
                 "DestinationNotNew",
@@ -158,12 +163,8 @@ struct MigrationPreflight {
         guard ![.succeeded, .failed].contains(record.status.restore?.phase ?? .pending) else {
             throw refusal(
                 "DestinationNotNew",
-                "EtcdCluster \"\(name)\" was already filled by a migration of this name; delete the cluster, or "
-                    + "create a migration to another name")
-        }
-        guard record.metadata.deletionTimestamp == nil else {
-            throw refusal(
-                "DestinationNotNew", "EtcdCluster \"\(name)\" is being deleted; the migration waits until it is gone")
+                "EtcdCluster \"\(name)\" was already filled by a migration of this name; create a migration to "
+                    + "another name, or, if no client uses the cluster, run \(removal): this migration then continues")
         }
     }
 

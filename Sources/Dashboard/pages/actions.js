@@ -17,6 +17,9 @@ export const setSpec = (plural, record, fields) => ({
   body: [{ op: "test", path: "/metadata/generation", value: record.metadata.generation }, ...Object.entries(fields).map(([name, value]) => ({ op: "add", path: `/spec/${name}`, value }))],
 });
 
+/** A text as one argument for a shell. */
+const quoted = (text) => (/^[\w./:,=@%+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
+
 const verbs = { "backup drill": "Trial restore", backup: "Back up", inspect: "Inspect", restart: "Restart", "move-leader": "Move the leader", defrag: "Defragment", compact: "Compact", "alarm disarm": "Disarm alarms", scale: "Scale", upgrade: "Upgrade" };
 
 /** What "lodestone edit" is for in the remedies of these findings. */
@@ -49,7 +52,7 @@ export function actions({ report, record, backups, inspections, notifiers, versi
   const request = (type, more) => annotate("etcdclusters", namespace, name, "operation", JSON.stringify({ id: `${moment()}-ui`, type, ...more }));
   const which = (first, all = members) => choice("Members", [["", first], ...all.map((member) => [member.name, `${member.name}, ${member.role}`])], "");
   const chosen = ({ member }) => members.filter((one) => !member || one.name === member);
-  const one = ({ member }) => (member ? ` ${member}` : "");
+  const one = ({ member }) => (member ? ` ${quoted(member)}` : "");
   const open = (proposal) => (preset) => propose({ ...proposal, preset, done: proposal.done ?? done });
   const changing = (title, action, fields, facts, text, more = {}) => open({ title, action, facts, text, steps: (values) => [setSpec("etcdclusters", record, fields(values))], ...more });
 
@@ -151,7 +154,7 @@ function silence(report, notifiers) {
   const { name } = report, cluster = longName(report);
   const inputs = { notifier: choice("Receiver", notifiers.map((one) => one.metadata.name)), hours: choice("Time", [["1", "1 hour"], ["4", "4 hours"], ["24", "1 day"], ["168", "1 week"]]), reason: entry("Reason, for other users", "") };
   return {
-    title: `Silence messages about ${name}`, action: "Silence", inputs, text: ({ notifier, hours, reason }) => `lodestone notifier silence ${notifier} ${cluster} --for ${hours}h${reason ? ` --reason '${reason.replaceAll("'", "'\\''")}'` : ""}`,
+    title: `Silence messages about ${name}`, action: "Silence", inputs, text: ({ notifier, hours, reason }) => `lodestone notifier silence ${notifier} ${cluster} --for ${hours}h${reason ? ` --reason ${quoted(reason)}` : ""}`,
     facts: ({ notifier, hours }) => [`${notifier} gets no messages about ${name} until ${stamp(now() + hours * 3600e3)}.`, "Problems that are still open afterwards are sent then."],
     steps: ({ notifier, hours, reason }) => {
       const record = notifiers.find((one) => one.metadata.name === notifier), end = new Date(now() + hours * 3600e3).toISOString().replace(/\.\d+/, "");

@@ -90,7 +90,7 @@ public struct KeyspaceCheck: Check {
         let others = found.count > 1 ? "; \(found.count - 1) more are above the limit" : ""
         return Finding(
             .valueNearLimit, .warning,
-            "the key \"\(largest.key)\" has \(largest.bytes.rounded); etcd rejects requests above \(request.rounded)"
+            "the key \"\(largest.key.inert)\" has \(largest.bytes.rounded); etcd rejects requests above \(request.rounded)"
                 + (request == Self.largestRequest ? " unless --max-request-bytes is higher" : "") + others,
             remedy: "Split the value into several keys, or store it outside of etcd and keep only a reference.")
     }
@@ -118,7 +118,7 @@ public struct KeyspaceCheck: Check {
         guard let most = rates.max(by: { $0.rate < $1.rate }), most.rate > limits["writesPerMinute"] else { return nil }
         return Finding(
             .keyHot, .info,
-            "the key \"\(most.key.key)\" was written \(most.key.previousWrites == nil ? "at least " : "")"
+            "the key \"\(most.key.key.inert)\" was written \(most.key.previousWrites == nil ? "at least " : "")"
                 + "\(Int64(most.rate)) times a minute since \(previous.time); every write stores a new version",
             remedy: "Find the client that writes the key, and let it write only changed values or less often.")
     }
@@ -135,7 +135,7 @@ public struct KeyspaceCheck: Check {
 
     private func cold(_ report: KeyspaceReport, _ limits: CheckLimits) -> Finding? {
         guard let cold = report.cold, Double(cold.bytes.bytes) > limits["coldMebibytes"] * 1_048_576 else { return nil }
-        let place = cold.largestPrefix.isEmpty ? "" : ", most of it in \"\(cold.largestPrefix)\""
+        let place = cold.largestPrefix.isEmpty ? "" : ", most of it in \"\(cold.largestPrefix.inert)\""
         return Finding(
             .dataCold, .info,
             "\(cold.keys) keys with \(cold.bytes.rounded) were not written since \(cold.since)\(place)",
@@ -164,5 +164,5 @@ public struct KeyspaceCheck: Check {
 
 extension KeyspacePrefix {
     /// The prefix in a sentence.
-    var label: String { prefix.isEmpty ? "keys without a common prefix" : "\"\(prefix)\"" }
+    var label: String { prefix.isEmpty ? "keys without a common prefix" : "\"\(prefix.inert)\"" }
 }

@@ -93,5 +93,5 @@ public struct RequestCheck: Check {
 
 extension WrittenPrefix {
     /// The prefix in a sentence.
-    fileprivate var label: String { prefix.isEmpty ? "keys without a prefix" : "\"\(prefix)\"" }
+    fileprivate var label: String { prefix.isEmpty ? "keys without a prefix" : "\"\(prefix.inert)\"" }
 }

@@ -44,10 +44,11 @@ struct DocumentationTests {
     }
 
     /// Parses a command line without the name of the program.
-    static func parse(_ line: Substring) throws {
+    static func parse(_ line: Substring) throws { try parse(arguments: line.split(separator: " ").map(String.init)) }
+
+    static func parse(arguments: [String]) throws {
         let commands = Program.clientCommands
-        let leading = LeadingOptions(
-            line.split(separator: " ").map(String.init), commands: commands.map { CommandShape($0) })
+        let leading = LeadingOptions(arguments, commands: commands.map { CommandShape($0) })
         // These commands are not part of the module.
         if ["controller", "secrets-key"].contains(leading.rest.first) || leading.rest.starts(with: ["host", "join"]) {
             return

@@ -44,9 +44,39 @@ struct RemedyCommandTests {
         for (code, texts) in remedies {
             for text in texts {
                 #expect(!text.isEmpty && !text.contains("etcdctl"), "\(code): \(text)")
-                for command in text.matches(of: /`lodestone ([^`]+)`/) {
-                    #expect(throws: Never.self, "\(code): \(text)") { try DocumentationTests.parse(command.1) }
-                }
+                Self.expectValid(Remedy(stored: text))
+            }
+        }
+    }
+
+    @Test("The commands for Imported clusters, other namespaces and members added by hand are valid too")
+    func otherClusters() {
+        var random = SeededRandom(seed: 12)
+        let imported = ReportFixtures.cluster { ($0.spec.provider, $0.metadata.namespace) = (.imported, "shop") }
+        let withStray = ReportFixtures.cluster { cluster in
+            for index in 0..<2 { cluster.status.members[index].peerURL = "http://127.0.0.1:\(index + 1)" }
+        }
+        var remedies: [String: Remedy] = [:]
+        for cluster in [imported, withStray, nil] {
+            let health = HealthInspector(thresholds: InspectionThresholds(), cluster: cluster)
+            let consistency = ConsistencyInspector(thresholds: InspectionThresholds(), cluster: cluster)
+            for _ in 0..<500 {
+                let findings =
+                    health.inspect(Self.health(&random)).findings
+                    + consistency.inspect(Self.consistency(&random)).findings
+                for finding in findings { remedies[finding.remedy] = finding.remedySteps }
+            }
+        }
+        #expect(remedies.keys.contains { $0.contains("`lodestone remove-member orders orders-2`") })
+        for remedy in remedies.values { Self.expectValid(remedy) }
+    }
+
+    private static func expectValid(_ remedy: Remedy) {
+        // A command that was made a String on its way has become text.
+        #expect(!remedy.description.contains("\\x60"), "\(remedy)")
+        for command in remedy.commands where command.arguments.first == "lodestone" {
+            #expect(throws: Never.self, "\(remedy)") {
+                try DocumentationTests.parse(arguments: Array(command.arguments.dropFirst()))
             }
         }
     }

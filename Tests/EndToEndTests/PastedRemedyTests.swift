@@ -1,0 +1,176 @@
+import Etcd
+
+import Model
+import TestSupport
+import Testing
+import Transport
+
+/// Each fault is provoked on real etcd, the commands of its remedy are run as printed, and the fault ends.
+@Suite(.timeLimit(.minutes(10)), .enabled(if: RealEtcd.isAvailable(.v3_5_30)))
+struct PastedRemedyTests {
+    /// A fault that the report shows as a finding.
+    private struct Fault: Sendable {
+        var cluster: String
+        var code: FindingCode
+        var provoke: @Sendable (EtcdClient) async throws -> Void
+    }
+
+    private static let faults = [
+        Fault(cluster: "imported", code: .alarmNoSpace, provoke: fill),
+        Fault(cluster: "imported", code: .memberUnreachable, provoke: addLearner),
+        Fault(cluster: "local", code: .memberUnreachable, provoke: addLearner),
+    ]
+    private static let quick = "  inspections: {health: {interval: 1s}}"
+
+    @Test("The commands of a finding's remedy end the finding")
+    func findings() async throws {
+        let engine = HTTPEngine(name: "remedies")
+        defer { engine.shutdown() }
+        try await withRealEtcd(quota: 4 << 20) { etcd in
+            try await ControllerFixture.run { fixture, _ in
+                try await fixture.apply(ControllerFixture.manifest("local", size: 1, more: Self.quick))
+                try await fixture.apply(
+                    """
+                    apiVersion: lodestone.dev/v1alpha1
+                    kind: EtcdCluster
+                    metadata: {name: imported}
+                    spec:
+                      provider: Imported
+                      endpoints: ["\(etcd.endpoints[0])"]
+                    \(Self.quick)
+                    """)
+                for fault in Self.faults {
+                    let members = try await fixture.waitForCluster(fault.cluster).status.members
+                    let url = try #require(members.first { !$0.endpoint.isEmpty }).endpoint
+                    let client = EtcdClient(engine: engine, endpoint: try Endpoint(url: url))
+                    try await fault.provoke(client)
+                    let commands = try await eventually("\(fault.code) is reported", timeout: .seconds(60)) {
+                        try await Self.commands(for: fault, fixture)
+                    }
+                    #expect(!commands.isEmpty)
+                    for command in commands { try await Self.run(command, fixture) }
+                    try await eventually("\(fault.code) of \(fault.cluster) ends", timeout: .seconds(60)) {
+                        try await Self.commands(for: fault, fixture) == nil
+                    }
+                    try await client.put(Array("after".utf8), [1])
+                    #expect(try await client.status().databaseSize < 1 << 20)
+                    #expect(try await client.memberList(linearizable: false).members.count == 1)
+                }
+            }
+        }
+    }
+
+    @Test("The commands of a refused downgrade and of a migration that was created again copy the data")
+    func migrations() async throws {
+        let new = try #require(RealEtcd.Version.v3_5_30.directory)
+        try await ControllerFixture.run(extraArguments: ["--etcd-dir", new]) { fixture, _ in
+            try await fixture.apply(ControllerFixture.manifest("orders", size: 1, version: "3.5.30"))
+            try await fixture.waitForCluster("orders")
+            try await fixture.succeed("load", "orders", "--keys", "20")
+
+            let refusal = try await fixture.lodestone("upgrade", "orders", "--to", "3.4.23")
+            try await Self.run(try #require(Remedy(stored: refusal.errors).commands.first).arguments, fixture)
+            let copy = try #require(try await fixture.record(EtcdMigration.self, "orders-to-orders-v3-4"))
+            #expect(copy.status.phase == .ready && copy.status.proof?.verdict == .equal)
+            #expect(try await fixture.waitForCluster("orders-v3-4").status.version == "3.4.23")
+
+            try await fixture.succeed("migrate", "orders", "next")
+            try await fixture.succeed("delete", "em", "orders-to-next")
+            try await fixture.waitForCluster("next", .failed)
+            try await fixture.succeed("migrate", "orders", "next", "--wait=false")
+            let removal = try await eventually("the migration names a remedy", timeout: .seconds(60)) {
+                let message = try await fixture.record(EtcdMigration.self, "orders-to-next")?.status.message
+                return Remedy(stored: message ?? "").commands.first
+            }
+            try await Self.run(removal.arguments, fixture)
+            try await eventually("the migration is ready", timeout: .seconds(90)) {
+                try await fixture.record(EtcdMigration.self, "orders-to-next")?.status.phase == .ready
+            }
+        }
+    }
+
+    @Test("A member has its whole log in a raft snapshot before it gets etcd 3.6, and v2 keys stop the change before")
+    func raftSnapshot() async throws {
+        // A stand-in for etcd 3.6 that keeps the names of the raft snapshots which it finds, and ends.
+        let binaries = try TemporaryDirectory("etcd-3.6")
+        let seen = binaries.file("seen")
+        try writeTextFile(
+            binaries.file("etcd"),
+            """
+            #!/bin/sh
+            for argument; do case $argument in
+            --version) echo "etcd Version: 3.6.14"; exit 0;;
+            --data-dir=*) /bin/ls "${argument#*=}/member/snap" > \(seen);;
+            esac; done
+            exit 2
+            """, mode: 0o755)
+        let directories = [try #require(RealEtcd.Version.v3_5_30.directory), binaries.path]
+        let engine = HTTPEngine(name: "raft snapshot")
+        defer { engine.shutdown() }
+        try await ControllerFixture.run(extraArguments: directories.flatMap { ["--etcd-dir", $0] }) { fixture, _ in
+            let flag = "  args: {enable-v2: \"true\"}"
+            try await fixture.apply(ControllerFixture.manifest("orders", size: 1, version: "3.5.30", more: flag))
+            let member = try await fixture.waitForCluster("orders").status.members[0]
+            let store = try EtcdV2Store(engine: engine, url: member.endpoint)
+            _ = try await store.put("/old", "1")
+            try await fixture.apply(ControllerFixture.manifest("orders", size: 1, version: "3.6.14"))
+            #expect(try await Self.stopped(for: "V2DataPresent", fixture).status.members[0].pid == member.pid)
+
+            _ = try await store.delete("/old")
+            let index = try await EtcdClient(engine: engine, endpoint: try Endpoint(url: member.endpoint)).status()
+                .raftIndex
+            let after = try await Self.stopped(for: "MemberEnded", fixture)
+            let snapshots = (readTextFile(seen) ?? "").matches(of: /-(\w+)\.snap/).compactMap {
+                UInt64($0.1, radix: 16)
+            }
+            #expect(snapshots.max() ?? 0 >= index)
+            #expect(after.status.members[0].settings == member.settings, "it writes no more snapshots than before")
+        }
+    }
+
+    private static func stopped(for reason: String, _ fixture: ControllerFixture) async throws -> EtcdCluster {
+        try await eventually("the upgrade stops with \(reason)", timeout: .seconds(120)) { () -> EtcdCluster? in
+            let cluster = try await fixture.record(EtcdCluster.self, "orders")
+            let condition = cluster?.status.conditions[.progressing]
+            guard condition?.reason == reason else { throw TestSupportError("\(String(describing: condition))") }
+            return cluster
+        }
+    }
+
+    /// The commands of the remedy for a fault; nil if the report does not have its finding.
+    private static func commands(for fault: Fault, _ fixture: ControllerFixture) async throws -> [[String]]? {
+        let report = try Value(
+            json: try await fixture.lodestone("report", "--cluster", fault.cluster, "-o", "json").output)
+        let findings = report["clusters"]?.array?.first?["findings"]?.array ?? []
+        return findings.first { $0["code"]?.string == fault.code.rawValue }.map { finding in
+            (finding["steps"]?.array ?? []).compactMap { $0["command"]?.array?.compactMap(\.string) }
+        }
+    }
+
+    private static func run(_ command: [String], _ fixture: ControllerFixture) async throws {
+        let arguments = Array(command.dropFirst())
+        guard command.first != "lodestone" else {
+            _ = try await fixture.succeed(all: arguments)
+            return
+        }
+        let tools = try #require(RealEtcd.Version.v3_5_30.directory)
+        let result = try await ChildProcess.run("\(tools)/\(command[0])", arguments)
+        #expect(result.status == 0, "\(command): \(result.errors)")
+    }
+
+    /// Overwrites one key until etcd rejects writes.
+    @Sendable private static func fill(_ client: EtcdClient) async throws {
+        try await eventually("the database is full", timeout: .seconds(60), poll: .milliseconds(5)) {
+            do throws(EtcdError) {
+                try await client.put(Array("state".utf8), [UInt8](repeating: 7, count: 100_000))
+                return false
+            } catch {
+                return error.code == .noSpace
+            }
+        }
+    }
+
+    @Sendable private static func addLearner(_ client: EtcdClient) async throws {
+        _ = try await client.memberAdd(peerURLs: ["http://127.0.0.1:\(try FreePort.next())"], isLearner: true)
+    }
+}
