@@ -134,7 +134,7 @@ struct ClusterText {
             let finding = reported.finding
             let label = finding.severity.rawValue.uppercased()
             let padding = String(repeating: " ", count: width - label.count)
-            let members = finding.members.isEmpty ? "" : " (\(finding.members.joined(separator: ", ")))"
+            let members = finding.members.isEmpty ? "" : " (\(finding.members.joined(separator: ", ").printable))"
             let since = finding.since.map { ", for \(max(.zero, now - $0).ageText)" } ?? ""
             lines.append(
                 "  \(paint(finding.severity.style, label))\(padding)  \(finding.code.rawValue)\(members)\(since): "

@@ -77,7 +77,7 @@ struct ReportTextTests {
                   Findings
                     CRITICAL  MemberDiverged (orders-2), for 1m30s: orders-2 holds other data at revision 10230
                               Remedy: replace the member
-                    WARNING   ClusterDegraded: the cluster is Degraded
+                    WARNING   ClusterDegraded (orders-2): the cluster is Degraded
                               Remedy: Run `lodestone describe ec orders` to see the members, conditions and events.
                     WARNING   InspectionStale: the health inspection should run every 10s but last ran 50s ago
                               Remedy: Run `lodestone wait --for ready`. If the controller is not ready, read its log.
