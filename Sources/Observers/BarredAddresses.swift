@@ -1,11 +1,15 @@
-/// The URLs to which no connection for a cluster may go, whatever its members advertise.
+/// The URLs and clusters to which no connection for a record may lead, whatever its members advertise.
 public struct BarredAddresses: Sendable, Equatable {
     /// Whether a URL is barred.
-    public let contains: @Sendable (_ url: String) -> Bool
+    let contains: @Sendable (_ url: String) -> Bool
+    /// Whether the cluster with an ID is barred, at any URL; nil if none is.
+    let containsCluster: (@Sendable (_ id: UInt64) -> Bool)?
 
-    /// Creates the rule; by default no URL is barred.
-    public init(_ contains: @escaping @Sendable (_ url: String) -> Bool = { _ in false }) {
-        self.contains = contains
+    /// Creates the rule; by default nothing is barred.
+    public init(
+        urls: @escaping @Sendable (String) -> Bool = { _ in false }, clusters: (@Sendable (UInt64) -> Bool)? = nil
+    ) {
+        (contains, containsCluster) = (urls, clusters)
     }
 
     /// All rules are equal: a rule follows other clusters, whose changes must not renew the connections of this one.

@@ -68,6 +68,12 @@ public final class MemberFinder: Sendable {
         guard target.knownMembers.contains(where: { $0.endpoint == url }) || !target.barred.contains(url) else {
             throw .barred(url)
         }
+        var client = try sharedClient(for: url, of: target)
+        client.isBarred = target.barred.containsCluster
+        return client
+    }
+
+    private func sharedClient(for url: String, of target: ClusterTarget) throws(EndpointError) -> EtcdClient {
         let key = ClientKey(url, of: target)
         if let known = state.withLock({ $0.clients[key] }) { return known }
         let endpoint = try Endpoint(url: url, tls: target.tls(for: url))

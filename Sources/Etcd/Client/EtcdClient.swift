@@ -27,6 +27,8 @@ public struct EtcdClient: Sendable {
     ///
     /// The answer of another member is the error `otherMember`. For calls that change a member, use `MemberConnection`.
     public var member: MemberKey?
+    /// Whether the answers of the cluster with an ID must not be used; nil if all may.
+    public var isBarred: (@Sendable (_ clusterID: UInt64) -> Bool)?
 
     /// Whether all small idempotent calls use one connection.
     private let sharesConnection: Bool
@@ -95,7 +97,14 @@ public struct EtcdClient: Sendable {
             timeout: timeout ?? self.timeout, isIdempotent: isIdempotent ?? method.isIdempotent,
             lane: lane == .unary && sharesConnection ? .shared : lane)
         let message = try await unary(method, writer.bytes, options)
-        try member?.requireOwn(message, from: endpoint.url)
+        if member != nil || isBarred != nil, let header = try? message.decode(HeaderResponse.init(decoding:)).header {
+            if isBarred?(header.clusterID) ?? false {
+                throw EtcdError(
+                    .otherCluster, "the cluster there belongs to another namespace", endpoint: endpoint.url,
+                    isIdempotent: options.isIdempotent)
+            }
+            try member?.requireOwn(header, from: endpoint.url)
+        }
         do {
             return try decode(message)
         } catch {

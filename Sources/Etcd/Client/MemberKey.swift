@@ -20,10 +20,8 @@ public struct MemberKey: Sendable, Hashable {
     /// Rejects an answer that another member of the same cluster sent.
     ///
     /// An answer of another cluster passes, because callers report it as such.
-    func requireOwn(_ answer: GRPCMessage, from url: String) throws(EtcdError) {
-        guard let header = try? answer.decode(HeaderResponse.init(decoding:)).header,
-            header.clusterID == clusterID, header.memberID != memberID
-        else { return }
+    func requireOwn(_ header: ResponseHeader, from url: String) throws(EtcdError) {
+        guard header.clusterID == clusterID, header.memberID != memberID else { return }
         throw mistaken(for: header, at: url, wasSent: .yes)
     }
 

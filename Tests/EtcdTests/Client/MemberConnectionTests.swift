@@ -30,6 +30,9 @@ struct MemberConnectionTests {
 
             client.member = own
             #expect(try await client.hashKV().header.memberID == own.memberID)
+            var barred = client
+            barred.isBarred = { $0 == own.clusterID }
+            #expect(await #expect(throws: EtcdError.self) { try await barred.status() }?.code == .otherCluster)
             client.member = other
             #expect(await #expect(throws: EtcdError.self) { try await client.hashKV() }?.code == .otherMember)
         }

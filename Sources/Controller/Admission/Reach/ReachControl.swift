@@ -133,6 +133,10 @@ public final class ReachControl: Sendable {
                 description: "\(problem). An administrator can allow it with the annotation \(ReachGrants.key): "
                     + ReachGrants.everything)
         }
-        return BarredAddresses { !reach.rights(for: .address($0), since: created).allSatisfy(grants.allows) }
+        @Sendable func isBarred(_ subject: Claim.Subject) -> Bool {
+            !reach.rights(for: subject, since: created).allSatisfy(grants.allows)
+        }
+        return BarredAddresses(
+            urls: { isBarred(.address($0)) }, clusters: { isBarred(.clusterID(String($0, radix: 16))) })
     }
 }
