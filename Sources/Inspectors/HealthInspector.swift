@@ -215,8 +215,8 @@ public struct HealthInspector: Inspector {
                         .frozenByMigration, .warning,
                         "the cluster rejects all writes because a migration froze it",
                         remedy:
-                            "Run `lodestone get em -A` to find the migration. `lodestone migrate cancel MIGRATION` ends "
-                            + "the freeze before the cut-over, `lodestone migrate rollback MIGRATION` after it."))
+                            "Run `lodestone get em -A` to find the migration. Cancel it to end the freeze before the "
+                            + "cut-over, or roll it back afterwards."))
             // All of them have one finding.
             case .corrupt: continue
             }

@@ -213,7 +213,7 @@ struct Remedies {
         guard !strays.isEmpty else { return nil }
         let commands = strays.compactMap { onMembers("remove-member", [$0]) }
         return
-            "The controller has not added \(strays.listed). To return to its own members, run \(Remedy(inOrder: commands))."
+            "The controller does not run \(strays.listed). To keep only its own members, run \(Remedy(inOrder: commands))."
     }
 
     /// For flags of members.

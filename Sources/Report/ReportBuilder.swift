@@ -30,7 +30,7 @@ public struct ReportBuilder: Sendable {
         report.clusters = clusters.map { cluster in
             let name = "\(cluster.metadata.namespace)/\(cluster.metadata.name)"
             let plain = self.report(cluster, inspections[name] ?? [], backups[name] ?? [])
-            return StandbyReport.correct(plain, of: cluster, migrations, at: now)
+            return StandbyReport.correct(FreezeRemedy.naming(migrations, in: plain), of: cluster, migrations, at: now)
         }
         .sorted { left, right in
             (left.state.rank, left.namespace, left.name) < (right.state.rank, right.namespace, right.name)

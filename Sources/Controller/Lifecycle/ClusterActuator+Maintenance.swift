@@ -37,20 +37,25 @@ extension ClusterActuator {
     /// The free space that must remain beside the copy of a database.
     private static let spareSpace: Int64 = 64 << 20
 
-    /// Removes the revisions before one, and waits until a member has freed their space.
+    /// Removes the revisions before one, and waits until the members have freed their space.
     func compact(_ action: ClusterAction) async throws -> Result {
         guard let revision = action.revision else {
             throw ChangeRefusal(reason: "NoRevision", description: "the change names no revision")
         }
         let membership = try await membership()
         try await requireOwn(membership.client)
+        var message = "removed the revisions before \(revision)"
         do throws(EtcdError) {
             try await membership.client.compact(at: revision, isPhysical: true, timeout: .seconds(600))
         } catch {
             guard error.code == .compacted else { throw error }
-            return Result(message: "the revisions before \(revision) were removed earlier")
+            message = "the revisions before \(revision) were removed earlier"
         }
-        return Result(message: "removed the revisions before \(revision)")
+        // A defragmentation may follow at once. Each member rejects the repeated request when it has done the first.
+        for voter in membership.voters where voter.isServing && action.cause == .operation {
+            _ = try? await membership.clients[voter.id]?.compact(at: revision, isPhysical: true, timeout: .seconds(600))
+        }
+        return Result(message: message)
     }
 
     /// Transfers the leadership to the member that a user named, or to the one with the newest data.

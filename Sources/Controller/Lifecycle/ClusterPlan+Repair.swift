@@ -65,10 +65,11 @@ extension ClusterPlan {
         let others = situation.voters.filter { voter in !situation.planned.contains { $0.name == voter.name } }
         guard !others.isEmpty else { return nil }
         let names = others.map { "\($0.name.inert) (ID \(String($0.id ?? 0, radix: 16)))" }.joined(separator: ", ")
+        let removals = others.map { situation.metadata.command("remove-member \(situation.metadata.name) \($0.name)") }
         return .stop(
             reason: "UnplannedMembers",
             "spec.size is \(situation.size), but \(situation.voters.count) members vote; no machine that answers has "
-                + "\(names). Start its machine, or remove it with `lodestone remove-member CLUSTER MEMBER`")
+                + "\(names). Start its machine, or remove it with \(Remedy(inOrder: removals))")
     }
 
     /// Whether the others have a quorum without a member.

@@ -76,7 +76,8 @@ extension ClusterReconciler {
             installed: await InstalledEtcd(services).versions(for: cluster),
             upgrade: try await upgradeEvidence(of: cluster),
             oldClients: services.oldClients.verdict(on: cluster, at: builder.now),
-            placement: services.local.placement(for: cluster, at: builder.now), now: builder.now)
+            placement: services.local.placement(for: cluster, at: builder.now), metadata: cluster.metadata,
+            now: builder.now)
     }
 
     // MARK: The stored change

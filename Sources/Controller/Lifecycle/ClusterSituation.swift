@@ -24,6 +24,8 @@ struct ClusterSituation {
     var oldClients = OldClients.quiet
     /// What decides where members run; nil if nothing about the machines is known.
     var placement: Placement?
+    /// The name and the namespace of the record, for commands in messages.
+    var metadata: ObjectMeta = ObjectMeta(name: "")
     /// The current time.
     var now: Timestamp
 

@@ -71,6 +71,25 @@ struct RemedyCommandTests {
         for remedy in remedies.values { Self.expectValid(remedy) }
     }
 
+    @Test(
+        "The remedy for a frozen cluster names its migration",
+        arguments: [(MigrationPhase.cutOver, "cancel"), (.completed, "rollback")])
+    func frozen(phase: MigrationPhase, verb: String) throws {
+        let cluster = ReportFixtures.cluster()
+        let health = ReportFixtures.inspection(.health) {
+            $0.status.findings = [Finding(.frozenByMigration, .warning, "it is frozen", remedy: "")]
+        }
+        var migration = EtcdMigration()
+        migration.metadata = ObjectMeta(name: "move", namespace: cluster.metadata.namespace)
+        migration.spec.sourceRef = LocalReference(name: cluster.metadata.name)
+        (migration.status.phase, migration.status.freezeTime) = (phase, ReportFixtures.now)
+        let report = ReportBuilder(at: ReportFixtures.now).report(
+            [cluster], inspections: [health], backups: [], migrations: [migration])
+        let finding = try #require(report.clusters[0].findings.first { $0.finding.code == .frozenByMigration }).finding
+        #expect(finding.remedySteps.commands == ["lodestone migrate \(verb) move"])
+        Self.expectValid(finding.remedySteps)
+    }
+
     private static func expectValid(_ remedy: Remedy) {
         // A command that was made a String on its way has become text.
         #expect(!remedy.description.contains("\\x60"), "\(remedy)")
