@@ -15,6 +15,9 @@ public struct WorkDirectory: Sendable {
     /// An existing directory stays unchanged.
     public func make() throws(NodeError) { try LocalFiles.makeDirectory(path) }
 
+    /// The names in the directory; empty if it does not exist.
+    public func names() throws(NodeError) -> [String] { try LocalFiles.names(in: path) ?? [] }
+
     /// Removes the directory with its content.
     ///
     /// A missing directory is not an error.

@@ -50,6 +50,8 @@ public final class MemberFinder: Sendable {
         var lists: [String: KnownList] = [:]
         /// The clients that were last needed for each cluster.
         var used: [String: Set<ClientKey>] = [:]
+        /// The clients that the last change of each cluster's record made unnecessary.
+        var abandoned: [String: Set<ClientKey>] = [:]
     }
 
     let engine: HTTPEngine
@@ -140,7 +142,7 @@ public final class MemberFinder: Sendable {
     /// Removes a cluster and closes its connections.
     public func forget(_ name: String) {
         let used = state.withLock { state in
-            state.lists[name] = nil
+            (state.lists[name], state.abandoned[name]) = (nil, nil)
             return state.used.removeValue(forKey: name) ?? []
         }
         close(used)
@@ -151,8 +153,11 @@ public final class MemberFinder: Sendable {
     private func closeAbandoned(named name: String, for target: ClusterTarget, _ list: [EtcdMember]) {
         let needed = keys(of: target, list)
         let old = state.withLock { state in
-            defer { state.used[name] = needed }
-            return state.used[name] ?? []
+            let abandoned = state.used.updateValue(needed, forKey: name)?.subtracting(needed) ?? []
+            // Work that read the record before its change may ask for a former client again.
+            let former =
+                abandoned.isEmpty ? state.abandoned[name] : state.abandoned.updateValue(abandoned, forKey: name)
+            return abandoned.union(former ?? [])
         }
         close(old.subtracting(needed))
     }

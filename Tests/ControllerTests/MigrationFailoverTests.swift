@@ -2,6 +2,7 @@ import Glibc
 import Model
 import Nodes
 import Store
+import Telemetry
 import Testing
 
 @testable import Controller
@@ -57,6 +58,33 @@ struct MigrationFailoverTests {
             let root = try MemberDirectory(String(parts.members.dropLast("/members".count)))
             let kept = try Quarantine(root: root).entries()
             #expect(kept.count == entries && kept.allSatisfy { $0.reason.contains("20 recorded changes of orders") })
+        }
+    }
+
+    @Test(
+        "A former leader removes the changes of a migration that is deleted, or has ended and does not need them",
+        arguments: [(nil, nil, false), (.ready, nil, true), (.completed, nil, false), (.completed, 120, true)]
+            as [(MigrationPhase?, Int64?, Bool)])
+    func swept(phase: MigrationPhase?, elsewhere: Int64?, isKept: Bool) async throws {
+        try await ControllerParts.run { parts in
+            var migration = try await Self.migration(in: parts)
+            (migration.status.phase, migration.status.applied) = (phase ?? .ready, 100)
+            migration.status.recordedElsewhere = elsewhere
+            try await parts.store.updateStatus(migration)
+            let uid = phase == nil ? "deleted" : migration.metadata.uid
+            _ = try await parts.services.spools.make(migration: uid, seeding: 0, keeping: nil)
+            try await SpoolSweeper(parts.services, quarantineAge: .seconds(60), logger: .silent).sweep()
+            #expect(try parts.services.spools.migrations() == (isKept ? [uid] : []))
+        }
+    }
+
+    @Test("A request for recorded changes cannot name a directory", arguments: ["..", "../spools/x", "", "/"])
+    func foreignPath(name: String) async throws {
+        try await ControllerParts.run { parts in
+            _ = try await parts.services.spools.make(migration: "x", seeding: 0, keeping: nil)
+            var query = RecordedChangesQuery()
+            query.migration = name
+            #expect(try await parts.services.spools.piece(query).isEmpty)
         }
     }
 

@@ -22,6 +22,13 @@ struct MemberFinderTests {
                 #expect(found.members.count == 3 && found.problem == nil)
                 #expect(finder.clientCount == 3)
             }
+            // Work that began before the last change opens a former connection again.
+            var former = target
+            former.tls = TLSOptions(serverName: "round-1")
+            _ = try finder.client(for: etcd.endpoints[0], of: former)
+            finder.refresh("test")
+            _ = await finder.members(of: target, named: "test", timeout: .seconds(10))
+            #expect(finder.clientCount == 3)
             finder.forget("test")
             #expect(finder.clientCount == 0)
         }

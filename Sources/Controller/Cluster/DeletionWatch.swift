@@ -41,6 +41,6 @@ struct DeletionWatch: Component {
         // A new record of the same name may already use the connections.
         guard (try? await services.store.get(record.id)) == nil else { return }
         services.secretUsers.forget(record.id)
-        services.members.forget(key)
+        for name in [key, MigrationEnds.listName(of: key)] { services.members.forget(name) }
     }
 }

@@ -108,6 +108,9 @@ struct MigrationEnds {
         return end
     }
 
+    /// The name under which migrations keep the members and clients of a cluster.
+    static func listName(of cluster: String) -> String { "\(cluster) (migration)" }
+
     /// The source's record; nil if it does not exist.
     func sourceRecord() async throws -> EtcdCluster? { try await find(migration.spec.sourceRef.name) }
 
@@ -130,7 +133,7 @@ struct MigrationEnds {
     }
 
     private func end(_ cluster: EtcdCluster, target: ClusterTarget) async throws -> MigrationEnd {
-        let name = "\(cluster.displayName) (migration)"
+        let name = Self.listName(of: cluster.displayName)
         services.members.refresh(name)
         let health = await services.health.observe(target, named: name, timeout: .seconds(5))
         let serving = health.members.filter { !$0.isLearner && $0.linearizableRead.answer != nil }

@@ -1,5 +1,6 @@
 import ControllerRuntime
 import Model
+import Replication
 
 /// Reports what a failover keeps and loses, and freezes a lost source that answers again.
 extension MigrationReconciler {
@@ -17,7 +18,9 @@ extension MigrationReconciler {
         return left == 0
             ? ""
             : "; \(left) recorded changes are not in \(migration.spec.destinationRef.name), and stay on the "
-                + "controller's disk until some days after this migration is deleted"
+                + (migration.status.recordedElsewhere == nil
+                    ? "controller's disk until some days after" : "disk of a former leader until")
+                + " this migration is deleted"
     }
 
     /// Removes the recorded changes of a deleted migration, or quarantines those that may exist nowhere else.
@@ -27,7 +30,13 @@ extension MigrationReconciler {
         let reason =
             "EtcdMigration \(migration.metadata.name) was deleted, but \(migration.spec.destinationRef.name) lacks "
             + "\(left) recorded changes of \(migration.spec.sourceRef.name)"
-        // Another controller may have recorded them.
+        if migration.status.recordedElsewhere != nil {
+            // The other controllers remove their changes when the record is gone.
+            let spool = try await MigrationWork(services: services, migration: migration).spool()
+            if spool.last < migration.status.lastRecorded {
+                services.events.warning(migration, "ChangesLost", "\(reason), and the controller that has them is down")
+            }
+        }
         guard let path = try await services.spools.quarantine(migration: migration.metadata.uid, reason: reason) else {
             return
         }

@@ -1,14 +1,58 @@
+public import Model
 import Nodes
+import Replication
 import Threads
 
 /// The recorded changes of migrations, which this controller applies.
+///
+/// Only the leading controller records. A new leader gets the changes that it lacks from the former ones.
 public struct MigrationSpools: Sendable {
+    /// Asks another controller for a ``piece(_:)``.
+    public typealias Other = @Sendable (RecordedChangesQuery) async throws -> [UInt8]
+
     private let directory: String
+    private let others: @Sendable () async -> [Other]
 
     /// Keeps the changes below a directory of the controller, beside the quarantine of its members.
-    public init(in directory: String) {
+    ///
+    /// `others` lists the other controllers that run.
+    public init(in directory: String, others: @escaping @Sendable () async -> [Other] = { [] }) {
         self.directory = directory
+        self.others = others
     }
+
+    /// A piece of the changes for the leading controller; empty if there are none.
+    ///
+    /// No job may be recording them.
+    public func piece(_ query: RecordedChangesQuery) async throws -> [UInt8] {
+        // Only names that the directory lists become part of a path.
+        guard try migrations().contains(query.migration),
+            try WorkDirectory("\(directory)/\(query.migration)").names().contains("\(query.seeding)")
+        else { return [] }
+        let path = "\(directory)/\(query.migration)/\(query.seeding)"
+        return try await BlockingTask.run {
+            try SpoolTransfer.piece(of: try RevisionSpool(directory: path), after: query.after)
+        }
+    }
+
+    /// Adds the changes that other controllers have recorded after those of `spool`.
+    func complete(_ spool: RevisionSpool, migration uid: String, seeding: Int64) async throws {
+        var query = RecordedChangesQuery()
+        (query.migration, query.seeding) = (uid, seeding)
+        for other in await others() {
+            while true {
+                try Task.checkCancellation()
+                query.after = spool.last
+                // The status shows the changes that are still missing, and the next job asks again.
+                guard let piece = try? await other(query),
+                    try await BlockingTask.run({ try SpoolTransfer.add(piece, to: spool) })
+                else { break }
+            }
+        }
+    }
+
+    /// The uids of the migrations that have changes on this disk.
+    func migrations() throws -> [String] { try WorkDirectory(directory).names() }
 
     /// The path for the changes of one filling; those of earlier fillings are removed.
     ///

@@ -1,6 +1,7 @@
 import Etcd
 import Model
 import Replication
+import Store
 
 /// The jobs that need only the destination, because the source does not answer or is lost.
 extension MigrationWork {
@@ -22,6 +23,12 @@ extension MigrationWork {
             .run()
         // The note stays after this job, until the replication runs again.
         board.note(progress, of: uid)
+        if isLost, services.store.standing != nil, migration.status.lastRecorded > progress.applied {
+            throw MigrationFailure(
+                "ChangesElsewhere",
+                "a former leader has recorded the changes up to revision \(migration.status.lastRecorded) and does not "
+                    + "answer; start it now, or the failover continues at revision \(progress.applied)", .again)
+        }
         return .applied(progress.applied)
     }
 

@@ -171,9 +171,13 @@ struct MigrationWork: Sendable {
 
     func spool() async throws -> RevisionSpool {
         let held = try await ends.destinationRecord()?.status.restore?.seeding
-        return try RevisionSpool(
-            directory: try await services.spools.make(
-                migration: uid, seeding: migration.status.seeding, keeping: held))
+        let status = migration.status
+        let spool = try RevisionSpool(
+            directory: try await services.spools.make(migration: uid, seeding: status.seeding, keeping: held))
+        if status.lastRecorded > max(spool.last, status.applied ?? 0) {
+            try await services.spools.complete(spool, migration: uid, seeding: status.seeding)
+        }
+        return spool
     }
 
     /// Removes the replication's checkpoint from the destination; migrated keys and leases stay.

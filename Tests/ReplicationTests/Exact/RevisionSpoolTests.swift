@@ -46,6 +46,32 @@ struct RevisionSpoolTests {
         return found
     }
 
+    @Test(
+        "Changes reach another spool in pieces, whether that is empty, a little behind or far behind",
+        arguments: [(nil, 20), (15...25, 14), (1...5, 20)] as [(ClosedRange<Int64>?, Int64)])
+    func transfer(own: ClosedRange<Int64>?, base: Int64) async throws {
+        try await withTemporaryDirectory("spool") { directory in
+            let (from, to) = (
+                try RevisionSpool(directory: "\(directory)/a"), try RevisionSpool(directory: "\(directory)/b")
+            )
+            try from.begin(clusterID: 7, base: 20)
+            try from.append(Self.frames(21...40), first: 21, last: 40)
+            if let own {
+                try to.begin(clusterID: 7, base: own.lowerBound - 1)
+                try to.append(Self.frames(own), first: own.lowerBound, last: own.upperBound)
+            }
+            var damaged = try SpoolTransfer.piece(of: from, after: to.last)
+            damaged[damaged.count - 1] ^= 1
+            #expect(throws: ReplicationError.self) { try SpoolTransfer.add(damaged, to: to) }
+            var pieces = 0
+            while try SpoolTransfer.add(try SpoolTransfer.piece(of: from, after: to.last, limit: 500), to: to) {
+                pieces += 1
+            }
+            #expect(pieces > 1 && to.clusterID == 7 && to.base == base)
+            #expect(try Self.readAll(to, after: base) == Array((base + 1)...40))
+        }
+    }
+
     @Test("Appended revisions can be read from any revision, across segments, and after the spool is opened again")
     func roundTrip() async throws {
         try await withTemporaryDirectory("spool") { directory in

@@ -31,6 +31,22 @@ public final class SpoolReader {
     ///
     /// - Throws: `ReplicationError` with `spool` if the stored data is damaged or was deleted.
     public func read() throws(ReplicationError) -> RevisionChanges? {
+        guard let (header, start) = try nextFrame() else { return nil }
+        return try window?.changes(header, at: start)
+    }
+
+    /// The next revision in its stored form; nil if it is not recorded yet.
+    func readFrame() throws(ReplicationError) -> [UInt8]? {
+        guard let (header, start) = try nextFrame() else { return nil }
+        var bytes = [UInt8](repeating: 0, count: header.byteCount)
+        let path = segment?.path ?? spool.directory
+        let count = bytes.withUnsafeMutableBytes { try? SpoolFile.read(descriptor, into: $0, at: start, path: path) }
+        guard count == bytes.count else { throw SpoolFile.failure(path, "it cannot be read") }
+        return bytes
+    }
+
+    /// Finds the frame of the next revision and its position in the segment.
+    private func nextFrame() throws(ReplicationError) -> (header: SpoolFrame.Header, start: Int)? {
         guard next <= spool.last else { return nil }
         while true {
             if offset >= limit, try !advance() { return nil }
@@ -39,9 +55,8 @@ public final class SpoolReader {
             }
             defer { offset += header.byteCount }
             guard header.revision == next else { continue }
-            let changes = try window?.changes(header, at: offset)
             next += 1
-            return changes
+            return (header, offset)
         }
     }
 

@@ -1,0 +1,65 @@
+public import ControllerRuntime
+import Model
+import Nodes
+import Store
+public import Telemetry
+
+/// Removes recorded changes that no migration needs any more from a controller that shares its records.
+///
+/// The leader cleans only its own disk when a migration ends, and a former leader keeps the source's values otherwise.
+public struct SpoolSweeper: Component {
+    /// The name in logs.
+    public let name: String = "recorded changes"
+    private static let interval: Duration = .seconds(3)
+    private static let sweepsPerPurge: Int = 200
+
+    private let services: ControllerServices
+    private let quarantineAge: Duration
+    private let logger: Logger
+
+    /// Creates the component; `quarantineAge` is how long quarantined changes stay.
+    public init(_ services: ControllerServices, quarantineAge: Duration, logger: Logger) {
+        (self.services, self.quarantineAge, self.logger) = (services, quarantineAge, logger)
+    }
+
+    /// Sweeps until the task is cancelled.
+    public func run() async {
+        var round = 0
+        while (try? await Task.sleep(for: Self.interval)) != nil {
+            // An old view lacks the migrations that were created since.
+            guard let age = services.store.standing?.age, age < .seconds(10) else { continue }
+            round += 1
+            do {
+                try await sweep()
+                if round % Self.sweepsPerPurge == 0 { try await purge() }
+            } catch  where !Task.isCancelled {
+                logger.warning("Recorded changes could not be cleaned up", ["error": .text("\(error)")])
+                // Ends early only if the controller stops.
+                try? await Task.sleep(for: .seconds(60))
+            } catch {
+                return
+            }
+        }
+    }
+
+    /// Removes the changes of migrations that are deleted, or that have ended and do not need them.
+    func sweep() async throws {
+        // The directories are read first, because a migration exists before its directory.
+        let stored = try services.spools.migrations()
+        guard !stored.isEmpty else { return }
+        let needed = try await services.store.list(EtcdMigration.self).filter {
+            !$0.status.phase.isOver || $0.unappliedChanges > 0
+        }
+        for uid in Set(stored).subtracting(needed.map(\.metadata.uid)) {
+            try await services.spools.remove(migration: uid)
+            logger.info("Removed the recorded changes of a migration that has ended", ["uid": .text(uid)])
+        }
+    }
+
+    /// Deletes what this controller has quarantined while it led; the leader cannot reach this disk.
+    private func purge() async throws {
+        let clusters = try await services.store.list(EtcdCluster.self)
+        let age = QuarantineKeeper.limit(quarantineAge, sparing: clusters, at: .now)
+        _ = try await services.local.hosts.own.purgeQuarantine(olderThan: age)
+    }
+}
