@@ -185,6 +185,45 @@ final class ControllerFixture: Sendable {
         }
     }
 
+    /// The printed command with which the machine `rack2` joins.
+    func invite() async throws -> String {
+        try await succeed("host", "invite", "rack2", "--zone", "b").replacing("\n", with: "")
+            .replacing("| lodestone ", with: "| \(Self.executable) ")
+    }
+
+    /// Starts the agent of `rack2`, which uses the ports that it joined with.
+    func startAgent(
+        _ ports: ClosedRange<Int>, arguments: [String] = [], environment: [String: String] = [:]
+    ) async throws -> ChildProcess {
+        try await ChildProcess.start(
+            Self.executable,
+            [
+                "host", "--data-dir", file("host"), "--member-ports", "\(ports.lowerBound)-\(ports.upperBound)",
+                "--etcd-dir", RealEtcd.Version.v3_4.directory ?? "/usr/bin",
+            ] + arguments, environment: environment.merging(["PATH": "/usr/bin:/bin"]) { $1 }, output: file("host.log"))
+    }
+
+    /// Lets `rack2` join on loopback, as the only machine that takes members, and returns its agent.
+    func addHost(arguments: [String]) async throws -> ChildProcess {
+        let command = "\(try await invite()) --port \(try FreePort.next()) --data-dir \(file("host"))"
+        let joined = try await ChildProcess.run("/bin/sh", ["-c", command])
+        guard joined.status == 0 else { throw TestSupportError(joined.errors) }
+        let agent = try await startAgent(try FreePort.range(of: 20), arguments: arguments)
+        try await wait(for: EtcdHost.self, "rack2", until: "answers") { $0.status.conditions[.ready]?.status == .true }
+        try await succeed("host", "cordon", "local")
+        return agent
+    }
+
+    /// Takes the data of a member away while it runs, and then kills it.
+    func destroy(_ member: MemberStatus) throws {
+        let pid = pid_t(member.pid ?? 0)
+        let flag = readTextFile("/proc/\(pid)/cmdline")?.split(separator: "\0").first { $0.hasPrefix("--data-dir=") }
+        guard let flag, rename(String(flag.dropFirst("--data-dir=".count)), file("gone-\(uniqueName())")) == 0 else {
+            throw TestSupportError("The data of \(member.name) was not found.")
+        }
+        kill(pid, SIGKILL)
+    }
+
     /// The processes of members that run on this controller's data.
     var members: [Int32] { runningMembers(under: data) }
 

@@ -6,24 +6,6 @@ import Testing
 /// A controller and the agent of another machine, both on loopback, joined by the printed command.
 @Suite(.timeLimit(.minutes(5)))
 struct HostTests {
-    /// Starts the agent, which uses the ports that it joined with.
-    private func startAgent(
-        _ controller: ControllerFixture, _ ports: ClosedRange<Int>, environment: [String: String] = [:]
-    ) async throws -> ChildProcess {
-        try await ChildProcess.start(
-            ControllerFixture.executable,
-            [
-                "host", "--data-dir", controller.file("host"), "--member-ports",
-                "\(ports.lowerBound)-\(ports.upperBound)", "--etcd-dir", RealEtcd.Version.v3_4.directory ?? "/usr/bin",
-            ], environment: environment.merging(["PATH": "/usr/bin:/bin"]) { $1 }, output: controller.file("host.log"))
-    }
-
-    /// The printed command with which the machine `rack2` joins.
-    private func invite(_ controller: ControllerFixture) async throws -> String {
-        try await controller.succeed("host", "invite", "rack2", "--zone", "b").replacing("\n", with: "").replacing(
-            "| lodestone ", with: "| \(ControllerFixture.executable) ")
-    }
-
     private func shell(_ command: String) async throws -> ChildProcess.Output {
         try await ChildProcess.run("/bin/sh", ["-c", command])
     }
@@ -36,7 +18,7 @@ struct HostTests {
     func life() async throws {
         try await ControllerFixture.run { controller, _ in
             defer { endMembers(under: controller.file("host")) }
-            let (join, port) = (try await invite(controller), try FreePort.next())
+            let (join, port) = (try await controller.invite(), try FreePort.next())
             let options = "--port \(port) --data-dir \(controller.file("host"))"
             let joined = try await shell("\(join) \(options)")
             #expect(joined.output == "This machine has joined as \"rack2\".\n", "\(joined.errors)")
@@ -45,7 +27,7 @@ struct HostTests {
             #expect(again.status == 1)
 
             let ports = try FreePort.range(of: 20)
-            let agent = try await startAgent(controller, ports)
+            let agent = try await controller.startAgent(ports)
             try await eventually("the machine answers the controller", timeout: .seconds(60)) {
                 try await isReady("rack2", controller)
             }
@@ -54,7 +36,7 @@ struct HostTests {
             #expect(record.spec.url == "https://127.0.0.1:\(port)")
             #expect(record.status.certificateExpires != nil)
 
-            let second = try await startAgent(controller, ports)
+            let second = try await controller.startAgent(ports)
             #expect(try await second.waitForExit() == 1, "a second agent does not run in the same directory")
             try await controller.succeed("host", "remove", "rack2")
             try await eventually("the record is gone") {
@@ -81,10 +63,10 @@ struct HostTests {
                 }
             }
             let joined = try await shell(
-                "\(try await invite(controller)) --port \(try FreePort.next()) --data-dir \(home)")
+                "\(try await controller.invite()) --port \(try FreePort.next()) --data-dir \(home)")
             try #require(joined.status == 0, "\(joined.errors)")
             let ports = try FreePort.range(of: 20)
-            let misled = try await startAgent(controller, ports, environment: WrongClock.environment)
+            let misled = try await controller.startAgent(ports, environment: WrongClock.environment)
             defer { misled.signal(SIGKILL) }
             try await controller.succeed("host", "drain", "local")
             try await controller.apply(
@@ -96,7 +78,7 @@ struct HostTests {
                 #expect(found.contains { $0.message.contains(/is (598|599|600)s ahead/) }, "\(found)")
             }
             try await misled.end()
-            let agent = try await startAgent(controller, ports)
+            let agent = try await controller.startAgent(ports)
             defer { agent.signal(SIGKILL) }
             _ = try await findings([], "a machine with a correct clock and a fast disk is silent")
             try await agent.end()

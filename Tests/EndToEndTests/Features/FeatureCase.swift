@@ -1,0 +1,111 @@
+import Glibc
+import TestSupport
+import Testing
+
+/// One combination of features.
+///
+/// A new feature adds a value to a dimension, and a row to `fixed`.
+struct FeatureCase: Hashable, Sendable, CustomTestStringConvertible {
+    enum Protection: CaseIterable { case open, tls, users, both }
+    enum Provider: CaseIterable { case local, hosts, imported }
+    enum Beside: CaseIterable { case nothing, changeLog, standby, trialRestore }
+    enum Operation: CaseIterable {
+        case create, scale, upgrade, changePassword, rotateCertificates, replaceMember, fillQuota, recover, restore
+        case migrate
+    }
+
+    let operation: Operation
+    let etcd: RealEtcd.Version
+    let provider: Provider
+    let beside: Beside
+    let protection: Protection
+
+    init(
+        _ operation: Operation, _ etcd: RealEtcd.Version, _ provider: Provider, _ beside: Beside,
+        _ protection: Protection = .both
+    ) {
+        (self.operation, self.etcd, self.provider, self.beside) = (operation, etcd, provider, beside)
+        self.protection = protection
+    }
+
+    var testDescription: String { values.joined(separator: ", ") }
+    var hasTLS: Bool { [.tls, .both].contains(protection) }
+    var hasUsers: Bool { [.users, .both].contains(protection) }
+
+    /// The version that an upgrade leads to.
+    var newer: RealEtcd.Version? { etcd == .v3_4 || etcd == .v3_5_16 ? .v3_5_30 : nil }
+
+    /// The number of members at the start: one, unless a quorum is the subject.
+    var size: Int { [.create, .upgrade, .replaceMember].contains(operation) ? 3 : 1 }
+
+    /// Whether the product offers this combination.
+    var isPossible: Bool {
+        switch operation {
+        case .scale, .replaceMember, .recover: provider != .imported
+        case .changePassword: hasUsers
+        case .rotateCertificates: hasTLS
+        case .upgrade: newer != nil
+        case .create, .fillQuota, .restore, .migrate: true
+        }
+    }
+
+    private var values: [String] { ["\(operation)", "\(etcd)", "\(provider)", "\(beside)", "\(protection)"] }
+
+    /// Each two of the values.
+    var pairs: Set<[String]> {
+        let values = values
+        return Set(values.indices.flatMap { first in values.dropFirst(first + 1).map { [values[first], $0] } })
+    }
+
+    /// The cases of every run: each value of each dimension meets TLS and users together.
+    static let fixed: [FeatureCase] = [
+        FeatureCase(.rotateCertificates, .v3_5_30, .local, .standby),
+        FeatureCase(.upgrade, .v3_4, .local, .changeLog),
+        FeatureCase(.replaceMember, .v3_4, .local, .nothing),
+        FeatureCase(.create, .v3_5_16, .hosts, .trialRestore),
+        FeatureCase(.scale, .v3_5_16, .hosts, .changeLog),
+        FeatureCase(.changePassword, .v3_5_30, .imported, .standby),
+        FeatureCase(.fillQuota, .v3_5_30, .local, .standby),
+        FeatureCase(.recover, .v3_5_30, .local, .nothing),
+        FeatureCase(.restore, .v3_4, .imported, .trialRestore),
+        FeatureCase(.migrate, .v3_5_30, .local, .changeLog),
+    ]
+
+    /// All combinations that are possible with these versions.
+    static func all(_ versions: [RealEtcd.Version]) -> [FeatureCase] {
+        Operation.allCases.flatMap { operation in
+            versions.flatMap { etcd in
+                Provider.allCases.flatMap { provider in
+                    Beside.allCases.flatMap { beside in
+                        Protection.allCases.map { FeatureCase(operation, etcd, provider, beside, $0) }
+                    }
+                }
+            }
+        }.filter(\.isPossible)
+    }
+
+    /// The fixed cases, and as many of the candidates as are needed for all their pairs.
+    static func allPairs(of candidates: [FeatureCase]) -> [FeatureCase] {
+        let candidates = candidates.map { (case: $0, pairs: $0.pairs) }
+        var chosen = fixed
+        var missing = Set(candidates.flatMap(\.pairs)).subtracting(fixed.flatMap(\.pairs))
+        while !missing.isEmpty {
+            let gains = candidates.map { $0.pairs.count(where: missing.contains) }
+            guard let best = gains.indices.max(by: { gains[$0] < gains[$1] }) else { break }
+            chosen.append(candidates[best].case)
+            missing.subtract(candidates[best].pairs)
+        }
+        return chosen
+    }
+
+    /// The cases of this run.
+    ///
+    /// `LODESTONE_FEATURES=recover,hosts` keeps those that have all these values.
+    static let chosen: [FeatureCase] = {
+        let wanted = getenv("LODESTONE_FEATURES").map { String(cString: $0).split(separator: ",") } ?? []
+        let cases = Soak.isLong ? allPairs(of: all(RealEtcd.availableReleases)) : fixed
+        return cases.filter { one in
+            RealEtcd.isAvailable(one.etcd) && wanted.allSatisfy { one.testDescription.contains($0) }
+        }
+    }()
+}

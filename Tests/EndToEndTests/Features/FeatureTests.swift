@@ -1,0 +1,103 @@
+import Model
+import TestSupport
+import Testing
+
+/// Features together, on real etcd, beside an independent client, and without a restart of the controller.
+@Suite(.enabled(if: Verifier.isInstalled && RealEtcd.isAvailable(.v3_5_30), "needs python3-grpcio and etcd 3.5.30"))
+struct FeatureTests {
+    @Test(.timeLimit(.minutes(10)), arguments: FeatureCase.chosen)
+    func together(_ features: FeatureCase) async throws {
+        let start = ContinuousClock.now
+        try await FeatureCluster.run(features) { original in
+            let controller = original.controller
+            let verifier = try await Verifier(original.access)
+            try await Self.begin(features.beside, controller)
+
+            var operation = FeatureOperation(original, verifier)
+            try await operation.perform()
+            let cluster = operation.cluster
+
+            try await verifier.waitForProgress()
+            try await verifier.pause()
+            let compacts = [.fillQuota, .recover].contains(features.operation)
+            try await verifier.expectContent(lost: operation.lost, mayBeCompacted: compacts)
+            try await controller.succeed("backup", cluster.name, "--wait")
+            try await Self.expectCaughtUp(features, original)
+            try await Self.expectProtection(features, verifier.access)
+            try await Self.expectGoodReport(cluster)
+        }
+        print("\(features.testDescription): \(ContinuousClock.now - start)")
+    }
+
+    private static func begin(_ beside: FeatureCase.Beside, _ controller: ControllerFixture) async throws {
+        switch beside {
+        case .nothing, .changeLog: break
+        case .standby: try await controller.succeed("migrate", "orders", "standby", "--standby", "--size", "1")
+        case .trialRestore:
+            try await controller.succeed("backup", "orders", "--wait")
+            try await controller.succeed("backup", "drill", "orders", "--wait=false")
+        }
+    }
+
+    /// What runs beside the original cluster has its newest revision.
+    private static func expectCaughtUp(_ features: FeatureCase, _ original: FeatureCluster) async throws {
+        let (controller, access) = (original.controller, try await original.access)
+        let answer = try await ClientAccess.succeed("the revision is read") {
+            try await access.etcdctl("get", "x", "--write-out=json")
+        }
+        let revision = try #require(try Value(json: answer)[path: "header", "revision"]?.integer)
+        switch features.beside {
+        case .nothing: break
+        case .changeLog:
+            try await controller.wait(for: EtcdCluster.self, "orders", until: "has logged the revision \(revision)") {
+                $0.status.backup?.log?.revision ?? 0 >= revision
+            }
+        case .standby where features.operation == .recover:
+            // The standby may hold what the recovery has lost, so it must stay as it is.
+            try await controller.wait(for: EtcdMigration.self, "orders-to-standby", until: "has stopped following") {
+                $0.status.conditions[.synced]?.status == .false
+            }
+        case .standby:
+            try await controller.wait(for: EtcdMigration.self, "orders-to-standby", until: "has applied \(revision)") {
+                $0.status.applied ?? 0 >= revision && $0.status.conditions[.synced]?.status == .true
+            }
+        case .trialRestore:
+            let record = try await controller.wait(for: EtcdCluster.self, "orders", until: "has a trial restore") {
+                $0.status.drill?.history.isEmpty == false
+            }
+            #expect(record.status.drill?.history.first?.verdict == .passed, "\(record.status.drill?.history ?? [])")
+        }
+    }
+
+    /// Each member still rejects a client that lacks one of the credentials.
+    private static func expectProtection(_ features: FeatureCase, _ access: ClientAccess) async throws {
+        for endpoint in access.endpoints {
+            var (stranger, anonymous) = (access, access)
+            (stranger.endpoints, stranger.certificate, stranger.key) = ([endpoint], "", "")
+            (anonymous.endpoints, anonymous.password) = ([endpoint], "")
+            if features.hasTLS {
+                #expect(endpoint.hasPrefix("https://"))
+                #expect(
+                    try await stranger.etcdctl("get", "x", "--dial-timeout=500ms", "--command-timeout=500ms").status
+                        != 0)
+            }
+            if features.hasUsers {
+                let errors = try await anonymous.etcdctl("get", "x").errors
+                #expect(errors.contains("user name is empty") || errors.contains("permission denied"), "\(errors)")
+            }
+        }
+    }
+
+    private static func expectGoodReport(_ cluster: FeatureCluster) async throws {
+        try await eventually("the members agree and the report is OK", timeout: .seconds(20), poll: .seconds(2)) {
+            let text = try await cluster.controller.succeed("inspect", cluster.name, "-o", "json")
+            let document = try Value(json: text)
+            let report = document["clusters"]?.array?.first ?? document
+            let comparison = report["inspections"]?.array?.first { $0["type"] == "Consistency" }
+            guard report["state"] == "OK", comparison?["verdict"] == "Consistent" else {
+                throw TestSupportError("\(report["findings"]?.json ?? "") \(report["inspections"]?.json ?? text)")
+            }
+            return true
+        }
+    }
+}

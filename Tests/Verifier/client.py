@@ -1,0 +1,177 @@
+"""A client of etcd that shares no code with Lodestone. It prints what it sees, and ClientHistory.swift judges that.
+
+    client.py SETTINGS
+
+SETTINGS is a JSON file with endpoints, ca, cert, key, user, password and writes. It is read again before each request,
+as a program reads a mounted Secret. The lines of the output:
+
+    write KEY REVISION   a write was acknowledged      event KEY REVISION   the watch delivered a change
+    read REVISION        a linearizable read           from REVISION        the watch begins, or must after a compaction
+    lease SECONDS        a renewal; 0 if it is gone    idle                 no write is under way, as the settings ask
+"""
+import itertools
+import json
+import sys
+import threading
+import time
+from collections.abc import Callable, Iterator
+
+import grpc
+
+Fields = dict[int, list]
+LIFETIME: int = 1800
+output = threading.Lock()
+
+
+def say(*words: object) -> None:
+    with output:
+        print(*words, flush=True)
+
+
+def varint(number: int) -> bytes:
+    return bytes([number]) if number < 0x80 else bytes([0x80 | number & 0x7F]) + varint(number >> 7)
+
+
+def message(fields: dict[int, int | bytes]) -> bytes:
+    parts = []
+    for tag, value in fields.items():
+        is_number = isinstance(value, int)
+        parts += [varint(8 * tag), varint(value)] if is_number else [varint(8 * tag + 2), varint(len(value)), value]
+    return b"".join(parts)
+
+
+def parse(data: bytes) -> Fields:
+    source, fields = iter(data), {}
+
+    def number(first: int) -> int:
+        return first if first < 0x80 else first - 0x80 + 0x80 * number(next(source))
+
+    for byte in source:
+        tag, kind = divmod(number(byte), 8)
+        value = number(next(source))
+        fields.setdefault(tag, []).append(bytes(itertools.islice(source, value)) if kind else value)
+    return fields
+
+
+def revision(response: Fields) -> int:
+    return parse(response[1][0])[3][0]
+
+
+def settings() -> dict:
+    with open(sys.argv[1]) as file:
+        return json.load(file)
+
+
+class Connection:
+    """A connection to one member. After an error it connects to the next member, with the settings of that time."""
+
+    def __init__(self, turn: int = 0) -> None:
+        self.turn, self.channel, self.metadata, self.endpoints = turn, None, [], []
+
+    def open(self) -> None:
+        wanted = settings()
+        if self.channel and self.endpoints == wanted["endpoints"]:
+            return
+        if self.channel:
+            self.close()
+        self.endpoints, self.metadata = wanted["endpoints"], [("hasleader", "true")]
+        address = self.endpoints[self.turn % len(self.endpoints)].partition("://")[2]
+        options = [("grpc.enable_http_proxy", 0), ("grpc.use_local_subchannel_pool", 1)]
+        if wanted["ca"]:
+            files = [wanted[name].encode() for name in ("ca", "key", "cert")]
+            self.channel = grpc.secure_channel(address, grpc.ssl_channel_credentials(*files), options)
+        else:
+            self.channel = grpc.insecure_channel(address, options)
+        if wanted["user"]:
+            login = self.call("Auth/Authenticate", {1: wanted["user"].encode(), 2: wanted["password"].encode()})
+            self.metadata.append(("token", login[2][0].decode()))
+
+    def close(self) -> None:
+        if self.channel:
+            self.channel.close()
+        self.turn, self.channel = self.turn + 1, None
+
+    def call(self, method: str, fields: dict) -> Fields:
+        send = self.channel.unary_unary(f"/etcdserverpb.{method}")
+        return parse(send(message(fields), timeout=5, metadata=self.metadata))
+
+    def stream(self, method: str, fields: dict) -> Iterator[Fields]:
+        """Sends one request and yields the responses for some seconds, so that new settings are noticed."""
+        ended = threading.Event()
+
+        def requests() -> Iterator[bytes]:
+            yield message(fields)
+            ended.wait()
+
+        send = self.channel.stream_stream(f"/etcdserverpb.{method}")
+        try:
+            yield from map(parse, send(requests(), timeout=3, metadata=self.metadata))
+        except grpc.RpcError as error:
+            if error.code() != grpc.StatusCode.DEADLINE_EXCEEDED:
+                raise
+        finally:
+            ended.set()
+
+    def repeat(self, step: Callable[["Connection"], None], pause: float) -> None:
+        while True:
+            try:
+                self.open()
+                step(self)
+                time.sleep(pause)
+            except grpc.RpcError as error:
+                print(step.__name__, error.details(), file=sys.stderr, flush=True)
+                self.close()
+                time.sleep(0.5)
+
+
+class Client:
+    """The steps that the client repeats, and what it remembers between them."""
+
+    def __init__(self) -> None:
+        self.numbers, self.lease, self.watched = itertools.count(), 0, 0
+        self.is_watching, self.reader = threading.Event(), Connection(turn=1)
+
+    def write(self, connection: Connection) -> None:
+        self.is_watching.wait()
+        if settings()["writes"]:
+            key = f"verifier/{next(self.numbers)}"
+            say("write", key, revision(connection.call("KV/Put", {1: key.encode(), 2: b"x"})))
+        else:
+            say("idle")
+        # Through another member than the write, if there is one.
+        try:
+            self.reader.open()
+            say("read", revision(self.reader.call("KV/Range", {1: b"verifier/0"})))
+        except grpc.RpcError:
+            self.reader.close()
+            time.sleep(0.2)
+
+    def watch(self, connection: Connection) -> None:
+        if not self.watched:
+            self.watched = revision(connection.call("KV/Range", {1: b"verifier/0"}))
+            say("from", self.watched + 1)
+            self.is_watching.set()
+        for response in connection.stream("Watch/Watch", {1: message({1: b"\0", 2: b"\0", 3: self.watched + 1})}):
+            if 5 in response:
+                self.watched = response[5][0] - 1
+                say("from", self.watched + 1)
+            if 4 in response:
+                return connection.close()
+            for event in response.get(11, []):
+                pair = parse(parse(event)[2][0])
+                self.watched = pair[3][0]
+                say("event", pair[1][0].decode(), self.watched)
+
+    def renew(self, connection: Connection) -> None:
+        if not self.lease:
+            self.lease = connection.call("Lease/LeaseGrant", {1: 60})[2][0]
+        for response in connection.stream("Lease/LeaseKeepAlive", {1: self.lease}):
+            return say("lease", response.get(3, [0])[0])
+
+    def run(self) -> None:
+        for step, pause in (self.watch, 0), (self.write, 0.1), (self.renew, 1):
+            threading.Thread(target=Connection().repeat, args=(step, pause), daemon=True).start()
+        time.sleep(LIFETIME)
+
+
+Client().run()
