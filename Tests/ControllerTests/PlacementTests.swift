@@ -182,6 +182,40 @@ struct PlacementTests {
         #expect(Self.refusal(Placement(for: cluster, on: machines)) == "b")
     }
 
+    @Test("Members do not leave a machine with a loopback address for one that cannot reach them, nor the reverse")
+    func drainAcrossLoopback() {
+        for (drained, name) in ["local", "b"].enumerated() {
+            var cluster = EtcdCluster()
+            (cluster.status.clusterID, cluster.status.members) = ("9", Self.members(name))
+            cluster.status.members[0].peerURL = drained == 0 ? "http://127.0.0.1:1" : "https://10.0.0.2:1"
+            let machines = Self.machines("", "") { machines in
+                (machines[1].address, machines[drained].isDrained) = ("10.0.0.2", true)
+            }.machines
+            let placement = Placement(for: cluster, on: machines)
+            #expect(placement.nextMove(of: cluster.status.members) == nil)
+            #expect(Self.refusal(placement).contains("--member-address"))
+            let learner = Self.members(drained == 0 ? "b" : "local")[0]
+            #expect(!placement.needs(learner, besides: cluster.status.members), "a learner there leaves again")
+        }
+    }
+
+    @Test("A member returns to a machine and a port that clients know, and the member with the youngest port leaves")
+    func formerPorts() {
+        var cluster = EtcdCluster()
+        (cluster.status.clusterID, cluster.status.members) = ("9", Self.members("b", "b", "local"))
+        for (index, port) in [7, 2, 3].enumerated() { cluster.status.members[index].endpoint = "https://h:\(port)" }
+        cluster.status.clientPorts = ["d:1", "b:2", "local:3", "d:5"]
+        let ports = ClientPorts(of: cluster)
+        #expect(ports.all == ["d:1", "b:2", "local:3", "d:5", "b:7"])
+        #expect(ports.vacant(on: "d") == [1, 5] && ports.vacant(on: "b").isEmpty)
+        var other = EtcdCluster()
+        other.status.members = Self.members("c", "d")
+        #expect(ports.vacant(on: "d", among: [other]) == [5], "another cluster has port 1 now")
+        let placement = Placement(for: cluster, on: Self.machines("", "", "", "").machines)
+        #expect(placement.nextMove(of: cluster.status.members)?.target == "d")
+        #expect(placement.surplus(of: cluster.status.members)?.name == "m-0")
+    }
+
     @Test("A dry run of a drain lists the moves of all clusters")
     func drain() {
         var cluster = EtcdCluster()

@@ -30,6 +30,22 @@ struct HostDrainCommand: Command {
     ]
     static let exitCodes = [ExitCode.unreachable, .timedOut]
 
+    private static let endpointNote: String =
+        "members that move get new endpoints, and their former ones if they return. Clients that know no other member "
+        + "need the output of \"lodestone endpoints CLUSTER\""
+
+    /// Why no other machine can ever take the members of this one; nil if one may.
+    static func objection(toDraining name: String, among hosts: [EtcdHost]) -> String? {
+        func isLoopback(_ host: EtcdHost) -> Bool { host.status.address.hasPrefix("127.") }
+        let others = hosts.filter { $0.metadata.name != name }
+        guard let host = hosts.first(where: { $0.metadata.name == name }), host.spec.url.isEmpty, isLoopback(host),
+            host.status.members > 0, !others.isEmpty, !others.contains(where: isLoopback)
+        else { return nil }
+        return "etcdhost/\(name) was not drained: its members listen on \(host.status.address), which members on other "
+            + "machines cannot reach. Add \"--member-address ADDRESS\" to /etc/lodestone/controller.env, with an address "
+            + "that they reach, run \"sudo systemctl restart lodestone\", and then this command again"
+    }
+
     func run(in session: Session) async throws -> ExitCode {
         let connection = try await connection.connect(in: session)
         let query = RecordQuery(EtcdHost.kind, namespace: nil, name: host)
@@ -38,9 +54,15 @@ struct HostDrainCommand: Command {
             guard text.hasPrefix("plan: ") else { return try session.warnOnce(text) }
             try session.console.print(text)
         }
+        // A user may have the right to one machine only; the controller then holds the moves that are impossible.
+        let hosts = (try? await client.list(RecordQuery(EtcdHost.kind, namespace: nil)).items) ?? []
+        if !isDryRun, let objection = Self.objection(toDraining: host, among: try hosts.map(EtcdHost.init(answer:))) {
+            throw CommandFailure(objection)
+        }
         let record = try await client.change(query, dryRun: isDryRun) { (host: inout EtcdHost) in
             host.spec.drained = true
         }
+        if try EtcdHost(answer: record).status.members > 0 { try session.console.note(Self.endpointNote) }
         guard !isDryRun else {
             try session.console.print("\(record.reference): nothing was changed (dry run)")
             return .success

@@ -15,6 +15,11 @@ extension Placement {
                 member.peerURL.hasPrefix("https://") && Machine.isLoopback(MemberStatus.host(of: member.peerURL) ?? "")
                     && machine(of: member)?.isLoopback == false
             }?.name
+        guard !cluster.status.clusterID.isEmpty else { return }
+        let holders = cluster.plannedMembers.filter { !$0.isJoining }.compactMap(machine(of:))
+        // The address of a machine that has never answered is unknown.
+        isOnLoopback = holders.first { $0.silentSince == nil }?.isLoopback
+        clientPorts = ClientPorts(of: cluster)
     }
 
     /// Whether a cluster stays on the controller's machine.
@@ -113,6 +118,7 @@ extension Placement {
     func needs(_ joining: MemberStatus, besides others: [MemberStatus]) -> Bool {
         guard let target = machine(of: joining), !isMisplaced(joining) else { return false }
         let taken = others.map(\.machine)
+        guard reachable(from: taken).contains(target) else { return false }
         return others.contains { isMisplaced($0) || isBetter(target, than: $0.machine, for: taken) }
     }
 
@@ -130,10 +136,11 @@ extension Placement {
         guard machines.count > 1 else { return nil }
         if let leaving = members.last(where: isMisplaced) { return leaving }
         let taken = members.map(\.machine)
-        func load(_ member: MemberStatus) -> (Int, Int, Int) {
+        func load(_ member: MemberStatus) -> (Int, Int, Int, Int) {
             let zone = machine(of: member)?.zone
             return (
-                taken.count { $0 == member.machine }, members.count { machine(of: $0)?.zone == zone }, member.ordinal
+                taken.count { $0 == member.machine }, members.count { machine(of: $0)?.zone == zone },
+                clientPorts.rank(of: member), member.ordinal
             )
         }
         return members.max { load($0) < load($1) }

@@ -3,8 +3,9 @@ import Nodes
 
 /// Chooses machines for the members of one cluster: a pure function of what is known about the machines.
 ///
-/// Each member gets a machine of its own where there are enough, in the zones with the fewest members, and then the
-/// machine with the most free disk and memory. If there are too few machines, the members share them evenly.
+/// Each member gets a machine of its own where there are enough, in the zones with the fewest members. Then a machine
+/// that the cluster has used before is best, and then the one with the most free disk and memory. If there are too few
+/// machines, the members share them evenly.
 struct Placement: Equatable, Sendable {
     /// The machines, the controller's own first.
     var machines: [Machine] = []
@@ -18,6 +19,12 @@ struct Placement: Equatable, Sendable {
     var isHomebound = false
     /// A member that listens on a loopback address although its machine has another one now; nil if there is none.
     var hiddenMember: String?
+    /// Whether the members that have the data are on machines with a loopback address; nil for a new cluster.
+    ///
+    /// A new member must reach them, even if all of them leave.
+    var isOnLoopback: Bool?
+    /// The ports at which clients know the members.
+    var clientPorts: ClientPorts = ClientPorts()
 
     /// The machine on which a new member runs best.
     ///
@@ -49,6 +56,7 @@ struct Placement: Equatable, Sendable {
             throw refusal([])
         }
         var placement = self
+        placement.isOnLoopback = nil
         placement.machines = machines.filter { $0.isLoopback == start.isLoopback }
         var chosen: [Machine] = []
         for _ in 0..<count { chosen.append(try placement.next(besides: chosen.map(\.name))) }
@@ -122,9 +130,11 @@ struct Placement: Equatable, Sendable {
     // MARK: Rules
 
     /// Machines whose members can connect to the members on the given ones.
-    private func reachable(from taken: [String]) -> [Machine] {
-        guard let present = machines.first(where: { taken.contains($0.name) }) else { return machines }
-        return machines.filter { $0.isLoopback == present.isLoopback }
+    func reachable(from taken: [String]) -> [Machine] {
+        guard let isLoopback = machines.first(where: { taken.contains($0.name) })?.isLoopback ?? isOnLoopback else {
+            return machines
+        }
+        return machines.filter { $0.isLoopback == isLoopback }
     }
 
     private func zones(of taken: [String]) -> [String] {
@@ -132,9 +142,10 @@ struct Placement: Equatable, Sendable {
     }
 
     /// The order of preference: lower values come first.
-    private func order(_ machine: Machine, _ taken: [String]) -> (Int, Int, Int, Int, String) {
+    private func order(_ machine: Machine, _ taken: [String]) -> (Int, Int, Int, Int, Int, String) {
         (
-            taken.count { $0 == machine.name }, zones(of: taken).count { $0 == machine.zone }, -machine.freeTenths,
+            taken.count { $0 == machine.name }, zones(of: taken).count { $0 == machine.zone },
+            clientPorts.vacant(on: machine.name).isEmpty ? 1 : 0, -machine.freeTenths,
             machine.members, machine.name
         )
     }
@@ -147,7 +158,7 @@ struct Placement: Equatable, Sendable {
                 ?? (group.contains(machine.name)
                     ? "fits"
                     : "cannot reach the other members, because only one side listens on a loopback address; start the "
-                        + "controller with --member-address")
+                        + "controller with --member-address and an address that the other machines reach")
             return "\(machine.name) \(reason)"
         }
         return ChangeRefusal(

@@ -2,6 +2,7 @@ import ControllerRuntime
 import Etcd
 import Model
 import Observers
+import Store
 
 /// How the members of a Local cluster follow its spec and are repaired.
 ///
@@ -186,7 +187,8 @@ extension ClusterReconciler {
             note("Error", message, &cluster, at: now)
             return nil
         case .extend(let reason):
-            var member = try await services.local.planMember(of: cluster, for: .size)
+            var member = try await services.local.planMember(
+                of: cluster, for: .size, among: try await services.store.readable(EtcdCluster.self).objects)
             member.settings = cluster.settingsOfNewMember(member.settings)
             cluster.status.members.append(member)
             begin(.size, &cluster, "adding \(member.name): \(reason)", at: now)

@@ -6,8 +6,12 @@ import Observers
 extension LocalProvider {
     /// Plans the machine, the name and the addresses of another member: the lowest number that is free.
     ///
+    /// It gets a client port that the cluster had on its machine, unless one of `others` or a process has it now.
+    ///
     /// - Throws: `AccessProblem` if no machine fits or no ports are free.
-    func planMember(of cluster: EtcdCluster, for cause: ClusterAction.Cause) async throws -> MemberStatus {
+    func planMember(of cluster: EtcdCluster, for cause: ClusterAction.Cause, among others: [EtcdCluster]) async throws
+        -> MemberStatus
+    {
         let host = try nextMachine(for: cluster)
         var taken = Set(cluster.status.members.map(\.name))
         var member = MemberStatus()
@@ -17,7 +21,11 @@ extension LocalProvider {
             taken.insert(member.name)
             // A member that was replaced while the machine was away may still have its home there.
         } while try await !host.isUntouched(identity(of: member, in: cluster))
-        let allocated = try await allocate(2, on: host)
+        let vacant = ClientPorts(of: cluster).vacant(on: host.name, among: others + [cluster])
+        let used = vacant.isEmpty ? [] : try await host.portsInUse(among: vacant)
+        var allocated = Array(vacant.filter { !used.contains($0) }.prefix(1))
+        try await host.reservePorts(allocated)
+        allocated += try await allocate(2 - allocated.count, on: host)
         member = try await planMember(member.ordinal, of: cluster, on: host, ports: allocated[...])
         member.joiningFor = cause
         return member

@@ -113,7 +113,8 @@ struct StoreMoveCommand: Command {
         let names = here.prefix(5).map { "\($0.metadata.namespace)/\($0.metadata.name)" }.joined(separator: ", ")
         throw CommandFailure(
             "\(here.count) clusters have members on this machine, which other controllers cannot reach: \(names). Start "
-                + "the controller, let other machines join with \"lodestone host invite\", and run \"lodestone host drain "
-                + "local\"; then stop the controller and run this command again")
+                + "the controller with --member-address and an address that other machines reach, let them join with "
+                + "\"lodestone host invite\", and run \"lodestone host drain local\"; then stop the controller and run this command again"
+        )
     }
 }
