@@ -5,27 +5,37 @@ import Transport
 ///
 /// The one that answered last is used. Another one is tried only if the request had no effect, or can be repeated.
 final class APIServers: Sendable {
-    /// How long a server may take to accept a connection before the next one is tried.
-    static let patience = Duration.seconds(3)
+    /// How long a server may take to show whether it is ready.
+    private static let patience: Duration = .seconds(3)
+    /// How long a server is waited for before the next one is asked too.
+    private static let headStart: Duration = .seconds(1)
+
+    /// What happens while the servers are asked whether they are ready.
+    private enum Probe {
+        case ready(Int)
+        case notReady(Int)
+        case failed
+        case slow
+    }
 
     private let clients: [HTTPClient]
-    private let probe: @Sendable (Endpoint) async throws(HTTPClientError) -> Void
-    private let index = Atomic<Int>(0)
-    /// The number of servers tried before the one that answered last; negative before the first answer.
-    private let answered = Atomic<Int>(-1)
+    private let prefix: String
+    /// The position of the server that is used now.
+    private let index: Atomic<Int> = Atomic(0)
+    /// Whether that server has answered its last request.
+    private let isProven: Atomic<Bool> = Atomic(false)
 
     /// Creates the list.
     ///
     /// - Parameters:
     ///   - clients: The servers, starting with the preferred one; there must be at least one.
-    ///   - probe: Throws if a server accepts no connections. It is called if there are others to try.
-    init(_ clients: [HTTPClient], probe: @escaping @Sendable (Endpoint) async throws(HTTPClientError) -> Void) {
-        self.clients = clients
-        self.probe = probe
+    ///   - prefix: The path of the servers' URLs.
+    init(_ clients: [HTTPClient], prefix: String = "") {
+        (self.clients, self.prefix) = (clients, prefix)
     }
 
     /// The server that is used now.
-    var current: HTTPClient { clients[index.load(ordering: .relaxed) % clients.count] }
+    var current: HTTPClient { clients[index.load(ordering: .relaxed)] }
 
     /// Sends a request to the current server, and then to the others until one can answer.
     ///
@@ -51,22 +61,60 @@ final class APIServers: Sendable {
     private func perform<Response>(
         _ call: (HTTPClient) async throws(HTTPClientError) -> Response, isFinal: (Response) -> Bool
     ) async throws(HTTPClientError) -> Response {
-        for _ in 1..<clients.count {
-            let position = index.load(ordering: .relaxed)
-            let client = clients[position % clients.count]
+        let first = index.load(ordering: .relaxed)
+        var left = Array(clients.indices[first...]) + clients.indices[..<first]
+        var refusal: Response?
+        while true {
+            // A server that hangs accepts connections, and a request would wait for its whole time limit.
+            let isSettled = isProven.load(ordering: .relaxed) || clients.count == 1
+            let answering = isSettled ? left[0] : await choose(among: left)
+            if answering == nil, let refusal { return refusal }
+            // If none answers in time, the servers may only be slow.
+            let position = answering ?? left[0]
+            left.removeAll { $0 == position }
+            index.store(position, ordering: .relaxed)
             do {
-                // A machine that is down may drop all packets, and a request would wait for its whole time limit.
-                if answered.load(ordering: .relaxed) != position { try await probe(client.endpoint) }
-                let response = try await call(client)
-                if isFinal(response) {
-                    answered.store(position, ordering: .relaxed)
-                    return response
-                }
+                let response = try await call(clients[position])
+                isProven.store(isFinal(response), ordering: .relaxed)
+                if isFinal(response) || left.isEmpty { return response }
+                refusal = response
             } catch {
-                guard error.isRetryable else { throw error }
+                isProven.store(false, ordering: .relaxed)
+                guard error.isRetryable, !left.isEmpty else { throw error }
             }
-            index.wrappingAdd(1, ordering: .relaxed)
         }
-        return try await call(current)
+    }
+
+    /// The first server that is ready, or else the first one that answers; nil if none does.
+    private func choose(among positions: [Int]) async -> Int? {
+        await withTaskGroup(of: Probe.self) { group in
+            defer { group.cancelAll() }
+            var (waiting, open, answering) = (positions[...], 0, Set<Int>())
+            repeat {
+                if let position = waiting.popFirst() {
+                    open += 1
+                    group.addTask { await self.probe(position) }
+                    group.addTask {
+                        // An error means that the choice is made.
+                        try? await Task.sleep(for: Self.headStart)
+                        return .slow
+                    }
+                }
+                switch await group.next() {
+                case .ready(let position): return position
+                case .notReady(let position): (open, answering) = (open - 1, answering.union([position]))
+                case .failed: open -= 1
+                case .slow, nil: break
+                }
+            } while open > 0 || !waiting.isEmpty
+            return positions.first(where: answering.contains)
+        }
+    }
+
+    /// Asks a server whether it is ready; the request has no credentials.
+    private func probe(_ position: Int) async -> Probe {
+        let request = HTTPClientRequest(path: prefix + "/readyz", timeout: Self.patience)
+        guard let response = try? await clients[position].send(request) else { return .failed }
+        return response.status >= 500 ? .notReady(position) : .ready(position)
     }
 }

@@ -63,11 +63,7 @@ struct ConnectionOptions: Sendable {
                     "the server \(url) in \(kubeconfig.described) cannot be used: \(error)", code: .unreachable)
             }
         }
-        let servers = APIServers(clients) { (endpoint) throws(HTTPClientError) in
-            // Behind a proxy, a direct connection proves nothing.
-            guard endpoint.proxy == .never else { return }
-            _ = try await TCPProbe.connect(to: endpoint, timeout: APIServers.patience, on: engine)
-        }
+        let servers = APIServers(clients, prefix: kubeconfig.prefix)
         let client = APIClient(
             servers: servers, prefix: kubeconfig.prefix, credentials: credentials,
             proof: kubeconfig.needsProof ? ServerProof(context: kubeconfig.context, file: kubeconfig.file) : nil,

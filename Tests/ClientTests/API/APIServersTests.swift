@@ -1,35 +1,54 @@
-import API
 @testable import Client
 import Synchronization
 import TestSupport
 import Testing
-@testable import Transport
+import Transport
 
+@Suite(.timeLimit(.minutes(2)))
 struct APIServersTests {
-    @Test("A server that accepts no connection is skipped, and one that has answered is not probed again")
-    func next() async throws {
-        let controller = try await ControllerFixture()
-        try await controller.serving { server in
-            let engine = HTTPEngine()
-            let endpoint = try Endpoint(
-                url: "https://127.0.0.1:\(server.port)", tls: TLSOptions(skipsVerification: true))
-            let client = HTTPClient(engine: engine, endpoint: endpoint)
-            let probes = Mutex(0)
-            let servers = APIServers([client, client, client]) { (endpoint) throws(HTTPClientError) in
-                let count = probes.withLock { count in
-                    count += 1
-                    return count
-                }
-                guard count > 1 else {
-                    throw HTTPClientError(
-                        .deadlineExceeded, "no answer", endpoint: endpoint.url, wasSent: .no, isIdempotent: true)
-                }
+    /// What a server does with requests.
+    enum Conduct {
+        case serves
+        case notReady
+        case hangs
+        case down
+    }
+
+    @Test(
+        "Requests go to a server that is ready, or else to one that answers, and never to one that hangs",
+        arguments: [
+            ([.hangs, .serves], 1), ([.down, .hangs, .serves], 2), ([.notReady, .serves], 1),
+            ([.hangs, .notReady, .down], 1),
+        ] as [([Conduct], Int)])
+    func choice(_ conducts: [Conduct], _ expected: Int) async throws {
+        let requests = Mutex<[String]>([])
+        let engine = HTTPEngine()
+        defer { engine.shutdown() }
+        var (clients, tasks): ([HTTPClient], [Task<Void, Never>]) = ([], [])
+        defer { for task in tasks { task.cancel() } }
+        for (index, conduct) in conducts.enumerated() {
+            var options = HTTPServerOptions()
+            options.port = 0
+            let server = try HTTPServer(options: options) { request in
+                requests.withLock { $0.append("\(index) \(request.rawPath)") }
+                if conduct == .hangs { try? await Task.sleep(for: .seconds(100)) }
+                let status = conduct == .notReady && request.rawPath == "/readyz" ? 503 : 200
+                return HTTPServerResponse(status: status, headers: [], body: .bytes([]))
             }
-            for _ in 1...2 {
-                let response = try await servers.send(HTTPClientRequest(path: "/version"))
-                #expect(response.status == 200)
+            clients.append(HTTPClient(engine: engine, endpoint: try Endpoint(url: "http://127.0.0.1:\(server.port)")))
+            let task = Task { await server.run() }
+            tasks.append(task)
+            if conduct == .down {
+                task.cancel()
+                await task.value
             }
-            #expect(probes.withLock { $0 } == 2)
         }
+        let servers = APIServers(clients)
+        for _ in 1...2 {
+            #expect(try await servers.send(HTTPClientRequest(method: "POST", path: "/work")).status == 200)
+        }
+        let seen = requests.withLock(\.self)
+        #expect(seen.filter { $0.hasSuffix("/work") } == ["\(expected) /work", "\(expected) /work"])
+        #expect(seen.count { $0 == "\(expected) /readyz" } == 1, "a server that has answered is not asked again")
     }
 }
