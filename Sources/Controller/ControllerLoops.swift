@@ -40,6 +40,8 @@ public enum ControllerLoops {
         var notifiers = LoopOptions()
         // An Alertmanager gets all alerts every minute, which changes only times in a status that can be large.
         notifiers.routineAge = .seconds(300)
+        // People must hear of failures also while the records cannot be written.
+        (inspections.continuesUnstored, notifiers.continuesUnstored) = (true, true)
         return [
             ControllerLoop(
                 ClusterReconciler(services: services), store: services.store, wakeups: services.wakeups,

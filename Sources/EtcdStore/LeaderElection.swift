@@ -30,6 +30,7 @@ public final class LeaderElection: Sendable {
     private let url = Mutex("")
     private let newestTerm = Atomic<Int64>(0)
     private let leads = Atomic<Bool>(false)
+    private let holdsName: Atomic<Bool> = Atomic(false)
 
     /// Creates an election among the controllers of a log; nothing is sent yet.
     public init(_ log: EtcdCommitLog, name: String) {
@@ -41,6 +42,9 @@ public final class LeaderElection: Sendable {
 
     /// Whether this controller leads.
     public var isLeading: Bool { leads.load(ordering: .sequentiallyConsistent) }
+
+    /// Whether the running controller with this name is this one.
+    public var isRegistered: Bool { holdsName.load(ordering: .relaxed) }
 
     /// Sets the URL of this controller's API, for the others.
     public func announce(_ url: String) { self.url.withLock { $0 = url } }
@@ -60,8 +64,10 @@ public final class LeaderElection: Sendable {
     ///
     /// `lead` runs while this controller leads, and gets the revision that its writes require. If the lease is lost,
     /// `lose` is called at once; it should end the process, because work may be under way. A task that is cancelled ends
-    /// its work first and then hands over at once.
+    /// its work first and then hands over at once. While `mayLead` is false, the controller leaves an election to
+    /// the others.
     public func run(
+        mayLead: @escaping @Sendable () -> Bool = { true },
         lead: @escaping @Sendable (_ term: Int64) async throws -> Void, lose: @escaping @Sendable () -> Void,
         warn: @escaping @Sendable (String) -> Void
     ) async throws {
@@ -75,8 +81,10 @@ public final class LeaderElection: Sendable {
                 try? await Task.sleep(for: .seconds(1))
                 continue
             }
+            holdsName.store(true, ordering: .relaxed)
+            defer { holdsName.store(false, ordering: .relaxed) }
             let work = Task {
-                let term = try await campaign(with: lease)
+                let term = try await campaign(with: lease, mayLead)
                 leads.store(true, ordering: .sequentiallyConsistent)
                 try await lead(term)
             }
@@ -118,8 +126,9 @@ public final class LeaderElection: Sendable {
     }
 
     /// Waits until no other controller leads, and returns the term of this one.
-    private func campaign(with lease: Int64) async throws -> Int64 {
+    private func campaign(with lease: Int64, _ mayLead: () -> Bool) async throws -> Int64 {
         while true {
+            while !mayLead() { try await Task.sleep(for: .milliseconds(100)) }
             try Task.checkCancellation()
             guard let (other, revision) = try await create(log.keys.leader, lease) else {
                 let own = try await log.endpoints.perform(rounds: 2) { (client) throws(EtcdError) in

@@ -15,6 +15,7 @@ import Store
 /// | `leader` | the leading controller; commits require the revision of its creation |
 /// | `term` | the term in which machines take orders |
 /// | `controllers/NAME` | a running controller |
+/// | `states/NAME` | the state of a controller, which stays when it stops |
 struct LogKeys: Sendable {
     let prefix: String
 
@@ -33,7 +34,9 @@ struct LogKeys: Sendable {
     func common(_ name: String) -> [UInt8] { key("common/\(name)") }
     var term: [UInt8] { key("term") }
     var controllers: KeyRange { .prefix(key("controllers/")) }
+    var states: KeyRange { .prefix(key("states/")) }
 
+    func state(of name: String) -> [UInt8] { key("states/\(name)") }
     func controller(named name: String) -> [UInt8] { key("controllers/\(name)") }
 
     /// The key of a record.

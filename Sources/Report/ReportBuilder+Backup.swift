@@ -31,7 +31,8 @@ extension ReportBuilder {
         report.isLogged = status?.log?.revision != nil
         // No state before the oldest backup can be restored: the log needs a backup to start from.
         report.loggedFrom = status?.log?.sinceTime.map { max($0, status?.recoverableFrom ?? $0) }
-        return (report, findings(cluster, report, backups))
+        let unshared = UnsharedBackups(of: cluster).map { [$0.withdrawPromise(of: &report)] } ?? []
+        return (report, findings(cluster, report, backups) + unshared)
     }
 
     private func finished(_ backup: EtcdBackup) -> Timestamp {

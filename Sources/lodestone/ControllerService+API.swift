@@ -13,7 +13,8 @@ import Transport
 extension ControllerService {
     /// Creates the API server, which serves at once.
     func api(
-        _ basis: Basis, _ current: CurrentServices, _ audit: AuditLog?, _ machines: HostAccess,
+        _ basis: Basis, _ current: CurrentServices, _ watch: ControllerWatch?, _ audit: AuditLog?,
+        _ machines: HostAccess,
         _ credentials: APICredentials
     ) throws -> APIServer {
         let store = basis.store
@@ -26,7 +27,12 @@ extension ControllerService {
         options.audit = audit
         options.programVersion = Version.current
         options.programCommit = Version.commit
-        options.findings = { current.findings + (audit?.findings ?? []) }
+        options.findings = { (watch?.findings ?? []) + current.findings + (audit?.findings ?? []) }
+        options.recordsAge = { store.standing.map(\.age) ?? .zero }
+        let ownURL = Mutex("")
+        options.controllers = ControllerList(
+            watch?.roster, name: (try? command.records.controllerName()) ?? LocalHost.localName
+        ) { ownURL.withLock(\.self) }
         options.etcdVersions = { await current.uploads.installedVersions() }
         options.deletedClusters = { await current.deleted.all(in: $0) }
         options.snapshots = SnapshotReceiver { piece in
@@ -51,9 +57,10 @@ extension ControllerService {
                 isKubeconfigWritten.withLock(\.self) ? nil : "the kubeconfig is not written yet"
             },
             ReadinessCheck("etcd") {
-                guard let standing = store.standing, standing.age.map({ $0 > .seconds(10) }) ?? true else { return nil }
-                let age = standing.age.map { "\($0.components.seconds) s old" } ?? "of unknown age"
-                return "the records are \(age): \(standing.trouble ?? "etcd does not answer")"
+                if watch?.isFull ?? false { return "the etcd with the records has reached its quota" }
+                guard let lag = ControllerWatch.lag(of: store) else { return nil }
+                let age = store.standing?.age.map { "\($0.components.seconds) s old" } ?? "of unknown age"
+                return "the records are \(age): \(lag)"
             },
             ReadinessCheck("store") {
                 do {
@@ -68,7 +75,9 @@ extension ControllerService {
         try credentials.writeKubeconfig(url: server.url, certificate: options.listener.tls?.certificatePEM)
         isKubeconfigWritten.withLock { $0 = true }
         let name = command.access.serverNames.first.map { $0.contains(":") ? "[\($0)]" : $0 }
-        basis.election?.announce(name.map { "https://\($0):\(command.listen.port)" } ?? server.url)
+        let url = name.map { "https://\($0):\(command.listen.port)" } ?? server.url
+        ownURL.withLock { $0 = url }
+        basis.election?.announce(url)
         logger.info("The API serves", ["url": .text(server.url), "kubeconfig": .text(credentials.kubeconfigPath)])
         return server
     }

@@ -29,6 +29,7 @@ struct ControllerService {
         let hosts: RemoteHosts
         /// The election among several controllers; nil for a single one.
         let election: LeaderElection?
+        let directories: SharedDirectories = SharedDirectories()
     }
 
     init(_ command: ControllerCommand, in session: Session, logger: Logger) {
@@ -107,12 +108,13 @@ struct ControllerService {
         let machines = await machines(basis.hosts, store)
         let names = Set([command.listen.host, "127.0.0.1", "::1", "localhost"] + command.access.serverNames).sorted()
         let credentials = try APICredentials(in: data, hosts: names)
-        let server = try api(basis, current, audit, machines, credentials)
+        let watch = election.map { ControllerWatch($0, basis) }
+        let server = try api(basis, current, watch, audit, machines, credentials)
         let parts: [any Component] =
-            election.map {
+            watch.map {
                 [
                     LeaderPart(
-                        election: $0, service: self, basis: basis, current: current, machines: machines,
+                        watch: $0, service: self, basis: basis, current: current, machines: machines,
                         credentials: credentials, findings: server.findings)
                 ]
             }
@@ -130,7 +132,7 @@ struct ControllerService {
             archives: BackupArchives(
                 defaultDirectory: try Self.directory(command.backupDirectory ?? data + "/backups"),
                 scratchDirectory: data + "/scratch", writer: "lodestone \(Version.current)", engine: basis.engine,
-                lentBuckets: command.buckets),
+                lentBuckets: command.buckets, directories: basis.directories),
             spools: MigrationSpools(in: data + "/members/.migration"), backupsAtOnce: command.backupsAtOnce,
             upgradeWatch: command.upgradeWatch, storeEndpoints: command.records.members.endpoints,
             events: EventRecorder(store: store, logger: logger, metrics: basis.metrics), wakeups: Wakeups(),

@@ -57,6 +57,12 @@ struct SeveralControllersTests {
         // Only a leader observes clusters.
         try await first.succeed(
             "wait", "ec/new", "--for", "condition=Ready", "--timeout", "60s", "--kubeconfig", all)
+        let list = try await first.succeed("controller", "list", "--kubeconfig", all)
+        #expect(list.contains(/one +Missing/) && list.contains(/(two|three) +Leader/), "\(list)")
+        #expect(try await others[0].lodestone("controller", "remove", "two").errors.contains("stop it first"))
+        try await others[0].succeed("controller", "remove", "one")
+        #expect(
+            try await others[0].succeed("controller", "list", "-o", "name").split(separator: "\n") == ["three", "two"])
         leader = try await first.start()
         try await first.waitUntilReady()
     }

@@ -14,6 +14,7 @@ final class AccessControl: Sendable {
     private let authenticator: Authenticator
     private let certificates: CertificateUsers
     private let watches = OpenWatches()
+    private let rightsAge: RightsAge
     private let now: @Sendable () -> Timestamp
 
     init(_ options: APIServer.Options, store: RecordStore) {
@@ -21,6 +22,7 @@ final class AccessControl: Sendable {
         admins = options.tokens
         limits = RequestLimits(options.limits)
         now = options.now
+        rightsAge = RightsAge(age: options.recordsAge)
         certificates = CertificateUsers(authority: options.authority)
         cookie = SessionCookie(isEncrypted: options.listener.tls != nil)
         authenticator = Authenticator(
@@ -46,26 +48,26 @@ final class AccessControl: Sendable {
     /// Authenticates the user of a request.
     ///
     /// - Throws: `.unauthorized`; `.tooManyRequests` for an address with too many failures; `.forbidden` for
-    ///   impersonation.
+    ///   impersonation; `.serviceUnavailable` while the records are too old.
     func requester(of request: HTTPServerRequest) throws(APIStatus) -> Requester {
         let requester: Requester
         do throws(APIStatus) {
             requester = try authenticator.requester(of: request)
         } catch {
-            throw limits.countFailure(from: request.client.network, error)
+            throw rightsAge.refusal(of: nil) ?? limits.countFailure(from: request.client.network, error)
         }
         // Impersonation is not supported. A request that asks for it must fail, because it would run with more rights.
         guard !request.headers.contains(where: { $0.name.lowercased().hasPrefix("impersonate-") }) else {
             throw APIStatus(.forbidden, "impersonation is not supported by this server; send the request without it")
         }
-        return requester
+        return try confirmed(requester)
     }
 
     /// Authenticates the user of a token that another program received.
     ///
     /// - Throws: `.unauthorized`.
     func requester(ofToken token: String) throws(APIStatus) -> Requester {
-        try authenticator.requester(ofToken: token)
+        try confirmed(try authenticator.requester(ofToken: token))
     }
 
     /// Authenticates the user of a token with which a browser logs in.
@@ -73,9 +75,9 @@ final class AccessControl: Sendable {
     /// - Throws: `.unauthorized`; `.tooManyRequests` for an address with too many failures.
     func requester(ofToken token: String, from request: HTTPServerRequest) throws(APIStatus) -> Requester {
         do throws(APIStatus) {
-            return try authenticator.requester(ofToken: token)
+            return try requester(ofToken: token)
         } catch {
-            throw limits.countFailure(from: request.client.network, error)
+            throw rightsAge.refusal(of: nil) ?? limits.countFailure(from: request.client.network, error)
         }
     }
 
@@ -88,6 +90,12 @@ final class AccessControl: Sendable {
                 "the link was used or is older than a minute; run \"lodestone ui\" again")
             throw limits.countFailure(from: request.client.network, refusal)
         }
+        return try confirmed(requester)
+    }
+
+    /// Returns a user whose rights are known to be current.
+    private func confirmed(_ requester: Requester) throws(APIStatus) -> Requester {
+        if let refusal = rightsAge.refusal(of: requester) { throw refusal }
         return requester
     }
 
@@ -134,11 +142,12 @@ final class AccessControl: Sendable {
             group.addTask { await self.index.follow(self.store) }
             while !Task.isCancelled {
                 // Both numbers only increase, so their sum changes when either does.
-                watches.check(version: index.version + certificates.trustEpoch, at: now()) { requester, action in
+                let version = rightsAge.refusal(of: nil) == nil ? index.version + certificates.trustEpoch : .max
+                watches.check(version: version, at: now()) { requester, action in
                     guard authenticator.isStillKnown(requester) else {
                         return Authenticator.refusal("the token or certificate is no longer valid")
                     }
-                    return refusal(of: action, to: requester)
+                    return rightsAge.refusal(of: requester) ?? refusal(of: action, to: requester)
                 }
                 // An error means that the task was cancelled, which the loop checks.
                 try? await Task.sleep(for: .seconds(1))

@@ -43,7 +43,10 @@ extension Route {
             .users
         // Who may read the metrics of the fleet may also find its members.
         case .metrics, .discovery: .holders(of: AccessAttributes(Self.verb(of: request.method), path: "/metrics"))
-        case .findings: .holders(of: AccessAttributes(Self.verb(of: request.method), path: "/findings"))
+        // Who may read the findings about controllers may also list them.
+        case .findings, .controllers(name: nil):
+            .holders(of: AccessAttributes(Self.verb(of: request.method), path: "/findings"))
+        case .controllers: .holders(of: AccessAttributes(Self.verb(of: request.method), path: "/controllers"))
         // Who may read the records of clusters may also read those of deleted ones.
         case .deletedClusters:
             .holders(of: AccessAttributes(.list, EtcdCluster.kind, namespace: request.query("namespace") ?? ""))

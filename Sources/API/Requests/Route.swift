@@ -20,6 +20,8 @@ enum Route {
     case report
     /// Findings that concern no single record (`/findings`).
     case findings
+    /// The controllers, or one of them (`/controllers`, `/controllers/NAME`).
+    case controllers(name: String?)
     /// The version of the API (`/version`).
     case version
     /// The etcd versions that are installed on any machine (`/etcd-versions`).
@@ -72,6 +74,7 @@ enum Route {
         case ("session", "code") where rest.count == 1: self = .sessionCode
         case ("report", nil): self = .report
         case ("findings", nil): self = .findings
+        case ("controllers", let name) where rest.count <= 1: self = .controllers(name: name)
         case ("version", nil): self = .version
         case ("etcd-versions", nil): self = .etcdVersions
         case ("deleted-clusters", nil): self = .deletedClusters

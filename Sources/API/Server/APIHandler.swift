@@ -27,6 +27,7 @@ package struct APIHandler: Sendable {
     private let logs: MemberLogs
     private let keys: ClusterKeys
     private let hosts: HostAdmission
+    private let controllers: ControllerList
     private let version: Value
     private let discovery: Discovery
     private let schemas: SchemaDocuments
@@ -52,6 +53,7 @@ package struct APIHandler: Sendable {
         logs = options.logs
         keys = options.keys
         hosts = options.hosts
+        controllers = options.controllers
         version = VersionDocument.value(programVersion: options.programVersion, commit: options.programCommit)
         discovery = Discovery(kinds: kinds)
         schemas = SchemaDocuments(kinds)
@@ -187,6 +189,7 @@ package struct APIHandler: Sendable {
         case .snapshot(let name, let namespace):
             return try await snapshots.respond(request, name, in: namespace)
         case .hosts(let topic): return try await hosts.respond(request, topic)
+        case .controllers(let name): return try await controllers.respond(request, name)
         case .log(let name, let namespace):
             guard let requester else { throw .unknownPath }
             let response = try await logs.respond(request, name, in: namespace)
@@ -215,7 +218,8 @@ package struct APIHandler: Sendable {
             guard request.method == "GET" || request.method == "HEAD" else { throw .methodNotAllowed }
         }
         switch route {
-        case .records, .review, .snapshot, .log, .keys, .value, .hosts, .dashboard, .session, .sessionCode, .report:
+        case .records, .review, .snapshot, .log, .keys, .value, .hosts, .controllers, .dashboard, .session,
+            .sessionCode, .report:
             throw .methodNotAllowed
         case .liveness: return .text("ok")
         case .readiness: return await readinessAnswer(isDetailed: requester != nil)

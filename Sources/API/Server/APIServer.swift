@@ -43,6 +43,10 @@ public final class APIServer: Sendable {
         public var keys = ClusterKeys.nothing
         /// Invites machines, lets them join, and answers them whether they were removed.
         public var hosts = HostAdmission.nothing
+        /// Lists the controllers, for `/controllers`.
+        public var controllers: ControllerList = .nothing
+        /// Returns the time since records that other controllers can change were confirmed; nil if they never were.
+        public var recordsAge: @Sendable () -> Duration? = { .zero }
         /// The version of the program, for `/version`.
         public var programVersion = "0.0.0"
         /// The commit the program was built from, for `/version`.

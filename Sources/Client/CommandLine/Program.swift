@@ -26,6 +26,7 @@ public struct Program: Sendable {
         AdvisoriesCommand.self,
         LoadCommand.self, HostInviteCommand.self, HostRemoveCommand.self,
         HostListCommand.self, HostCordonCommand.self, HostUncordonCommand.self, HostDrainCommand.self,
+        ControllerListCommand.self, ControllerRemoveCommand.self,
         NotifierTestCommand.self, NotifierSilenceCommand.self, NotifierUnsilenceCommand.self,
         TokenCreateCommand.self, TokenListCommand.self, TokenRevokeCommand.self, KubeconfigCommand.self,
         ContextListCommand.self, ContextUseCommand.self, ContextShowCommand.self,

@@ -57,7 +57,12 @@ struct ClusterText {
         }
         table.add(row(cluster.backup))
         if let drill = cluster.drill { table.add(row(drill)) }
-        if let from = cluster.backup.recoverableFrom, let to = cluster.backup.recoverableTo {
+        if cluster.findings.contains(where: { $0.finding.code == .backupStorageNotShared }) {
+            table.add([
+                .init("Recoverable", .bold), .init("Unknown", .yellow), .init(""),
+                .init("only while the leading controller stays the same"),
+            ])
+        } else if let from = cluster.backup.recoverableFrom, let to = cluster.backup.recoverableTo {
             let logged = cluster.backup.isLogged ? cluster.backup.loggedFrom : nil
             let before = "only the states of the stored backups"
             let span =

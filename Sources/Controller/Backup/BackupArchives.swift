@@ -14,6 +14,8 @@ public struct BackupArchives: Sendable {
     let engine: HTTPEngine
     /// The S3 buckets for which records may use the controller's own credentials.
     let lentBuckets: [String]
+    /// Which directories the other controllers have too.
+    let directories: SharedDirectories
 
     /// Creates the archives.
     ///
@@ -24,10 +26,12 @@ public struct BackupArchives: Sendable {
     ///   - writer: The program that writes manifests, with its version.
     ///   - engine: The HTTP client for remote storages.
     ///   - lentBuckets: The S3 buckets for which records may use the controller's own credentials.
+    ///   - directories: Which directories the other controllers have too.
     public init(
         defaultDirectory: String, scratchDirectory: String, writer: String, engine: HTTPEngine,
-        lentBuckets: [String] = []
+        lentBuckets: [String] = [], directories: SharedDirectories = SharedDirectories()
     ) {
+        self.directories = directories
         self.lentBuckets = lentBuckets
         self.defaultDirectory = defaultDirectory
         self.scratchDirectory = scratchDirectory

@@ -102,7 +102,9 @@ struct BackupPresence {
         }
         let due = Self.due(backup)
         let request = Self.request(of: backup)
-        let isUrgent = Self.isCheckedAhead(backup, of: now) ? true : await isKeyNews(backup)
+        // The directory of a former leader may be on another machine.
+        let isDoubtful = Self.isCheckedAhead(backup, of: now) || services.archives.directories.isUnseen(backup)
+        let isUrgent = isDoubtful ? true : await isKeyNews(backup)
         guard due <= now || request != nil || isUrgent else {
             return .again(after: due - now, because: "the next check of the storage is due")
         }

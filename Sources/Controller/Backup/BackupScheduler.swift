@@ -1,6 +1,7 @@
 import Archive
 import ControllerRuntime
 import Model
+import Report
 import Store
 
 /// Applies a cluster's backup policy: creates a backup when one is due, removes those beyond retention, and reports the
@@ -17,8 +18,10 @@ struct BackupScheduler {
         let backups = try await services.store.list(EtcdBackup.self, in: cluster.metadata.namespace, labels: labels)
         let plan = BackupSchedulePlan(backups, incarnation: cluster.status.incarnation, at: now)
         if let newest = plan.good.first { ClusterIdentity.followHistory(&cluster, by: newest) }
+        let lacking = services.archives.directories.controllers(without: plan.good.first?.status.storage, of: cluster)
         guard let policy = cluster.spec.backup else {
             cluster.status.backup = backups.isEmpty ? nil : plan.status(nextTime: nil)
+            cluster.status.backup?.notSharedWith = lacking
             cluster.status.conditions.removeAll { $0.type == .backupReady || $0.type == .logged }
             await ChangeLogKeeper(services: services).end(cluster)
             return nil
@@ -36,8 +39,10 @@ struct BackupScheduler {
         let step = await log.advance(&cluster, plan, policy, at: now)
         let recoverable = plan.recoverableTo(log: cluster.status.backup?.log)
         cluster.status.backup?.recoverableTo = recoverable
+        cluster.status.backup?.notSharedWith = lacking
+        let ready = current.condition(by: policy, at: now)
         cluster.status.conditions.set(
-            current.condition(by: policy, at: now), at: now, generation: cluster.metadata.generation)
+            UnsharedBackups(of: cluster)?.weakening(ready) ?? ready, at: now, generation: cluster.metadata.generation)
         let isFormed = !cluster.status.clusterID.isEmpty && cluster.metadata.deletionTimestamp == nil
         // After a gap the change log needs a new backup; failures still delay it.
         let next = step == .needsBackup && !plan.isRunning ? plan.retry(at: now) : due

@@ -166,7 +166,7 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
                 metrics.wrote()
             }
         } catch {
-            return Self.verdict(of: error)
+            guard isKept(object, since: base, record, despite: error) else { return Self.verdict(of: error) }
         }
         switch result {
         case .success(.settled): return .settled
@@ -180,6 +180,15 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
     private func isShown(_ object: Object, since base: Object, _ record: Record) -> Bool {
         guard object.metadata == base.metadata, reconciler.isRoutine(object, since: base) else { return false }
         return store.refresh(object, since: record, limit: options.routineAge)
+    }
+
+    /// Keeps a status in memory that the store cannot take, if the loop may continue so; a later write includes it.
+    private func isKept(_ object: Object, since base: Object, _ record: Record, despite error: StoreError) -> Bool {
+        guard options.continuesUnstored, object.metadata == base.metadata else { return false }
+        switch error {
+        case .full, .unavailable: return store.refresh(object, since: record, limit: .seconds(365 * 86_400))
+        default: return false
+        }
     }
 
     private static func verdict(of error: StoreError) -> Verdict {

@@ -14,6 +14,10 @@ public struct LoopOptions: Sendable {
     ///
     /// After a crash of the controller, the times in a record can be out of date by this much.
     public var routineAge: Duration = .seconds(60)
+    /// Whether the loop continues with a status in memory while the store takes no writes.
+    ///
+    /// This is only for reconcilers that change no member: the others store each step before they take it.
+    public var continuesUnstored: Bool = false
 
     /// The defaults.
     public init() {}

@@ -10,7 +10,7 @@ const isLogBehind = ({ findings = [] }) => findings.some((finding) => finding.co
 /** Whether a cluster has no backup, or no new ones as often as it should; a hibernated cluster needs no new ones. */
 export function isAtRisk(cluster) {
   const { recoverableTo, scheduled, overdue } = cluster.backup ?? {};
-  if (!recoverableTo) return true;
+  if (!recoverableTo || cluster.findings?.some((finding) => finding.code === "BackupStorageNotShared")) return true;
   return cluster.state !== "Hibernated" && (!scheduled || Boolean(overdue) || isLogBehind(cluster));
 }
 

@@ -60,12 +60,15 @@ struct LogFollower: Sendable {
         while !Task.isCancelled {
             do throws(CommitLogError) {
                 // The log is never behind the view, unless it was restored from a backup.
-                let least = await writer.revision
+                let (least, asked) = (await writer.revision, ContinuousClock.now)
                 let head = try await log.head()
                 if head < least {
                     if await reload() { return }
                 } else if await writer.revision >= head {
                     progress.confirm()
+                } else if await progress.reach(head) {
+                    // While other controllers write, the view is often a moment behind.
+                    progress.confirm(asOf: asked)
                 }
             } catch {
                 progress.fail("\(error)")

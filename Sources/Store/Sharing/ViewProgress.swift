@@ -21,10 +21,10 @@ final class ViewProgress: Sendable {
         state.withLock { state in (state.confirmed.map { ContinuousClock.now - $0 }, state.trouble) }
     }
 
-    /// Notes that the view has all changes of the log.
-    func confirm() {
+    /// Notes that the view has all changes that the log had at a moment.
+    func confirm(asOf moment: ContinuousClock.Instant = .now) {
         state.withLock { state in
-            state.confirmed = .now
+            state.confirmed = moment
             state.trouble = nil
         }
     }

@@ -12,7 +12,7 @@ import Telemetry
 /// Runs the loops while this controller leads.
 struct LeaderPart: Component {
     let name = "election"
-    let election: LeaderElection
+    let watch: ControllerWatch
     let service: ControllerService
     let basis: ControllerService.Basis
     let current: CurrentServices
@@ -20,12 +20,23 @@ struct LeaderPart: Component {
     let credentials: APICredentials
     let findings: @Sendable () async -> [Finding]
 
+    private var election: LeaderElection { watch.election }
+
     func run() async throws {
         let logger = service.logger
         try await withThrowingTaskGroup { group in
             group.addTask { await follow() }
+            group.addTask {
+                await watch.run { reason in
+                    // Passes may hang on what has failed. The lease ends soon, and another process starts as a follower.
+                    logger.error("This controller steps down, and its process stops", ["reason": .text(reason)])
+                    _exit(1)
+                }
+            }
             try await join()
-            try await election.run { revision in
+            try await election.run {
+                watch.mayLead
+            } lead: { revision in
                 try await lead(since: revision)
             } lose: {
                 // A pass may be under way, and no lock keeps it from continuing. Another process starts as a follower.
@@ -58,6 +69,7 @@ struct LeaderPart: Component {
         let services = try service.services(basis, store)
         try await service.prepare(services, store)
         current.replace(by: services)
+        basis.directories.beginTerm(with: services)
         try await Manager(service.loops(services, basis.metrics, findings) + [machines], logger: service.logger).run()
     }
 
@@ -74,7 +86,7 @@ struct LeaderPart: Component {
                 try? await machines.load()
                 do {
                     if let copy = try await view.copy(), !election.isLeading {
-                        current.show(copy.findings)
+                        current.show(copy.findings.filter { !ControllerWatch.codes.contains($0.code) })
                         pause = copy.pause
                     }
                 } catch let error as CommandFailure {

@@ -68,11 +68,12 @@ struct RouteTableTests {
             add("POST", path, users)
         }
         add("POST", "/apis/authentication.k8s.io/v1/tokenreviews", admins)
-        for path in ["/metrics", "/discovery/prometheus", "/findings"] {
+        for path in ["/metrics", "/discovery/prometheus", "/findings", "/controllers"] {
             add("GET", path, readers)
             add("HEAD", path, readers)
             add("POST", path, admins)
         }
+        add("DELETE", "/controllers/x", admins)
         add("POST", "/host-joinings", everyone)
         add("POST", "/host-records", everyone)
         add("POST", "/host-invitations", admins)

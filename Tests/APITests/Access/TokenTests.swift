@@ -55,6 +55,24 @@ struct TokenTests {
         )
     }
 
+    @Test("A controller whose records are too old refuses all tokens but that of its data directory")
+    func oldRecords() async throws {
+        let age = Mutex<Duration?>(.seconds(30))
+        let api = try await APIFixture { $0.recordsAge = { age.withLock { $0 } } }
+        let token = try await api.makeToken("t", user: "u", groups: [Role.adminGroup])
+        #expect(try await api.call("GET", Sample.clusters, token: token).status == 200)
+        for old in [Duration.seconds(31), nil] {
+            age.withLock { $0 = old }
+            #expect(try await api.call("GET", Sample.clusters, token: token).status == 503)
+            #expect(try await api.call("POST", "/session", ["token": .string(token)], token: nil).status == 503)
+            // The token may be newer than the records, so its client must try another controller.
+            #expect(try await api.call("GET", Sample.clusters, token: "unknown").status == 503)
+            #expect(try await api.call("GET", Sample.clusters).status == 200)
+        }
+        age.withLock { $0 = .zero }
+        #expect(try await api.call("GET", Sample.clusters, token: token).status == 200)
+    }
+
     @Test("A token expires at its time")
     func expiry() async throws {
         let clock = Mutex(Timestamp(secondsSinceEpoch: 1_795_237_200))
@@ -125,6 +143,22 @@ struct TokenTests {
             // A watch with another token of the same user continues.
             try await Self.watch(server, "\(Sample.clusters)?watch=true", other) { _, output in
                 try await eventually("the other watch is open") { output().contains("ADDED") }
+            }
+        }
+    }
+
+    @Test("An open stream ends when the records are too old to confirm its token")
+    func streamOnOldRecords() async throws {
+        let age = Mutex<Duration?>(.zero)
+        let api = try await APIFixture { $0.recordsAge = { age.withLock { $0 } } }
+        let token = try await api.makeToken("t", user: "u", role: "viewer")
+        _ = try await api.call("POST", Sample.clusters, Sample.cluster("first"))
+        try await api.serving { server in
+            try await Self.watch(server, "\(Sample.clusters)?watch=true", token) { process, output in
+                try await eventually("the watch is open") { output().contains("ADDED") }
+                age.withLock { $0 = .seconds(31) }
+                try await process.waitForExit(timeout: .seconds(20))
+                #expect(output().contains("cannot check your rights"))
             }
         }
     }

@@ -79,6 +79,21 @@ struct ReportBuilderTests {
         #expect(report.findings.map(\.finding.members) == [["orders-1"], ["orders-0"]])
     }
 
+    @Test("Backups that not all controllers have promise no restore to any point in time")
+    func unsharedBackups() {
+        var (status, log) = (ClusterBackupStatus(), ChangeLogStatus())
+        (log.revision, log.sinceTime) = (7, F.now - .seconds(60))
+        (status.log, status.lastSuccessTime, status.recoverableTo) = (log, log.sinceTime, F.now)
+        #expect(only({ $0.status.backup = status }).backup.isLogged)
+        status.notSharedWith = ["two"]
+        let report = only({ $0.status.backup = status })
+        #expect(codes(report) == ["BackupStorageNotShared"] && report.state == .attention)
+        #expect(!report.backup.isLogged && report.backup.recoverableTo == status.lastSuccessTime)
+        let ready = Condition(.backupReady, .true, reason: "Recent", message: "")
+        let unshared = UnsharedBackups(of: F.cluster("orders") { $0.status.backup = status })
+        #expect(unshared?.weakening(ready).status == .unknown)
+    }
+
     @Test("A paused cluster is a finding, with the members that stay down")
     func paused() {
         let paused = only({ cluster in

@@ -1,0 +1,35 @@
+package import Model
+
+/// Backups in a directory that not all controllers have: they can be restored only while one machine leads.
+package struct UnsharedBackups {
+    private let controllers: [String]
+    private let metadata: ObjectMeta
+
+    /// Reads the status of a cluster; nil if all controllers have its backups.
+    package init?(of cluster: EtcdCluster) {
+        guard let controllers = cluster.status.backup?.notSharedWith, !controllers.isEmpty else { return nil }
+        (self.controllers, metadata) = (controllers, cluster.metadata)
+    }
+
+    private var message: String {
+        "the backups are in a directory that not all controllers have (missing at \(controllers.joined(separator: ", "))); "
+            + "after a change of the leader, they cannot be restored"
+    }
+
+    /// The condition BackupReady, which is not true any more.
+    package func weakening(_ condition: Condition) -> Condition {
+        guard condition.status == .true else { return condition }
+        return Condition(.backupReady, .unknown, reason: "StorageNotShared", message: message)
+    }
+
+    /// Removes the promise of a restore to any point in time from a report, and returns the finding.
+    func withdrawPromise(of report: inout BackupReport) -> Finding {
+        (report.isLogged, report.loggedFrom) = (false, nil)
+        report.recoverableTo = report.recoverableTo.map { min($0, report.time ?? $0) }
+        return Finding(
+            .backupStorageNotShared, .warning, message,
+            remedy: "Run \(metadata.command("edit ec \(metadata.name)")), and set spec.backup.storage to S3, or to a "
+                + "directory that all controllers mount at the same path. Then run "
+                + "\(metadata.command("backup \(metadata.name)")).")
+    }
+}

@@ -1,0 +1,25 @@
+import Model
+import Testing
+
+@testable import Controller
+
+struct MachineReachTests {
+    private static func host(_ url: String, _ ready: ConditionStatus) -> EtcdHost {
+        var host = EtcdHost()
+        host.spec.url = url
+        host.status.conditions = [Condition(.ready, ready, reason: "Test", message: "")]
+        return host
+    }
+
+    @Test("Controllers try the agents only while the leader reaches none; without agents, the Imported clusters")
+    func doubtful() {
+        var cluster = EtcdCluster()
+        (cluster.spec.provider, cluster.spec.endpoints) = (.imported, ["i"])
+        let (own, silent) = (Self.host("", .true), Self.host("a", .unknown))
+        #expect(MachineReach.doubtful([own, silent, Self.host("b", .true)], [cluster]).isEmpty)
+        #expect(MachineReach.doubtful([own, silent, Self.host("b", .unknown)], [cluster]) == ["a", "b"])
+        #expect(MachineReach.doubtful([own], [cluster]) == ["i"])
+        cluster.status.conditions = own.status.conditions
+        #expect(MachineReach.doubtful([own], [cluster]).isEmpty)
+    }
+}
