@@ -117,6 +117,10 @@ struct MigrationMethodTests {
             let keys = try await Etcdctl.run(destination, ["get", "/v3/app/", "--prefix", "--keys-only"])
             #expect(keys.split(separator: "\n").count == 51 && keys.contains("/v3/app/late"))
             #expect(try await Etcdctl.run(destination, ["get", "/other", "--prefix"]).isEmpty)
+            // The source itself is a destination too.
+            try await fixture.succeed(
+                "migrate", "old", "old", "--method", "V2ToV3", "--select", "/other", "--automatic")
+            #expect(try await Etcdctl.run(source, ["get", "/other/x", "--print-value-only"]) == "stays\n")
         }
     }
 

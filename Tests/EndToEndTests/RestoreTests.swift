@@ -69,7 +69,9 @@ struct RestoreTests {
             let auth = "  auth: {secretRef: {name: root}}"
             try await fixture.apply(ControllerFixture.manifest("orders", size: 1, more: auth))
             try await fixture.succeed("backup", "orders", "--name", "first")
-            try await fixture.succeed("restore", "copy", "--from-backup", "first", "--size", "1")
+            let output = try await fixture.lodestone(
+                "restore", "copy", "--from-backup", "first", "--size", "1", "--without", "auth", "--timeout", "50s")
+            #expect(output.status == 0 && output.errors.contains("the data requires a user"), "\(output)")
             let copy = try #require(try await fixture.record(EtcdCluster.self, "copy"))
             #expect(copy.status.conditions[.restored]?.status == .true)
             let endpoint = copy.status.members[0].endpoint
@@ -122,7 +124,10 @@ struct RestoreTests {
             let newer = try #require(try await fixture.record(EtcdBackup.self, "newer"))
             try await fixture.succeed("delete", "ec", "orders", "--unprotect")
             try await fixture.succeed("delete", "eb", "older", "newer")
-            let source = ["--source-cluster", "orders", "--latest", "--etcd-version", "3.4.23", "--size", "1"]
+            let source = [
+                "--source-cluster", "orders", "--latest", "--etcd-version", "3.4.23", "--size", "1", "--revision-bump",
+                "0",
+            ]
             let draft = try await fixture.succeed(all: ["restore", "copy", "--dry-run"] + source)
             #expect(draft.contains("latest: true") && !draft.contains("status:"), "\(draft)")
             #expect(try await fixture.record(EtcdCluster.self, "copy") == nil)
@@ -144,7 +149,8 @@ struct RestoreTests {
             let backup = try #require(try await fixture.record(EtcdBackup.self, "first"))
             for round in 0..<Soak.rounds(4, long: 50) {
                 let name = "copy\(round)"
-                try await fixture.succeed("restore", name, "--from-backup", "first", "--wait=false")
+                try await fixture.succeed(
+                    "restore", name, "--from-backup", "first", "--revision-bump", "0", "--wait=false")
                 for _ in 0..<2 {
                     try await Task.sleep(for: .milliseconds(TestSeed.draw(0...2500)))
                     try await fixture.killAndStart(&controller)

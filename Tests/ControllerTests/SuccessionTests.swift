@@ -1,0 +1,102 @@
+import Archive
+import Crypto
+import Model
+import Testing
+
+@testable import Controller
+
+struct SuccessionTests {
+    private static func authority() throws -> CertificateAuthority {
+        try CertificateAuthority(commonName: "test", lifetime: .seconds(10 * 365 * 86400))
+    }
+
+    private static func secret(_ authorities: String, _ own: IssuedCertificate?, key: String? = nil) -> Secret {
+        var secret = Secret()
+        let texts = [
+            "ca.crt": authorities, "tls.crt": own?.certificatePEM, "tls.key": own?.privateKeyPEM, "ca.key": key,
+        ]
+        secret.stringData = texts.compactMapValues(\.self)
+        secret.applyDefaults()
+        return secret
+    }
+
+    @Test("Of an Imported cluster, only the authority of its client certificate is trusted")
+    func imported() throws {
+        let (own, other) = (try Self.authority(), try Self.authority())
+        let both = other.certificatePEM + own.certificatePEM
+        let client = try own.issueClientCertificate(commonName: "c", lifetime: .seconds(600))
+        let found = SourceCertificates(imported: Self.secret(both, client))
+        #expect(found.accepted == [own.certificatePEM] && found.authority == nil)
+        #expect(!found.servesMembers(at: ["127.0.0.1"]))
+        #expect(SourceCertificates(imported: Self.secret(both, nil)) == SourceCertificates())
+        let signing = SourceCertificates(imported: Self.secret(both, client, key: own.privateKeyPEM))
+        #expect(signing.authority?.certificatePEM == own.certificatePEM)
+        #expect(SourceCertificates(imported: Self.secret(both, client, key: other.privateKeyPEM)).authority == nil)
+    }
+
+    @Test("The certificate of an Imported cluster serves the members of a copy only at its own addresses")
+    func supplied() throws {
+        let own = try Self.authority()
+        let server = try own.issueServerCertificate(commonName: "s", hosts: ["127.0.0.1"], lifetime: .seconds(600))
+        let found = SourceCertificates(imported: Self.secret(own.certificatePEM, server))
+        #expect(found.servesMembers(at: ["127.0.0.1"]) && !found.servesMembers(at: ["127.0.0.1", "10.0.0.5"]))
+    }
+
+    @Test("A standby takes the new authority of its source, and keeps trusting its former one")
+    func newAuthority() throws {
+        let pairs = try (0..<2).map { _ in try Self.authority() }.map {
+            IssuedCertificate(certificatePEM: $0.certificatePEM, privateKeyPEM: $0.privateKeyPEM)
+        }
+        var book = CertificateBook()
+        SourceCertificates(authority: pairs[0], accepted: [pairs[0].certificatePEM]).pass(to: &book)
+        #expect(book.authority == pairs[0] && book.former.isEmpty)
+        for _ in 0..<2 {
+            SourceCertificates(authority: pairs[1], accepted: [pairs[1].certificatePEM]).pass(to: &book)
+            #expect(book.authority == pairs[1] && book.former == [pairs[0].certificatePEM])
+        }
+    }
+
+    @Test(
+        "The record of a backup's cluster decides, but a new cluster of that name takes no protection away",
+        arguments: [(nil, true), ("same", false), ("other", true)] as [(String?, Bool)])
+    func recordOrManifest(incarnation: String?, hasTLS: Bool) {
+        var manifest = BackupManifest()
+        manifest.cluster.incarnation = "same"
+        // A backup of an earlier release.
+        manifest.member.endpoint = "https://127.0.0.1:2379"
+        var record = incarnation.map { _ in EtcdCluster() }
+        record?.status.incarnation = incarnation ?? ""
+        #expect((CopySource(manifest, record: record).settings.spec.tls != nil) == hasTLS)
+    }
+
+    @Test("The quota and the flags of an Imported cluster come from its backup")
+    func importedQuota() {
+        var (stored, manifest, record) = (SourceSettings(), BackupManifest(), EtcdCluster())
+        (stored.spec.storage.quota, stored.spec.args) = (.gibibytes(8), ["max-txn-ops": "500"])
+        manifest.settings = stored.document
+        record.spec.provider = .imported
+        #expect(CopySource(manifest, record: record).settings == stored)
+    }
+
+    @Test("Inherited TLS is removed only by naming it", arguments: [[], ["tls"]])
+    func removal(without: [String]) {
+        var old = EtcdCluster()
+        old.spec.restore = ClusterRestore()
+        old.spec.restore?.inherit = true
+        var new = old
+        old.spec.tls = ClusterTLS()
+        new.spec.restore?.without = without
+        #expect(
+            RecordRules.problems(ofCluster: new, replacing: old).map(\.path) == (without.isEmpty ? ["spec.tls"] : []))
+    }
+
+    @Test(
+        "A failover raises the revision of Kubernetes' data, unless the migration has a number",
+        arguments: [(true, nil, 1_000_000_000), (false, nil, nil), (true, 0, nil), (false, 7, 7)]
+            as [(Bool, Int64?, Int64?)])
+    func failover(isKubernetes: Bool, wish: Int64?, amount: Int64?) {
+        var migration = EtcdMigration()
+        migration.spec.failoverRevisionBump = wish
+        #expect(FailoverRaise.rule(for: migration, isKubernetes: isKubernetes).amount == amount)
+    }
+}

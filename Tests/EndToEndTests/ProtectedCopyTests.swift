@@ -1,0 +1,91 @@
+import Model
+import TestSupport
+import Testing
+
+/// Restores and failovers keep the protections of their source, and make clients of Kubernetes read again.
+struct ProtectedCopyTests {
+    private static let protections = """
+          tls: {automatic: true}
+          auth: {enabled: true, secretRef: {name: root}}
+          storage: {quota: 8Gi}
+          args: {max-request-bytes: "8000000"}
+        """
+
+    /// A client with the certificate and the password that a cluster gave it.
+    private struct Client {
+        var options: [String] = []
+
+        init(of name: String, _ fixture: ControllerFixture) async throws {
+            let lines = try await fixture.succeed("endpoints", name, "--env", "--certificates", fixture.file(name))
+            let printed = try await ChildProcess.run(
+                "/bin/sh", ["-c", lines + "\necho $ETCDCTL_CACERT $ETCDCTL_CERT $ETCDCTL_KEY"])
+            let files = printed.output.split(whereSeparator: \.isWhitespace)
+            options = zip(["--cacert", "--cert", "--key"], files).map { "\($0)=\($1)" } + ["--user=root:secret"]
+        }
+
+        func run(_ cluster: EtcdCluster, _ arguments: String...) async throws -> String {
+            try await Etcdctl.run(cluster.status.members[0].endpoint, options + arguments)
+        }
+    }
+
+    @Test("The clients of a source use its restore and its standby; a backup protects a restore without the record")
+    func sameClients() async throws {
+        try await ControllerFixture.run { fixture, _ in
+            try await fixture.apply(
+                "{apiVersion: v1, kind: Secret, metadata: {name: root}, stringData: {username: root, password: secret}}"
+            )
+            try await fixture.apply(ControllerFixture.manifest("orders", size: 1, more: Self.protections))
+            try await fixture.succeed("wait", "ec/orders", "--for", "condition=UsersReady", "--timeout", "90s")
+            let source = try await fixture.waitForCluster("orders")
+            let client = try await Client(of: "orders", fixture)
+            _ = try await client.run(source, "put", "/registry/pods/a", "1")
+            try await fixture.succeed("backup", "orders", "--name", "first")
+
+            async let restore = fixture.lodestone("restore", "restored", "--from-backup", "first", "--size", "1")
+            try await fixture.succeed("migrate", "orders", "standby", "--standby")
+            let failover = try await fixture.lodestone("migrate", "failover", "orders-to-standby", "--yes")
+            for (name, output) in [("restored", try await restore), ("standby", failover)] {
+                #expect(output.status == 0 && output.errors.contains("raised by 1000000000"), "\(output)")
+                let copy = try await fixture.waitForCluster(name)
+                #expect(copy.spec.storage == source.spec.storage && copy.spec.args == source.spec.args)
+                #expect(copy.status.restore?.revision == 1_000_000_002, "\(name)")
+                #expect(copy.status.restore?.compactRevision == 1_000_000_002, "\(name)")
+                #expect(try await client.run(copy, "get", "/registry/pods/a", "--print-value-only") == "1\n")
+            }
+
+            try await fixture.succeed("delete", "em", "orders-to-standby")
+            try await fixture.succeed("delete", "ec", "orders", "--unprotect")
+            try await fixture.succeed(
+                "restore", "lost", "--source-cluster", "orders", "--latest", "--etcd-version", "3.4.23", "--size", "1",
+                "--revision-bump", "0")
+            let lost = try await fixture.waitForCluster("lost")
+            #expect(lost.spec.tls == source.spec.tls && lost.spec.auth == source.spec.auth)
+            #expect(lost.spec.storage == source.spec.storage && lost.spec.args == source.spec.args)
+            #expect(lost.status.restore?.revision == 2)
+            // The key of the authority was lost with the record: the client needs a new ca.crt, and nothing else.
+            var renewed = client
+            renewed.options[0] = try await Client(of: "lost", fixture).options[0]
+            #expect(try await renewed.run(lost, "get", "/registry/pods/a", "--print-value-only") == "1\n")
+        }
+    }
+
+    @Test("A manifest that asks for less gets a warning and a finding, until it names the field")
+    func weakerManifest() async throws {
+        try await ControllerFixture.run { fixture, _ in
+            try await fixture.apply(ControllerFixture.manifest("orders", size: 1, more: "  tls: {automatic: true}"))
+            try await fixture.waitForCluster("orders")
+            try await fixture.succeed("backup", "orders", "--name", "first")
+            func apply(_ more: String) async throws -> String {
+                let restore = "  restore: {backupRef: {name: first}\(more)}"
+                let output = try await fixture.apply(ControllerFixture.manifest("open", size: 1, more: restore))
+                #expect(output.status == 0, "\(output)")
+                return output.errors
+            }
+            #expect(try await apply("").contains("spec.tls: orders requires TLS"))
+            try await fixture.wait(for: EtcdCluster.self, "open", until: "knows its source") { $0.status.source != nil }
+            #expect(try await fixture.succeed("report", "-o", "json").contains("WeakerThanSource"))
+            #expect(try await !apply(", without: [tls]").contains("spec.tls"))
+            #expect(try await !fixture.succeed("report", "-o", "json").contains("WeakerThanSource"))
+        }
+    }
+}
