@@ -14,7 +14,21 @@ struct IdentityJudge {
         if observation.isUndecided { return [undecided] }
         guard let own = observation.clusterID else { return [] }
         if let expected = observation.expectedClusterID, own != expected { return [replaced(expected, by: own)] }
-        return foreign(to: own).map { [$0] } ?? []
+        return [foreign(to: own), unplanned].compactMap(\.self)
+    }
+
+    /// The finding for voting members of a Local cluster that the controller does not run.
+    ///
+    /// One that does not serve has a finding of its own.
+    private var unplanned: Finding? {
+        let voters = observation.members.filter { !$0.isLearner }
+        let names = voters.filter { $0.isServing && remedies.removeStrays(among: [$0.name]) != nil }.map(\.name)
+        return remedies.removeStrays(among: names).map { removal in
+            Finding(
+                .unplannedMembers, .warning, members: names,
+                "\(voters.count) members vote, but the controller neither restarts nor repairs \(names.listed)",
+                remedy: removal)
+        }
     }
 
     /// The finding if the endpoints belong to several clusters and the record's cluster is not known to be one of them.

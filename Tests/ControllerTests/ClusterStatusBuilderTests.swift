@@ -32,6 +32,41 @@ struct ClusterStatusBuilderTests {
         #expect(cluster.status.conditions[.ready]?.message.contains("nothing listens there") == true)
     }
 
+    @Test("That a member has served is noted for its present process only")
+    func servingTime() {
+        var situation = ClusterPlanTests.situation()
+        var cluster = EtcdCluster()
+        cluster.status = situation.status
+        func servingTime(pid: Int64, startedAgo age: Int) -> Timestamp? {
+            var builder = ClusterStatusBuilder(now: situation.now)
+            (builder.health, builder.processes) = (situation.health, situation.processes)
+            builder.processes["m-2"]?.pid = pid
+            builder.processes["m-2"]?.startTime = situation.now - .seconds(age)
+            builder.update(&cluster)
+            return cluster.status.members[2].servingTime
+        }
+        #expect(servingTime(pid: 5, startedAgo: -1) == nil)
+        #expect(servingTime(pid: 5, startedAgo: 2) == situation.now)
+        ClusterPlanTests.observe("m-2", in: &situation, serving: false)
+        #expect(servingTime(pid: 5, startedAgo: 2) == situation.now)
+        #expect(servingTime(pid: 6, startedAgo: 1) == nil)
+    }
+
+    @Test("A member that hangs soon after its start is restarted only if it has served", arguments: [true, false])
+    func hangAfterStart(hasServed: Bool) {
+        let situation = ClusterPlanTests.situation {
+            ClusterPlanTests.observe("m-2", in: &$0, serving: false)
+            $0.processes["m-2"]?.startTime = $0.now - .seconds(70)
+            $0.status.members[2].servingTime = hasServed ? $0.now - .seconds(68) : nil
+            $0.status.members[2].unhealthyTime = $0.now - .seconds(60)
+        }
+        var restarted: String?
+        if case .act(let action) = ClusterPlan(situation: situation).next(), action.type == .restart {
+            restarted = action.member
+        }
+        #expect(restarted == (hasServed ? "m-2" : nil))
+    }
+
     @Test("A member of another cluster is shown as such and does not count")
     func foreignMember() {
         func member(_ name: String, cluster: UInt64, revision: Int64) -> MemberHealth {

@@ -24,8 +24,12 @@ struct RecoveryEvidenceTests {
     private static func ranking(_ evidence: RecoveryEvidence) -> [String] {
         evidence.choices.map { choice in
             let keys = choice.lostKeys.map { "\($0)" } ?? "?"
-            return choice.revision == nil
-                ? "\(choice.name) unusable" : "\(choice.name) \(choice.lostRevisions ?? -1) \(keys)"
+            return switch choice.loss {
+            case nil: "\(choice.name) unusable"
+            case .unknown: "\(choice.name) unknown"
+            case .atLeast: "\(choice.name) >=\(choice.lostRevisions ?? -1) \(keys)"
+            case .exact: "\(choice.name) \(choice.lostRevisions ?? -1) \(keys)"
+            }
         }
     }
 
@@ -35,10 +39,10 @@ struct RecoveryEvidenceTests {
         #expect(Self.ranking(evidence) == [])
         evidence.losses = [.init(name: "m-2", reason: "its data is missing")]
         evidence.backup = Self.backup(80)
-        #expect(Self.ranking(evidence) == ["b 0 0", "m-2 unusable"])
+        #expect(Self.ranking(evidence) == ["b unknown", "m-2 unusable"])
         // The cluster was seen with a newer revision, and no data shows which keys were written since.
         evidence.seenRevision = 100
-        #expect(Self.ranking(evidence) == ["b 20 ?", "m-2 unusable"])
+        #expect(Self.ranking(evidence) == ["b >=20 ?", "m-2 unusable"])
 
         evidence.survivors = [
             Self.survivor("m-0", index: 90, revision: 85), Self.survivor("m-1", index: 120, revision: 100),
@@ -48,12 +52,51 @@ struct RecoveryEvidenceTests {
         #expect(Self.ranking(evidence) == ["m-1 0 0", "m-0 15 9", "b 20 12", "m-2 unusable"])
         // The change log has more than any member.
         evidence.backup = Self.backup(80, logged: 130)
-        #expect(Self.ranking(evidence) == ["b 0 0", "m-1 30 ?", "m-0 45 ?", "m-2 unusable"])
+        #expect(Self.ranking(evidence) == ["b unknown", "m-1 >=30 ?", "m-0 >=45 ?", "m-2 unusable"])
         #expect(evidence.choices[0].revision == 130 && evidence.choices[0].keys == nil)
         // A backup from before the last recovery has revisions of another history.
         evidence.backup?.isFormer = true
         #expect(evidence.choices.map(\.name) == ["m-1", "m-0", "b", "m-2"] && evidence.newestRevision == 100)
         #expect(evidence.choices[2].lostRevisions == nil)
+    }
+
+    @Test("A loss is exact only if the logs that are left overlap every majority; otherwise the revision is increased")
+    func certainty() {
+        var complete = RecoveryEvidence()
+        complete.survivors = [
+            Self.survivor("m-0", index: 120, revision: 100), Self.survivor("m-1", index: 90, revision: 85),
+        ]
+        func first(_ change: (inout RecoveryEvidence) -> Void) -> String {
+            var evidence = complete
+            change(&evidence)
+            return "\(Self.ranking(evidence)[0]) +\(evidence.choices[0].revisionBump(wish: nil) ?? 0)"
+        }
+        #expect(first { _ in } == "m-0 0 0 +0")
+        let unknown = "m-0 unknown +1000000000"
+        #expect(first { $0.survivors.removeLast() } == unknown)
+        #expect(first { $0.voters = 5 } == unknown)
+        #expect(first { $0.survivors[1].data.isLogDamaged = true } == unknown)
+        #expect(first { $0.survivors[1].quarantineTime = Timestamp(secondsSinceEpoch: 1) } == unknown)
+        #expect(first { $0.silentMachines = ["h1"] } == unknown)
+        #expect(first { $0.unrecorded = [.init(name: "h1/m-3", reason: "")] } == unknown)
+        #expect(first { $0.seenRevision = 130 } == "m-0 >=30 ? +1000000000")
+        #expect(complete.choices[1].revisionBump(wish: nil) == RevisionRaise.usual)
+        #expect(complete.choices[1].revisionBump(wish: 0) == nil)
+    }
+
+    @Test("A database without its log comes first if it has the most, and a loss names the time of the evidence")
+    func damagedLog() {
+        var evidence = RecoveryEvidence()
+        evidence.survivors = [Self.survivor("m-0", term: 0, index: 0, revision: 501)]
+        evidence.survivors[0].data.isLogDamaged = true
+        (evidence.backup, evidence.changedKeys) = (Self.backup(1), [1: 500])
+        #expect(Self.ranking(evidence) == ["m-0 unknown", "b >=500 500"])
+        (evidence.seenRevision, evidence.seenTime) = (510, Timestamp(secondsSinceEpoch: 77))
+        #expect(evidence.choices.map(\.seenTime) == [evidence.seenTime, evidence.seenTime])
+        // A backup from before the last recovery must pass the revisions that this recovery has added.
+        evidence.backup?.isFormer = true
+        evidence.seenRevision = RevisionRaise.usual + 510
+        #expect(evidence.choices[1].revisionBump(wish: nil) == RevisionRaise.usual * 2)
     }
 
     @Test("Like an election, a newer term wins over a longer log; equal revisions with other hashes are marked")

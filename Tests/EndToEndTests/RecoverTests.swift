@@ -25,7 +25,7 @@ struct RecoverTests {
             if Soak.isLong { #expect(clock.now - planning < .seconds(30)) }
             let choices = try Self.choices(plan)
             let best = try #require(choices.first)
-            #expect(best.name == "orders-1" && best.lostRevisions == 0 && best.revision == 301, "\(plan)")
+            #expect(best.name == "orders-1" && best.loss == .unknown && best.revision == 301, "\(plan)")
             #expect(choices.filter { $0.revision == nil }.map(\.name) == ["orders-0", "orders-2"])
 
             let carrying = clock.now
@@ -34,19 +34,19 @@ struct RecoverTests {
             let new = try await fixture.waitForCluster("orders")
             #expect(new.status.clusterID != old.status.clusterID && new.status.incarnation != old.status.incarnation)
             #expect(new.status.members.map(\.endpoint) == old.status.members.map(\.endpoint))
-            #expect(
-                new.status.restore?.hashKV == best.hashKV && new.status.restore?.revision == best.revision, "\(output)")
+            let raised = 301 + RevisionRaise.usual
+            #expect(new.status.restore?.keys == best.keys && new.status.restore?.revision == raised, "\(output)")
             for member in new.status.members { #expect(try await Self.keys(member.endpoint) == Set(keys)) }
 
             // A backup of the new history exists, and the log follows it. Then nothing else is left.
             try await eventually("the new history is backed up", timeout: .seconds(60)) {
                 let backup = try await fixture.record(EtcdCluster.self, "orders")?.status.backup
-                return backup?.kept == 1 && backup?.log?.revision ?? 0 >= 301
+                return backup?.kept == 1 && backup?.log?.revision ?? 0 >= raised
             }
             try await SteadyWriter.fill(new.status.members[0].endpoint, ["late"])
             let last = try await eventually("the last write is logged", timeout: .seconds(30)) { () -> EtcdCluster? in
                 let cluster = try await fixture.record(EtcdCluster.self, "orders")
-                return cluster?.status.backup?.log?.revision ?? 0 >= 302 ? cluster : nil
+                return cluster?.status.backup?.log?.revision ?? 0 > raised ? cluster : nil
             }
             try Self.destroy(["orders-0", "orders-1", "orders-2"], of: last, fixture)
             try await Self.waitUntilLost("orders", fixture)

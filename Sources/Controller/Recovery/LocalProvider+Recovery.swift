@@ -63,12 +63,7 @@ extension LocalProvider {
         let version = try await data.host.installedVersion(for: data.version)
         let snapshot = try await data.host.extract(data.identity, in: data.entry, version: version)
         guard bump > 0 else { return (snapshot, nil, version) }
-        // Agents of all versions can increase the revision of a snapshot that is sent to them.
-        let uid = cluster.metadata.uid
-        let digest = try await send(stagedOf: uid, size: snapshot.size, from: data.host, to: data.host)
-        let file = SnapshotSource.SentFile(
-            name: "the data of \(member.name)", sha256: digest, etcdVersion: version, revisionBump: bump)
-        return (snapshot, try await data.host.stage(.sent(file), for: uid) { _, _ in }.bumped, version)
+        return (snapshot, try await raiseStaged(of: cluster, by: bump, etcdVersion: version, on: data.host), version)
     }
 
     /// Stops the members on all machines that answer.

@@ -99,9 +99,11 @@ extension LocalProvider {
     }
 
     /// Raises the revision of the snapshot of a member, which only one machine has.
-    func raiseStaged(of cluster: EtcdCluster, by bump: Int64, etcdVersion: String) async throws -> SnapshotFigures {
+    func raiseStaged(of cluster: EtcdCluster, by bump: Int64, etcdVersion: String, on holder: (any MemberHost)? = nil)
+        async throws -> SnapshotFigures
+    {
         let uid = cluster.metadata.uid
-        for host in try placed(cluster).map(\.host) + [home] {
+        for host in try holder.map({ [$0] }) ?? placed(cluster).map(\.host) + [home] {
             guard let size = try await stagedSize(of: uid, on: host), size > 0 else { continue }
             let file = SnapshotSource.SentFile(
                 name: "the snapshot", sha256: try await send(stagedOf: uid, size: size, from: host, to: host),
@@ -114,7 +116,7 @@ extension LocalProvider {
     }
 
     /// Sends the staged snapshot of one machine to a machine, as a client sends a file; returns its SHA-256.
-    func send(
+    private func send(
         stagedOf uid: String, size: Int64, from origin: any MemberHost, to host: any MemberHost
     ) async throws -> String {
         var (position, digest): (Int64, SHA256) = (0, SHA256())

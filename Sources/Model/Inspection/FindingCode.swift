@@ -33,6 +33,8 @@ public struct FindingCode: OpenName {
 
     /// A planned member is no longer in the member list of the cluster.
     public static let memberRemoved: FindingCode = "MemberRemoved"
+    /// A Local cluster has voting members that the controller does not run.
+    public static let unplannedMembers: FindingCode = "UnplannedMembers"
 
     // MARK: Health of the cluster
 

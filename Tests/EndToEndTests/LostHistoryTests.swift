@@ -1,0 +1,80 @@
+import Glibc
+import Model
+import TestSupport
+import Testing
+
+/// Clusters of one member whose files are damaged or gone.
+@Suite(.timeLimit(.minutes(5)))
+struct LostHistoryTests {
+    @Test(
+        "An imported member that starts empty is critical, and the former backup stays the latest until it is accepted")
+    func emptyStart() async throws {
+        try await withRealEtcd { etcd in
+            try await ControllerFixture.run { fixture, _ in try await Self.loseData(of: etcd, fixture) }
+        }
+    }
+
+    private static func loseData(of etcd: RealEtcd, _ fixture: ControllerFixture) async throws {
+        @discardableResult
+        func wait(_ what: String, _ isMet: (EtcdCluster) async throws -> Bool) async throws -> EtcdCluster {
+            try await eventually(what, timeout: .seconds(60)) { () -> EtcdCluster? in
+                guard let cluster = try await fixture.record(EtcdCluster.self, "cp") else { return nil }
+                return try await isMet(cluster) ? cluster : nil
+            }
+        }
+        try await SteadyWriter.fill(etcd.endpoints[0], (0..<20).map { "key/\($0)" })
+        try await fixture.apply(
+            """
+            apiVersion: lodestone.dev/v1alpha1
+            kind: EtcdCluster
+            metadata: {name: cp}
+            spec: {provider: Imported, endpoints: ["\(etcd.endpoints[0])"], backup: {interval: 1h, retention: {keepLast: 1}}}
+            """)
+        let former = try await wait("a backup exists") { $0.status.backup?.revision == 21 }
+        try await etcd.kill(0)
+        try #require(rename(etcd.members[0].dataDirectory, "\(etcd.scratchDirectory)/gone") == 0)
+        try await etcd.restart(0)
+
+        try await fixture.succeed("backup", "cp", "--name", "empty")
+        #expect(
+            try await fixture.record(EtcdBackup.self, "empty")?.status.incarnation.hasSuffix("-unaccepted") ?? false)
+        try await eventually("the report is critical", timeout: .seconds(60)) {
+            try await fixture.succeed("report", "-o", "json").contains("RevisionWentBack")
+        }
+        let lost = try await wait("the cluster is degraded") { $0.status.phase == .degraded }
+        #expect(lost.status.backup?.lastBackup == former.status.backup?.lastBackup)
+        try await fixture.succeed("restore", "back", "--source-cluster", "cp", "--latest", "--size", "1")
+        #expect(try await fixture.record(EtcdCluster.self, "back")?.status.restore?.keys == 20)
+
+        #expect(try await fixture.lodestone("accept", "cp", "--lost-revision", "20").status == 1)
+        try await fixture.succeed("accept", "cp", "--lost-revision", "21")
+        try await wait("the present data is the latest") {
+            $0.status.phase == .running && $0.status.backup?.revision == 1
+        }
+    }
+
+    @Test("The first recover uses the database of a member whose log is damaged, and increases its revision")
+    func damagedLog() async throws {
+        try await ControllerFixture.run { fixture, _ in
+            try await fixture.apply(ControllerFixture.manifest("orders", size: 1))
+            let cluster = try await fixture.waitForCluster("orders")
+            let member = try #require(cluster.status.members.first)
+            try await SteadyWriter.fill(member.endpoint, (0..<50).map { "key/\($0)" })
+            // A snapshot makes etcd write its database.
+            try await fixture.succeed("backup", "orders")
+            let pid = pid_t(try #require(member.pid))
+            kill(pid, SIGSTOP)
+            let home = "\(fixture.data)/members/default/orders/\(cluster.status.incarnation)/orders-0"
+            let log = open("\(home)/data/member/wal/0000000000000000-0000000000000000.wal", O_WRONLY)
+            defer { close(log) }
+            try #require(pwrite(log, [UInt8](repeating: 0x55, count: 200), 200, 2000) == 200)
+            kill(pid, SIGKILL)
+
+            let output = try await fixture.succeed("recover", "orders", "--yes")
+            #expect(output.contains("write-ahead log is damaged") && output.contains("unknown"), "\(output)")
+            let restore = try await fixture.waitForCluster("orders").status.restore
+            #expect(restore?.backup == "orders-0" && restore?.keys == 50)
+            #expect(restore?.revision == 51 + RevisionRaise.usual && restore?.compactRevision ?? 0 > 51)
+        }
+    }
+}
