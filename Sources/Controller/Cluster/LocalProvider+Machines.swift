@@ -84,13 +84,6 @@ extension LocalProvider {
         (try? await home.installedVersions()) ?? []
     }
 
-    /// The etcd versions that are installed on any machine, the oldest first.
-    func versionsOfFleet() async -> [String] {
-        let others = hosts.machines(at: .now).filter { !$0.isOwn }.flatMap(\.versions)
-        return Set(await installedVersions() + others).compactMap { text in EtcdVersion(text).map { ($0, text) } }
-            .sorted { $0.0 < $1.0 }.map(\.1)
-    }
-
     /// The homes of all members on a machine, whichever cluster they belong to; nil if it does not answer.
     func homes(on machine: String) async throws -> [MemberHome]? { try await reach(machine) { try await $0.homes() } }
 

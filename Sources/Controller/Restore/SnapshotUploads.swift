@@ -14,7 +14,7 @@ public struct SnapshotUploads: Sendable {
     }
 
     /// The etcd versions for new clusters that are installed on this machine.
-    public func installedVersions() async -> [String] { await services.local.versionsOfFleet() }
+    public func installedVersions() async -> [String] { await InstalledEtcd(services).versionsOfFleet() }
 
     /// Stores the bytes of a snapshot that begin at `offset`.
     public func take(

@@ -1,27 +1,38 @@
 import Model
 import Nodes
+import Store
 
 /// The etcd binaries with which the members of a cluster can run: those on their machines.
 public struct InstalledEtcd: Sendable {
-    private let local: LocalProvider
-    /// How long the first member with a new version is watched.
-    let watch: Duration
+    private let services: @Sendable () -> ControllerServices
 
-    /// The binaries that the controller's services use.
-    public init(_ services: ControllerServices) {
-        (local, watch) = (services.local, services.upgradeWatch)
-    }
+    /// The binaries that the controller's services use; the services change with the leadership.
+    public init(_ services: @autoclosure @escaping @Sendable () -> ControllerServices) { self.services = services }
+
+    /// How long the first member with a new version is watched.
+    var watch: Duration { services().upgradeWatch }
+    private var local: LocalProvider { services().local }
 
     /// The versions on each machine of a cluster.
     func versions(for cluster: EtcdCluster) async -> MachineVersions {
         var installed: [String: [String]] = [:]
-        let machines = local.hosts.machines(at: .now)
-        for name in Set(cluster.plannedMembers.map(\.machine)) {
-            installed[name] =
-                name == local.hosts.own.name
-                ? await local.installedVersions() : machines.first { $0.name == name }?.versions
-        }
+        for name in Set(cluster.plannedMembers.map(\.machine)) { installed[name] = await versions(on: name) }
         return MachineVersions(byMachine: installed)
+    }
+
+    /// The versions that are installed on any machine, the oldest first.
+    func versionsOfFleet() async -> [String] {
+        let hosts = (try? await services().store.list(EtcdHost.self)) ?? []
+        let all = Set(await local.installedVersions() + hosts.flatMap(\.status.etcdVersions))
+        return all.compactMap { text in EtcdVersion(text).map { ($0, text) } }.sorted { $0.0 < $1.0 }.map(\.1)
+    }
+
+    private func versions(on machine: String) async -> [String] {
+        guard machine != local.hosts.own.name else { return await local.installedVersions() }
+        if let known = local.hosts.machines(at: .now).first(where: { $0.name == machine }) { return known.versions }
+        // A controller that does not lead has only the records of the machines.
+        let hosts = (try? await services().store.list(EtcdHost.self)) ?? []
+        return hosts.first { $0.metadata.name == machine }?.status.etcdVersions ?? []
     }
 
     /// Why a version rejects the flags of a cluster; nil if it accepts them, or if no machine of the cluster answers.
