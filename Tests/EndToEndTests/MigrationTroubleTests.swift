@@ -185,7 +185,6 @@ struct MigrationTroubleTests {
             try await fixture.waitForCluster("taken")
             try await fixture.succeed("migrate", "orders", "taken", "--wait=false")
             try await expect("DestinationNotNew", "orders-to-taken", fixture)
-            // The remedy of the message.
             try await fixture.succeed("delete", "ec", "taken", "--unprotect")
             try await isReady("orders-to-taken", fixture)
             try await fixture.succeed("migrate", "cancel", "orders-to-taken")

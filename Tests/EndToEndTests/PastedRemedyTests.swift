@@ -77,15 +77,25 @@ struct PastedRemedyTests {
             try await fixture.succeed("migrate", "orders", "next")
             try await fixture.succeed("delete", "em", "orders-to-next")
             try await fixture.waitForCluster("next", .failed)
-            try await fixture.succeed("migrate", "orders", "next", "--wait=false")
-            let removal = try await eventually("the migration names a remedy", timeout: .seconds(60)) {
-                let message = try await fixture.record(EtcdMigration.self, "orders-to-next")?.status.message
-                return Remedy(stored: message ?? "").commands.first
-            }
-            try await Self.run(removal.arguments, fixture)
+            try await Self.run(try await Self.remedyForAnotherMigration(fixture).arguments, fixture)
             try await eventually("the migration is ready", timeout: .seconds(90)) {
                 try await fixture.record(EtcdMigration.self, "orders-to-next")?.status.phase == .ready
             }
+
+            // After a cut-over, the destination has the newest data and must stay.
+            try await fixture.succeed("migrate", "approve", "orders-to-next")
+            try await fixture.succeed("delete", "em", "orders-to-next")
+            #expect(try await Self.remedyForAnotherMigration(fixture) == "lodestone delete em orders-to-next")
+        }
+    }
+
+    /// Creates the migration again, and returns the command that its refusal names.
+    private static func remedyForAnotherMigration(_ fixture: ControllerFixture) async throws -> ShellCommand {
+        try await fixture.succeed("migrate", "orders", "next", "--wait=false")
+        return try await eventually("the migration refuses its destination", timeout: .seconds(60)) {
+            let status = try await fixture.record(EtcdMigration.self, "orders-to-next")?.status
+            guard let status, status.conditions[.ready]?.reason == "DestinationNotNew" else { return nil }
+            return Remedy(stored: status.message).commands.first
         }
     }
 

@@ -32,8 +32,8 @@ extension RecordAdmission {
         case EtcdMigration.kind:
             let method = new[path: "spec", "method"]?.string.flatMap(MigrationMethod.init(rawValue:)) ?? .exact
             let source = [("spec.sourceRef", EtcdCluster.kind)]
-            // The other methods create their destination.
-            return method.restoresDestination ? source : source + [("spec.destinationRef", EtcdCluster.kind)]
+            let isCreated = method.restoresDestination || method == .copy && new[path: "spec", "destination"] != nil
+            return isCreated ? source : source + [("spec.destinationRef", EtcdCluster.kind)]
         default: return []
         }
     }

@@ -148,7 +148,6 @@ struct MigrationPreflight {
 
     private func requireNew(_ record: EtcdCluster) throws(MigrationFailure) {
         let name = record.metadata.name
-        let removal = record.metadata.command("delete ec \(name) --unprotect")
         guard record.metadata.deletionTimestamp == nil else {
             throw refusal(
                 "DestinationNotNew", "EtcdCluster \"\(name)\" is being deleted; the migration waits until it is gone")
@@ -157,14 +156,23 @@ struct MigrationPreflight {
             throw refusal(
                 "DestinationNotNew",
                 "EtcdCluster \"\(name)\" already exists and does not belong to this migration; method "
-                    + "\(migration.spec.method.rawValue) needs a new cluster: delete this one, or create a migration "
-                    + "to another name, or one with method Copy")
+                    + "\(migration.spec.method.rawValue) needs a new cluster: create a migration to another name, or "
+                    + "one with method Copy")
         }
-        guard ![.succeeded, .failed].contains(record.status.restore?.phase ?? .pending) else {
+        switch record.status.restore?.phase {
+        case .succeeded:
             throw refusal(
                 "DestinationNotNew",
-                "EtcdCluster \"\(name)\" was already filled by a migration of this name; create a migration to "
-                    + "another name, or, if no client uses the cluster, run \(removal): this migration then continues")
+                "a migration of this name has already moved the data, and EtcdCluster \"\(name)\" may have newer writes "
+                    + "than the source; keep it, and run "
+                    + "\(migration.metadata.command("delete em \(migration.metadata.name)")). To move the data again, "
+                    + "create a migration to another name")
+        case .failed:
+            throw refusal(
+                "DestinationNotNew",
+                "EtcdCluster \"\(name)\" is left from an earlier migration of this name that did not complete; "
+                    + "run \(record.metadata.command("delete ec \(name) --unprotect")), and this migration continues")
+        default: break
         }
     }
 
