@@ -24,7 +24,8 @@ package enum Symptoms {
         .hashesDiffer: [.revisionsDiffer, .revisionOutOfBracket],
         .revisionsDiffer: [.revisionOutOfBracket],
         .backupFailing: [.backupFailed, .backupOverdue],
-        .backupFailed: [.backupOverdue],
+        .backupFailed: [.backupOverdue, .noBackup],
+        .backupLost: [.noBackup],
     ]
 
     /// The findings that no other finding explains.

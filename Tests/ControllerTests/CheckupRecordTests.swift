@@ -54,6 +54,9 @@ struct CheckupRecordTests {
             try await ControllerParts.run(loops: ControllerLoops.Options()) { parts in
                 _ = try await parts.importCluster("a", at: etcd.endpoints)
                 let client = EtcdClient(engine: parts.services.engine, endpoint: try Endpoint(url: etcd.endpoints[0]))
+                try await eventually("the record knows its cluster") {
+                    try await !parts.store.get(EtcdCluster.self, named: "a", in: "default").status.clusterID.isEmpty
+                }
                 try await withThrowingTaskGroup(of: Void.self) { group in
                     group.addTask {
                         while !Task.isCancelled { _ = try await client.put("/registry/leases/default/a", "x") }
@@ -111,7 +114,7 @@ struct CheckupRecordTests {
                     if name == "one" { try await parts.backUp("a", as: "zero") }
                     _ = try await client.delete(.prefix(doomed))
                     try await parts.backUp("a", as: name)
-                    let found = try await parts.check("a")
+                    let found = try await parts.check("a").filter { $0.check != "version" }
                     #expect(found.map(\.code.rawValue) == codes, "\(found)")
                 }
             }

@@ -16,6 +16,8 @@ struct NotificationTests {
         cluster.spec.provider = .imported
         cluster.status.phase = .running
         cluster.status.observedTime = now
+        cluster.status.backup = ClusterBackupStatus()
+        cluster.status.backup?.lastSuccessTime = now
         change(&cluster)
         return cluster
     }

@@ -18,18 +18,19 @@ struct MemberFindingTests {
         try await withRealEtcd(members: 2, version: .v3_5_16) { etcd in
             var checkup = RealCheckup(etcd)
             let equal = await checkup.judge()
-            #expect(equal.outcome(of: "version") == [])
+            // etcd 3.5.16 has a grave defect, which is a finding of its own.
+            #expect(equal.outcome(of: "version") == ["VersionDefective"])
             try await etcd.restart(1, version: .v3_5_30)
             let mixed = await checkup.judge()
-            #expect(mixed.outcome(of: "version") == ["VersionsDiffer"])
+            #expect(mixed.outcome(of: "version") == ["VersionsDiffer", "VersionDefective"])
             #expect(mixed.findings.first { $0.check == "version" }?.members == ["m0"])
         }
     }
 
     @Test(
         "A version that can damage data after a crash is found, and a later one is not",
-        .enabled(if: RealEtcd.isAvailable(.v3_5) && RealEtcd.isAvailable(.v3_5_16), "an etcd is missing"),
-        arguments: [(.v3_5, ["VersionDefective"]), (.v3_5_16, [])] as [(RealEtcd.Version, [String])])
+        .enabled(if: RealEtcd.isAvailable(.v3_5) && RealEtcd.isAvailable(.v3_5_30), "an etcd is missing"),
+        arguments: [(.v3_5, ["VersionDefective"]), (.v3_5_30, [])] as [(RealEtcd.Version, [String])])
     func defectiveVersion(version: RealEtcd.Version, expected: [String]) async throws {
         try await withRealEtcd(version: version) { etcd in
             var checkup = RealCheckup(etcd)

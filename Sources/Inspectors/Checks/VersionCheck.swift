@@ -17,6 +17,7 @@ extension FindingCode {
 struct VersionCheck: Check {
     let name = "version"
     let summary = "members with different versions, unsupported versions, and versions with a grave defect"
+    let isSteady: Bool = true
     let causedByWork: Set<FindingCode> = [.versionsDiffer]
 
     /// What makes a defect grave that is not critical.
@@ -38,7 +39,9 @@ struct VersionCheck: Check {
         // The newest version of a member can have a defect too, and no upgrade may lead to it.
         let fixed = ReleaseLine.of(newest).map { max($0.newest, newest) } ?? newest
         var findings: [Finding] = []
-        if versions.count > 1 {
+        // The controller's own upgrade is no finding.
+        let isExpected = evidence.pause(after: evidence.past.workTime) != nil && !evidence.isOpen(.versionsDiffer)
+        if versions.count > 1, !isExpected {
             let old = members.filter { $0.version != newest }.map(\.name)
             // The upgrade of an Imported cluster is not known here, and may take its time.
             let isLocal = evidence.cluster?.spec.provider == .local

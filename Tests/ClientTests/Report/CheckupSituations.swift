@@ -15,6 +15,7 @@ struct CheckupSituations {
         var hasGhost = false
         var voters = 3
         var isIdle = false
+        var hasMetrics = true
         var fileSystem = "nfs4"
     }
 
@@ -24,7 +25,7 @@ struct CheckupSituations {
         Trouble(values: ["proposals_pending": 50, "quota_backend": 1e9]),
         Trouble(values: ["open_fds": 900]), Trouble(version: "3.5.1"), Trouble(flags: ["--unsafe-no-fsync"]),
         Trouble(growth: 200 << 20), Trouble(size: 1800 << 20), Trouble(hasGhost: true), Trouble(voters: 4),
-        Trouble(isIdle: true, fileSystem: "tmpfs"),
+        Trouble(isIdle: true, fileSystem: "tmpfs"), Trouble(version: "3.4.23"), Trouble(hasMetrics: false),
     ]
 
     /// All findings about a cluster.
@@ -110,7 +111,7 @@ struct CheckupSituations {
             for (place, series) in CheckCatalogue.selection.series.enumerated() {
                 reading.add(value(of: series, Double(round), number, trouble), at: place)
             }
-            member.metrics = .answered(reading)
+            member.metrics = trouble.hasMetrics ? .answered(reading) : .failed(EvidenceFailure(.other, "it failed"))
             member.list = .answered(list)
             member.process = .answered(ProcessReport(arguments: ["etcd"] + trouble.flags))
             return member

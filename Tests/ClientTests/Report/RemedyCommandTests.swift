@@ -180,10 +180,16 @@ struct RemedyCommandTests {
                     maybe(HashAnswer(hash: UInt32.random(in: 1...2, using: &random), compactRevision: 1), &random)
                 })
         }
-        return ConsistencyObservation(
+        var observation = ConsistencyObservation(
             takenAt: ReportFixtures.now, members: members,
             membershipProblem: Int.random(in: 0..<6, using: &random) == 0 ? failure(&random) : nil,
             brackets: [bracket(), bracket()], rounds: [round(), round()], comparedAt: ReportFixtures.now)
+        let held = members.map { _ in
+            let number = Int64.random(in: 1...2, using: &random)
+            return maybe(Set<InventoryItem>([.lease(number), .user("user-\(number)")]), &random)
+        }
+        observation.inventories = Array(repeating: InventoryRound(held), count: InventoryRound.confirmations)
+        return observation
     }
 
     // MARK: Records
@@ -194,6 +200,7 @@ struct RemedyCommandTests {
         var clusters = phases.map { phase in ReportFixtures.cluster { $0.status.phase = phase } }
         clusters.append(ReportFixtures.cluster { $0.status.observedTime = ReportFixtures.ago(900) })
         clusters.append(ReportFixtures.cluster { $0.spec.paused = true })
+        clusters.append(ReportFixtures.cluster { ($0.spec.backup, $0.status.backup) = (nil, nil) })
         clusters.append(
             ReportFixtures.cluster {
                 $0.spec.hibernated = true

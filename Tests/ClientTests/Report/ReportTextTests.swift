@@ -64,7 +64,7 @@ struct ReportTextTests {
         #expect(
             text(F.report([cluster], [health, consistency])) == """
                 Lodestone status report  2027-01-15T08:00:00Z
-                1 cluster: 1 critical. 2 of 3 members serve. Findings: 1 critical, 2 warning.
+                1 cluster: 1 critical. 2 of 3 members serve. Findings: 1 critical, 2 warning, 1 info.
 
                 orders  Critical  Degraded, etcd 3.4.23, Local, revision 10234
                   MEMBER     ROLE       PHASE        VERSION   DB SIZE    IN USE   REVISION   LAG
@@ -81,6 +81,8 @@ struct ReportTextTests {
                               Remedy: Run `lodestone describe ec orders` to see the members, conditions and events.
                     WARNING   InspectionStale: the health inspection should run every 10s but last ran 50s ago
                               Remedy: Run `lodestone wait --for ready`. If the controller is not ready, read its log.
+                    INFO      NoBackup, for 2h: the cluster has no backup, and none is scheduled; its data cannot be restored
+                              Remedy: Run `lodestone backup orders`. For regular backups, run `lodestone edit ec orders` and set spec.backup.
                 """)
     }
 

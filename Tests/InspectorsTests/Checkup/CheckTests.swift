@@ -141,8 +141,11 @@ struct CheckTests {
         Case("the version can damage data", "VersionDefective") { cluster in
             for index in 0..<3 { cluster.members[index].status.version = "3.5.1" }
         },
-        Case("an old version without grave defects") { cluster in
-            for index in 0..<3 { cluster.members[index].status.version = "3.4.23" }
+        Case("an older patch release without grave defects") { cluster in
+            for index in 0..<3 { cluster.members[index].status.version = "3.5.30" }
+        },
+        Case("the line gets no fixes", "VersionUnsupported") { cluster in
+            for index in 0..<3 { cluster.members[index].status.version = "3.4.45" }
         },
         Case("a flag endangers data", "FlagsDangerous") { cluster in
             cluster.members[0].arguments = ["etcd", "--unsafe-no-fsync"]
