@@ -11,7 +11,7 @@ struct MachineReachTests {
         return host
     }
 
-    @Test("Controllers try the agents only while the leader reaches none; without agents, the Imported clusters")
+    @Test("Controllers try the agents at once if the leader reaches none; without agents, the Imported clusters")
     func doubtful() {
         var cluster = EtcdCluster()
         (cluster.spec.provider, cluster.spec.endpoints) = (.imported, ["i"])
@@ -20,6 +20,7 @@ struct MachineReachTests {
         #expect(MachineReach.doubtful([own, silent, Self.host("b", .unknown)], [cluster]) == ["a", "b"])
         #expect(MachineReach.doubtful([own], [cluster]) == ["i"])
         cluster.status.conditions = own.status.conditions
-        #expect(MachineReach.doubtful([own], [cluster]).isEmpty)
+        #expect(MachineReach.doubtful([own], [cluster], isThorough: true).isEmpty)
+        #expect(MachineReach.doubtful([own, Self.host("b", .true)], [], isThorough: true) == ["b"])
     }
 }

@@ -41,7 +41,8 @@ struct HostDrainCommand: Command {
         guard let host = hosts.first(where: { $0.metadata.name == name }), host.spec.url.isEmpty, isLoopback(host),
             host.status.members > 0, !others.isEmpty, !others.contains(where: isLoopback)
         else { return nil }
-        return "etcdhost/\(name) was not drained: its members listen on \(host.status.address), which members on other "
+        return
+            "etcdhost/\(name) cannot be drained: its members listen on \(host.status.address), which members on other "
             + "machines cannot reach. Add \"--member-address ADDRESS\" to /etc/lodestone/controller.env, with an address "
             + "that they reach, run \"sudo systemctl restart lodestone\", and then this command again"
     }
@@ -56,7 +57,7 @@ struct HostDrainCommand: Command {
         }
         // A user may have the right to one machine only; the controller then holds the moves that are impossible.
         let hosts = (try? await client.list(RecordQuery(EtcdHost.kind, namespace: nil)).items) ?? []
-        if !isDryRun, let objection = Self.objection(toDraining: host, among: try hosts.map(EtcdHost.init(answer:))) {
+        if let objection = Self.objection(toDraining: host, among: try hosts.map(EtcdHost.init(answer:))) {
             throw CommandFailure(objection)
         }
         let record = try await client.change(query, dryRun: isDryRun) { (host: inout EtcdHost) in

@@ -4,8 +4,8 @@ public import Transport
 
 /// Finds out whether a controller, leading or not, can connect to the machines.
 ///
-/// All controllers try the same addresses in the same way, so their results can be compared. They try only while the
-/// records show that the leader reaches none of them.
+/// All controllers try the same addresses in the same way, so their results can be compared. Imported clusters are
+/// tried only while the leader reaches none of them, because their members log connections without a request.
 public struct MachineReach: Sendable {
     /// How many records are read; a controller that reaches none of them is cut off.
     private static let sample: Int = 64
@@ -20,8 +20,10 @@ public struct MachineReach: Sendable {
     }
 
     /// Why this controller reaches no machine; nil if it reaches one, or if there is none.
-    public func problem() async -> String? {
-        let urls = Self.doubtful(await first(EtcdHost.self), await first(EtcdCluster.self))
+    ///
+    /// With `isThorough`, agents are tried also while the leader reaches them.
+    public func problem(isThorough: Bool) async -> String? {
+        let urls = Self.doubtful(await first(EtcdHost.self), await first(EtcdCluster.self), isThorough: isThorough)
         let endpoints = urls.compactMap { try? Endpoint(url: $0) }
         guard let example = endpoints.first else { return nil }
         return await withTaskGroup(of: Bool.self) { group in
@@ -34,8 +36,9 @@ public struct MachineReach: Sendable {
     }
 
     /// The URLs of the agents if the leader reaches none; in a fleet without agents, those of Imported clusters.
-    static func doubtful(_ hosts: [EtcdHost], _ clusters: [EtcdCluster]) -> [String] {
+    static func doubtful(_ hosts: [EtcdHost], _ clusters: [EtcdCluster], isThorough: Bool = false) -> [String] {
         let agents = hosts.filter { !$0.spec.url.isEmpty }.map { ([$0.spec.url], $0.status.conditions) }
+        if isThorough, !agents.isEmpty { return agents.flatMap(\.0) }
         let imported = clusters.filter { $0.spec.provider == .imported }.map {
             (Array($0.spec.endpoints.prefix(3)), $0.status.conditions)
         }

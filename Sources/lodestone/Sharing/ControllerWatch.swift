@@ -56,8 +56,10 @@ final class ControllerWatch: Sendable {
             group.addTask { await Self.repeating { _ in await self.basis.directories.read() } }
             group.addTask {
                 let reach = MachineReach(store: self.basis.store, engine: self.basis.engine)
-                await Self.repeating { _ in
-                    let problem = await reach.problem()
+                await Self.repeating { round in
+                    // A follower that is cut off is no reserve, however well the leader works.
+                    let isThorough = round.isMultiple(of: 12) || self.state.withLock(\.unreached) != nil
+                    let problem = await reach.problem(isThorough: isThorough)
                     self.state.withLock { $0.unreached = problem }
                 }
             }
