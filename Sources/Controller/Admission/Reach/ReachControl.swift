@@ -77,7 +77,10 @@ public final class ReachControl: Sendable {
             case .address, .clusterID: needsClusters = true
             case .directory, .flag: needsPrecedents = true
             case .deletedCluster(let uid):
-                reach.homes[subject] = await local.deletedClusters().first { $0.uid == uid }?.namespace
+                let deleted = await local.deletedClusters().first { $0.uid == uid }
+                reach.homes[subject] = deleted?.namespace
+                guard let deleted, deleted.namespace == namespace else { continue }
+                for own in Self.reusable(in: deleted.record) { reach.homes[own] = namespace }
             case .owner(let name, let owner, let uid):
                 guard let kind = RegisteredKind.named(name)?.kind else { continue }
                 let found = try? await store.get(
@@ -92,17 +95,18 @@ public final class ReachControl: Sendable {
 
     /// The directories and flags that records of a namespace have already, so that their copies may have them too.
     private func precedents(in namespace: String) async throws(StoreError) -> [Claim.Subject] {
-        let clusters = try await store.list(EtcdCluster.self, in: namespace).flatMap {
-            ReachFields.claims(in: $0.document, of: EtcdCluster.kind).map(\.subject)
-        }
+        let clusters = try await store.list(EtcdCluster.self, in: namespace)
         let backups = try await store.list(EtcdBackup.self, in: namespace).compactMap { $0.status.storage?.path }
-        return backups.map { .directory($0) }
-            + clusters.filter { subject in
-                switch subject {
-                case .directory, .flag: true
-                default: false
-                }
+        return backups.map { .directory($0) } + clusters.flatMap { Self.reusable(in: $0.document) }
+    }
+
+    private static func reusable(in cluster: Value) -> [Claim.Subject] {
+        ReachFields.claims(in: cluster, of: EtcdCluster.kind).map(\.subject).filter { subject in
+            switch subject {
+            case .directory, .flag: true
+            default: false
             }
+        }
     }
 
     private func readClusters() async throws(StoreError) -> ManagedClusters {
