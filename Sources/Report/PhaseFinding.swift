@@ -40,12 +40,12 @@ struct PhaseFinding {
     private func lostQuorum(_ said: String) -> Finding {
         let voters = cluster.status.members.filter(\.isVoter)
         // A member that hangs is unhealthy like one that waits for the others; only its finding shows the difference.
-        let silent = Set(found.filter { $0.code == .memberSilent }.flatMap(\.members))
+        let silent = Set(found.filter { $0.code == .memberSilent || $0.code == .memberUnreachable }.flatMap(\.members))
         let down = voters.filter { ![.running, .unhealthy].contains($0.phase) || silent.contains($0.name) }.map(\.name)
         let names = down.isEmpty ? voters.map(\.name) : down
         var message = said.contains("quorum") ? said : "no quorum, so the cluster rejects all writes: \(said)"
         if !names.isEmpty {
-            message += "; \(down.isEmpty ? "cut off from each other" : "down"): \(names.joined(separator: ", "))"
+            message += "; \(down.isEmpty ? "not serving" : "no answer from"): \(names.joined(separator: ", "))"
         }
         var remedy: Remedy =
             found.first { $0.code == .quorumLost }?.remedySteps ?? "Do not remove members or data. \(describe)"

@@ -122,7 +122,7 @@ struct MessageTruthTests {
         let records = FleetRecords(clusters: [cluster], inspections: [Self.checkup(findings, at: 50)])
         let finding = try #require(FleetProblems(records, at: Desk.start + .seconds(50)).problems.first).finding
         #expect(finding.since == Desk.start + .seconds(40))
-        #expect(finding.message == "the cluster has no quorum; down: m1, m2")
+        #expect(finding.message == "the cluster has no quorum; no answer from: m1, m2")
         #expect(finding.remedy == "Start etcd on m1 and m2.")
     }
 

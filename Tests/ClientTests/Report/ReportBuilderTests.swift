@@ -206,7 +206,7 @@ struct ReportBuilderTests {
         #expect(lost.findings.map(\.cause) == [nil] + Array(repeating: .clusterQuorumLost, count: 3))
         #expect(
             lost.findings[0].finding.message
-                == "no quorum, so the cluster rejects all writes: the cluster is QuorumLost")
+                == "no quorum, so the cluster rejects all writes: the cluster is QuorumLost; no answer from: orders-0")
     }
 
     @Test("A slow disk explains slow probes")

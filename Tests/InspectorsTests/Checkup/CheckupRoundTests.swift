@@ -243,10 +243,10 @@ struct CheckupRoundTests {
         var cluster = SimulatedCluster()
         cluster.record = EtcdCluster()
         cluster.record?.spec.provider = .local
-        (cluster.members[1].status.dbSize, cluster.members[1].status.dbSizeInUse) = (1200 << 20, 200 << 20)
+        (cluster.members[1].status.dbSize, cluster.members[1].status.dbSizeInUse) = (1600 << 20, 200 << 20)
         cluster.inspect(isRequested: true)
         #expect(
-            cluster.findings.map(\.check) == ["fragmentation"] && !cluster.findings.contains(where: \.isUnconfirmed))
+            cluster.codes == ["DatabaseHollow"] && !cluster.findings.contains(where: \.isUnconfirmed))
         cluster.pass()
         var action = ClusterAction()
         action.startTime = cluster.time

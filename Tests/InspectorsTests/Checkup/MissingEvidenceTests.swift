@@ -55,7 +55,8 @@ struct MissingEvidenceTests {
     func silentMember() {
         let before = Self.judge(Self.evidence([90, 90, 5])).findings
         #expect(before.map(\.code) == [.certificateExpires])
-        #expect(Self.judge(Self.evidence([90, 90, nil]), earlier: before).findings == before)
+        let kept = Self.judge(Self.evidence([90, 90, nil]), earlier: before).findings
+        #expect(kept.map(\.message) == before.map(\.message) && kept.map(\.isUnconfirmed) == [true])
         #expect(Self.judge(Self.evidence([90, 90, 90]), earlier: before).findings.isEmpty)
     }
 
