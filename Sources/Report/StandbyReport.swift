@@ -12,6 +12,10 @@ enum StandbyReport {
         var report = base
         report.phase = .standby
         report.inspections.removeAll { $0.time == nil }
+        // The members are not inspected; only their processes are counted.
+        if report.readyMembers == report.votingMembers {
+            for index in report.members.indices { report.members[index].status.phase = .running }
+        }
         let migration = migrations.first {
             $0.metadata.namespace == cluster.metadata.namespace
                 && $0.metadata.name == cluster.spec.restore?.migrationRef?.name

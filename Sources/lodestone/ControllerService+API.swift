@@ -39,6 +39,11 @@ extension ControllerService {
             if let refusal = await current.refusal(of: basis.election) { return .failed(refusal) }
             return await current.uploads.take(piece.bytes, at: piece.offset, for: piece.name, in: piece.namespace)
         }
+        if let election = basis.election {
+            let spools = MigrationSpools(in: basis.spoolDirectory)
+            // A leader is writing its changes, and only a leader asks.
+            options.recordedChanges = RecordedChanges { election.isLeading ? [] : try await spools.piece($0) }
+        }
         options.logs = MemberLogs { await current.logs.answer($0) }
         options.keys = ClusterKeys { query throws(KeyReadingError) in
             try await current.keys.page(query)

@@ -29,7 +29,11 @@ struct ControllerService {
         let hosts: RemoteHosts
         /// The election among several controllers; nil for a single one.
         let election: LeaderElection?
+        let formerLeaders: FormerLeaders?
         let directories: SharedDirectories = SharedDirectories()
+
+        /// The directory of the changes that migrations record.
+        var spoolDirectory: String { data + "/members/.migration" }
     }
 
     init(_ command: ControllerCommand, in session: Session, logger: Logger) {
@@ -95,9 +99,12 @@ struct ControllerService {
         let formerTerm = FormerTerm(in: data).value
         // Earlier versions wrote the term to a place that backups do not contain.
         if formerTerm > 0, access("\(data)/api/term", F_OK) != 0 { try? FormerTerm(in: data).store(formerTerm) }
+        let names = Set([command.listen.host, "127.0.0.1", "::1", "localhost"] + command.access.serverNames).sorted()
+        let credentials = try APICredentials(in: data, hosts: names)
         let basis = Basis(
             store: store, data: data, metrics: metrics, engine: engine, host: host,
-            hosts: RemoteHosts(engine: engine) { [election] in election?.term ?? formerTerm }, election: election)
+            hosts: RemoteHosts(engine: engine) { [election] in election?.term ?? formerTerm }, election: election,
+            formerLeaders: election.map { FormerLeaders(election: $0, credentials: credentials, engine: engine) })
         try await BackupPipeline.clearScratch(data + "/scratch")
         let services = try services(basis, store)
         let current = CurrentServices(services, keptFor: command.quarantineAge)
@@ -106,8 +113,6 @@ struct ControllerService {
         if let election { metrics.addCollector(Self.metrics(of: election, store)) }
         let audit = try await command.access.openAuditLog(data, metrics)
         let machines = await machines(basis.hosts, store)
-        let names = Set([command.listen.host, "127.0.0.1", "::1", "localhost"] + command.access.serverNames).sorted()
-        let credentials = try APICredentials(in: data, hosts: names)
         let watch = election.map { ControllerWatch($0, basis) }
         let server = try api(basis, current, watch, audit, machines, credentials)
         let parts: [any Component] =
@@ -115,7 +120,8 @@ struct ControllerService {
                 [
                     LeaderPart(
                         watch: $0, service: self, basis: basis, current: current, machines: machines,
-                        credentials: credentials, findings: server.findings)
+                        credentials: credentials, findings: server.findings),
+                    SpoolSweeper(services, quarantineAge: command.quarantineAge, logger: logger),
                 ]
             }
             ?? loops(services, metrics, server.findings) + [machines]
@@ -133,7 +139,8 @@ struct ControllerService {
                 defaultDirectory: try Self.directory(command.backupDirectory ?? data + "/backups"),
                 scratchDirectory: data + "/scratch", writer: "lodestone \(Version.current)", engine: basis.engine,
                 lentBuckets: command.buckets, directories: basis.directories),
-            spools: MigrationSpools(in: data + "/members/.migration"), backupsAtOnce: command.backupsAtOnce,
+            spools: MigrationSpools(in: basis.spoolDirectory) { await basis.formerLeaders?.all() ?? [] },
+            backupsAtOnce: command.backupsAtOnce,
             upgradeWatch: command.upgradeWatch, storeEndpoints: command.records.members.endpoints,
             events: EventRecorder(store: store, logger: logger, metrics: basis.metrics), wakeups: Wakeups(),
             logger: logger)

@@ -61,6 +61,8 @@ extension Route {
         case .keys(let name, let namespace): .holders(of: KeyEndpoint.listing(name, in: namespace))
         case .value(let name, let namespace):
             .holders(of: KeyEndpoint.reading(name, in: namespace, isRevealed: request.isOn("reveal")))
+        // They contain the values of a cluster of any namespace.
+        case .recordedChanges: .holders(of: KeyEndpoint.reading("", in: "", isRevealed: true))
         case .records(let target): .holders(of: Self.action(of: request, target))
         }
     }

@@ -28,6 +28,8 @@ enum Route {
     case etcdVersions
     /// The deleted clusters whose data is still there (`/deleted-clusters?namespace=NAME`).
     case deletedClusters
+    /// The changes that this controller has recorded for a migration (`/recorded-changes`).
+    case recordedChanges
     /// Invitations for machines, and the requests of machines (`/host-invitations`, `/host-joinings`, `/host-records`).
     case hosts(HostAdmission.Topic)
     /// The versions of the core API group (`/api`).
@@ -78,6 +80,7 @@ enum Route {
         case ("version", nil): self = .version
         case ("etcd-versions", nil): self = .etcdVersions
         case ("deleted-clusters", nil): self = .deletedClusters
+        case ("recorded-changes", nil): self = .recordedChanges
         case ("host-invitations", nil): self = .hosts(.invitation)
         case ("host-joinings", nil): self = .hosts(.joining)
         case ("host-records", nil): self = .hosts(.record)

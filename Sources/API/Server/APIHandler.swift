@@ -24,6 +24,7 @@ package struct APIHandler: Sendable {
     private let etcdVersions: @Sendable () async -> [String]
     private let deletedClusters: @Sendable (String?) async -> [DeletedCluster]
     private let snapshots: SnapshotReceiver
+    private let recordedChanges: RecordedChanges
     private let logs: MemberLogs
     private let keys: ClusterKeys
     private let hosts: HostAdmission
@@ -50,6 +51,7 @@ package struct APIHandler: Sendable {
         etcdVersions = options.etcdVersions
         deletedClusters = options.deletedClusters
         snapshots = options.snapshots
+        recordedChanges = options.recordedChanges
         logs = options.logs
         keys = options.keys
         hosts = options.hosts
@@ -188,6 +190,7 @@ package struct APIHandler: Sendable {
             return try await answer(request, target, of: requester)
         case .snapshot(let name, let namespace):
             return try await snapshots.respond(request, name, in: namespace)
+        case .recordedChanges: return try await recordedChanges.respond(request)
         case .hosts(let topic): return try await hosts.respond(request, topic)
         case .controllers(let name): return try await controllers.respond(request, name)
         case .log(let name, let namespace):
@@ -218,7 +221,8 @@ package struct APIHandler: Sendable {
             guard request.method == "GET" || request.method == "HEAD" else { throw .methodNotAllowed }
         }
         switch route {
-        case .records, .review, .snapshot, .log, .keys, .value, .hosts, .controllers, .dashboard, .session,
+        case .records, .review, .snapshot, .recordedChanges, .log, .keys, .value, .hosts, .controllers, .dashboard,
+            .session,
             .sessionCode, .report:
             throw .methodNotAllowed
         case .liveness: return .text("ok")

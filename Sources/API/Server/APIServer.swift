@@ -37,6 +37,8 @@ public final class APIServer: Sendable {
         public var deletedClusters: @Sendable (String?) async -> [DeletedCluster] = { _ in [] }
         /// Receives the snapshots that clients send for new clusters.
         public var snapshots = SnapshotReceiver.nothing
+        /// Gives the leading controller the changes that this one has recorded for migrations.
+        public var recordedChanges: RecordedChanges = .nothing
         /// Reads the logs of members.
         public var logs = MemberLogs.nothing
         /// Reads the keys of clusters.

@@ -77,6 +77,7 @@ struct RouteTableTests {
         add("POST", "/host-joinings", everyone)
         add("POST", "/host-records", everyone)
         add("POST", "/host-invitations", admins)
+        add("POST", "/recorded-changes", admins)
         for method in ["GET", "HEAD"] {
             add(method, "/ui/", everyone)
             add(method, "/session", users)
