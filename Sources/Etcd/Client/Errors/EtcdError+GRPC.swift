@@ -93,6 +93,9 @@ extension EtcdError.Code {
         "root user does not have root role": .authPrecondition,
         "user name already exists": .authPrecondition,
         "user name not found": .authPrecondition,
+        // The Maintenance service passes on the texts of the auth store.
+        "user not found": .authPrecondition,
+        "revision in header is old": .unauthenticated,
         "role name already exists": .authPrecondition,
         "role name not found": .authPrecondition,
         "role name is empty": .invalidArgument,
