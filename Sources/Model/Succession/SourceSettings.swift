@@ -66,7 +66,8 @@ public struct SourceSettings: Sendable, Equatable {
             ("authorities", authorities.encoded),
         ]
         for (name, value) in parts where !value.isVacant { document[name] = value }
-        return document.isVacant ? nil : document
+        guard !document.isVacant else { return .none }
+        return document
     }
 
     /// Notes that the source accepts only connections with TLS.
