@@ -8,30 +8,46 @@ import Testing
 
 @Suite(.timeLimit(.minutes(3)))
 struct ControllerRosterTests {
-    @Test("A controller that may not lead waits; one that stops is missing until it is removed")
-    func life() async throws {
+    @Test("A controller takes part in an election only when it may lead")
+    func waiting() async throws {
         try await EtcdCase.withLog { log, _ in
             let election = LeaderElection(log, name: "a")
-            let roster = ControllerRoster(election)
-            let mayLead = Mutex(false)
+            let gate = Mutex((isOpen: false, questions: 0))
             let task = Task {
-                try await election.run(
-                    mayLead: { mayLead.withLock(\.self) }, lead: { _ in try await Task.sleep(for: .seconds(3600)) },
-                    lose: {}, warn: { _ in })
+                try await election.run {
+                    gate.withLock { gate in
+                        gate.questions += 1
+                        return gate.isOpen
+                    }
+                } lead: { _ in
+                    while !Task.isCancelled { try? await Task.sleep(for: .seconds(3600)) }
+                } lose: {
+                } warn: { _ in
+                }
             }
             defer { task.cancel() }
-            try await eventually { election.isRegistered }
+            try await eventually { gate.withLock(\.questions) > 3 }
+            #expect(try await election.controllers().leader == nil)
+            gate.withLock { $0.isOpen = true }
+            try await eventually { try await ControllerRoster(election).all().map(\.role) == [.leader] }
+            task.cancel()
+            _ = await task.result
+        }
+    }
+
+    @Test("A controller that stops is missing until it is removed")
+    func absence() async throws {
+        try await EtcdCase.withLog { log, _ in
+            let roster = ControllerRoster(LeaderElection(log, name: "b"))
+            let (client, key) = (log.endpoints.preferred, log.keys.controller(named: "a"))
+            try await client.put(PutRequest(key, Array(#"{"name": "a"}"#.utf8)))
             var state = try #require(try await roster.all().first)
             state.obstacle = .diskFull
             try await roster.store(state)
-            #expect(try await roster.all().map(\.obstacle) == [.diskFull])
-            #expect(try await roster.all().map(\.role) == [.follower])
+            #expect(try await roster.all() == [state] && state.role == .follower)
             #expect(try await !roster.remove("a"))
-            mayLead.withLock { $0 = true }
-            try await eventually { try await roster.all().map(\.role) == [.leader] }
 
-            task.cancel()
-            _ = await task.result
+            _ = try await client.delete(.key(key))
             #expect(try await roster.all().map(\.role) == [.missing])
             #expect(try await roster.remove("a"))
             // Another controller notes the absence too late.

@@ -5,8 +5,6 @@ import Transport
 ///
 /// The one that answered last is used. Another one is tried only if the request had no effect, or can be repeated.
 final class APIServers: Sendable {
-    /// How long a server may take to show whether it is ready.
-    private static let patience: Duration = .seconds(3)
     /// How long a server is waited for before the next one is asked too.
     private static let headStart: Duration = .seconds(1)
 
@@ -20,6 +18,7 @@ final class APIServers: Sendable {
 
     private let clients: [HTTPClient]
     private let prefix: String
+    private let patience: Duration
     /// The position of the server that is used now.
     private let index: Atomic<Int> = Atomic(0)
     /// Whether that server has answered its last request.
@@ -30,8 +29,9 @@ final class APIServers: Sendable {
     /// - Parameters:
     ///   - clients: The servers, starting with the preferred one; there must be at least one.
     ///   - prefix: The path of the servers' URLs.
-    init(_ clients: [HTTPClient], prefix: String = "") {
-        (self.clients, self.prefix) = (clients, prefix)
+    ///   - patience: How long a server may take to show whether it is ready.
+    init(_ clients: [HTTPClient], prefix: String = "", patience: Duration = .seconds(3)) {
+        (self.clients, self.prefix, self.patience) = (clients, prefix, patience)
     }
 
     /// The server that is used now.
@@ -113,7 +113,7 @@ final class APIServers: Sendable {
 
     /// Asks a server whether it is ready; the request has no credentials.
     private func probe(_ position: Int) async -> Probe {
-        let request = HTTPClientRequest(path: prefix + "/readyz", timeout: Self.patience)
+        let request = HTTPClientRequest(path: prefix + "/readyz", timeout: patience)
         guard let response = try? await clients[position].send(request) else { return .failed }
         return response.status >= 500 ? .notReady(position) : .ready(position)
     }

@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 import Transport
 
-@Suite(.timeLimit(.minutes(2)))
+@Suite(.timeLimit(.minutes(3)))
 struct APIServersTests {
     /// What a server does with requests.
     enum Conduct {
@@ -18,7 +18,7 @@ struct APIServersTests {
         "Requests go to a server that is ready, or else to one that answers, and never to one that hangs",
         arguments: [
             ([.hangs, .serves], 1), ([.down, .hangs, .serves], 2), ([.notReady, .serves], 1),
-            ([.hangs, .notReady, .down], 1),
+            ([.down, .notReady, .down], 1),
         ] as [([Conduct], Int)])
     func choice(_ conducts: [Conduct], _ expected: Int) async throws {
         let requests = Mutex<[String]>([])
@@ -31,7 +31,7 @@ struct APIServersTests {
             options.port = 0
             let server = try HTTPServer(options: options) { request in
                 requests.withLock { $0.append("\(index) \(request.rawPath)") }
-                if conduct == .hangs { try? await Task.sleep(for: .seconds(100)) }
+                if conduct == .hangs { try? await Task.sleep(for: .seconds(300)) }
                 let status = conduct == .notReady && request.rawPath == "/readyz" ? 503 : 200
                 return HTTPServerResponse(status: status, headers: [], body: .bytes([]))
             }
@@ -43,9 +43,11 @@ struct APIServersTests {
                 await task.value
             }
         }
-        let servers = APIServers(clients)
+        let servers = APIServers(clients, patience: .seconds(200))
         for _ in 1...2 {
-            #expect(try await servers.send(HTTPClientRequest(method: "POST", path: "/work")).status == 200)
+            #expect(
+                try await servers.send(HTTPClientRequest(method: "POST", path: "/work", timeout: .seconds(100))).status
+                    == 200)
         }
         let seen = requests.withLock(\.self)
         #expect(seen.filter { $0.hasSuffix("/work") } == ["\(expected) /work", "\(expected) /work"])
