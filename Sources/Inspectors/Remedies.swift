@@ -29,7 +29,8 @@ struct Remedies {
 
     /// Where the log of members is read.
     func readLog(of names: [String]) -> Remedy {
-        if isLocal, let logs = onMembers("logs", names) { return "Run \(logs) for the cause." }
+        let logs = names.compactMap { onMembers("logs", [$0]) }
+        if isLocal, !logs.isEmpty { return "Run \(Remedy(inOrder: logs)) for the cause." }
         return "Read the log of etcd on \(names.listed) for the cause."
     }
 

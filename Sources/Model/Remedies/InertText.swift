@@ -3,7 +3,7 @@ extension StringProtocol {
     ///
     /// Such text cannot start a command, a line or a control sequence of a terminal.
     public var inert: String {
-        guard unicodeScalars.contains(where: \.isActive) else { return String(self) }
+        guard !utf8.allSatisfy({ $0 >= 0x20 && $0 < 0x7F && $0 != UInt8(ascii: "`") }) else { return String(self) }
         return unicodeScalars.map { $0.isActive ? $0.byteEscapes : String($0) }.joined()
     }
 }

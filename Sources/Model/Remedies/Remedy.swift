@@ -45,15 +45,16 @@ public struct Remedy: Equatable, Sendable, ExpressibleByStringInterpolation, Cus
 
         /// Adds text in which commands stand between backticks.
         public mutating func appendLiteral(_ literal: String) {
-            for (index, piece) in literal.split(separator: "`", omittingEmptySubsequences: false).enumerated() {
+            let pieces = literal.utf8.split(separator: UInt8(ascii: "`"), omittingEmptySubsequences: false)
+            for (index, piece) in pieces.map({ String(Substring($0)) }).enumerated() {
                 if index > 0 { (done, open) = (remedy, open == nil ? ShellCommand.StringInterpolation() : nil) }
-                if open == nil { done.append(text: String(piece)) } else { open?.appendLiteral(String(piece)) }
+                if open == nil { done.append(text: piece) } else { open?.appendLiteral(piece) }
             }
         }
 
         /// Adds a value as text, or to the current argument of a command.
         public mutating func appendInterpolation(_ value: some CustomStringConvertible) {
-            if open == nil { done.append(text: value.description) } else { open?.appendInterpolation(value) }
+            if open == nil { done.append(text: value.description.inert) } else { open?.appendInterpolation(value) }
         }
 
         /// Adds a command, or its arguments to the current command.
@@ -91,7 +92,7 @@ public struct Remedy: Equatable, Sendable, ExpressibleByStringInterpolation, Cus
             if isClosed, let command = ShellCommand(line: piece) {
                 append(command: command.arguments)
             } else {
-                append(text: piece)
+                append(text: piece.inert)
             }
         }
     }
@@ -129,10 +130,11 @@ public struct Remedy: Equatable, Sendable, ExpressibleByStringInterpolation, Cus
         }
     }
 
+    /// Adds text that is inert already.
     private mutating func append(text: String) {
         guard !text.isEmpty else { return }
         if steps.last?.command.isEmpty != true { steps.append(Step()) }
-        steps[steps.count - 1].text += text.inert
+        steps[steps.count - 1].text += text
     }
 
     private mutating func append(command: [String]) {

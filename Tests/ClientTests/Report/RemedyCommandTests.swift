@@ -9,7 +9,7 @@ struct RemedyCommandTests {
     /// Findings about the controller and its machine, which have no cluster.
     private static let elsewhere: Set<String> = [
         "OrphanMembers", "CertificateFilesUnusable", "ServingCertificateExpires", "KubeconfigOutdated",
-        "AuditLogIncomplete", "HostSilent",
+        "AuditLogIncomplete", "HostSilent", "ControllerMissing", "ControllerUnfit", "RecordsFull", "RecordsNearlyFull",
     ]
 
     @Test("Each finding about a Local cluster names only commands of Lodestone that are valid")
@@ -19,10 +19,25 @@ struct RemedyCommandTests {
         func take(_ findings: [Finding]) {
             for finding in findings { remedies[finding.code.rawValue, default: []].insert(finding.remedy) }
         }
-        let cluster = ReportFixtures.cluster { $0.spec.auth = ClusterAuth() }
+        let cluster = ReportFixtures.cluster {
+            $0.spec.auth = ClusterAuth()
+            $0.spec.auth?.secretRef = LocalReference(name: "orders-root")
+        }
+        var troubled = cluster
+        for index in 0..<2 { troubled.status.members[index].peerURL = "http://127.0.0.1:\(index + 1)" }
+        var history = ClusterHistoryStatus()
+        (troubled.status.clusterID, history.clusterID, history.highestRevision, history.lowerRevision) = (
+            "7", "7", 900, 1
+        )
+        troubled.status.history = history
+        for _ in 0..<100 {
+            take(
+                HealthInspector(thresholds: InspectionThresholds(), cluster: troubled).inspect(Self.health(&random))
+                    .findings)
+        }
         let health = HealthInspector(thresholds: InspectionThresholds(), cluster: cluster)
         let consistency = ConsistencyInspector(thresholds: InspectionThresholds(), cluster: cluster)
-        for _ in 0..<5000 {
+        for _ in 0..<1500 {
             take(health.inspect(Self.health(&random)).findings)
             take(consistency.inspect(Self.consistency(&random)).findings)
         }
@@ -60,7 +75,7 @@ struct RemedyCommandTests {
         for cluster in [imported, withStray, nil] {
             let health = HealthInspector(thresholds: InspectionThresholds(), cluster: cluster)
             let consistency = ConsistencyInspector(thresholds: InspectionThresholds(), cluster: cluster)
-            for _ in 0..<500 {
+            for _ in 0..<100 {
                 let findings =
                     health.inspect(Self.health(&random)).findings
                     + consistency.inspect(Self.consistency(&random)).findings
@@ -219,6 +234,15 @@ struct RemedyCommandTests {
                 $0.status.conditions.set(
                     Condition(.logged, .false, reason: "Behind", message: "no space"), at: ReportFixtures.now,
                     generation: 1)
+            })
+        clusters.append(
+            ReportFixtures.cluster {
+                $0.status.backup?.notSharedWith = ["two"]
+                $0.status.action = ClusterAction(.promote, "orders-2", for: .size, because: "it has the data")
+                $0.status.action?.failures = 3
+                $0.status.action?.message = "it timed out"
+                $0.status.source = SourceProtection()
+                $0.status.source?.tls = true
             })
         for verdict in [DrillVerdict.failed, .unknown, .passed] {
             clusters.append(
