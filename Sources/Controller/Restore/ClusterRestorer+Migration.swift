@@ -60,7 +60,13 @@ extension ClusterRestorer {
             guard await services.restores.forget(cluster) else {
                 return .again(after: .milliseconds(200), because: "the jobs of another filling are stopping")
             }
-            try await applyQuota(to: &cluster)
+            if let members = StandbySettings.renewed(cluster),
+                try await !services.local.processes(of: cluster).values.contains(where: \.isUnknown)
+            {
+                try await services.local.stop(cluster)
+                cluster.status.members = members
+                return .again(after: .zero, because: "the new settings are stored before the members start")
+            }
             try await services.local.runFenced(cluster, restore.fence)
             restore.message = "following \(migration?.spec.sourceRef.name ?? "") at private addresses"
             show(restore, in: &cluster, "Following", restore.message, at: now)
@@ -107,16 +113,6 @@ extension ClusterRestorer {
     private func rest(_ cluster: EtcdCluster) async throws {
         let views = try await services.local.processes(of: cluster)
         if views.values.contains(where: { $0.pid != nil }) { try await services.local.stop(cluster) }
-    }
-
-    /// Stops members that follow with another quota than that of the spec, so that they start with it.
-    private func applyQuota(to cluster: inout EtcdCluster) async throws {
-        let quota = cluster.spec.storage.quota
-        guard cluster.plannedMembers.contains(where: { $0.settings?.quota != quota }),
-            try await !services.local.processes(of: cluster).values.contains(where: \.isUnknown)
-        else { return }
-        try await services.local.stop(cluster)
-        for index in cluster.status.members.indices { cluster.status.members[index].settings?.quota = quota }
     }
 
     /// Fetches the snapshot of the next filling, and only then gives up the present copy.

@@ -92,10 +92,7 @@ struct CertificateKeeper {
                 .compactMap { Timestamp(endOf: $0) }.min()
             if !news.isEmpty { services.events.normal(cluster, "Certificates", news.joined(separator: "; ")) }
         }
-        if try await secrets.put(cluster.clientSecret, texts) {
-            // The recording holds connections with the former addresses and certificates.
-            await services.logs.cancel(ChangeLogKeeper.job, for: cluster)
-        }
+        try await secrets.put(cluster.clientSecret, texts)
         if !objection.isEmpty, objection != status.message {
             services.events.warning(cluster, "CertificatesMissing", objection)
         }
