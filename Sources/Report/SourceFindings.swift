@@ -10,8 +10,10 @@ enum SourceFindings {
         let fields = shortfalls.map(\.field).joined(separator: ", ")
         let edit = cluster.metadata.command("edit ec \(cluster.metadata.name)")
         let accept: Remedy = "If the difference is intended, run \(edit) and add \(fields) to spec.restore.without."
+        // The members of a standby get neither TLS nor users while they follow.
+        let needsNewCopy = shortfalls.contains { ["tls", "auth"].contains($0.field) }
         let remedy: Remedy =
-            if let migration = cluster.spec.restore?.migrationRef, source.isFollowed {
+            if let migration = cluster.spec.restore?.migrationRef, source.isFollowed, needsNewCopy {
                 """
                 Run \(cluster.metadata.command("migrate cancel \(migration.name)")), and create the migration again \
                 with a new destination, which inherits the present settings.

@@ -84,6 +84,8 @@ struct ProtectedCopyTests {
             #expect(try await apply("").contains("spec.tls: orders requires TLS"))
             try await fixture.wait(for: EtcdCluster.self, "open", until: "knows its source") { $0.status.source != nil }
             #expect(try await fixture.succeed("report", "-o", "json").contains("WeakerThanSource"))
+            let copy = try await fixture.lodestone("migrate", "orders", "open", "--method", "Copy", "--dry-run")
+            #expect(copy.errors.contains("orders requires TLS, but open serves the copied keys without"), "\(copy)")
             #expect(try await !apply(", without: [tls]").contains("spec.tls"))
             #expect(try await !fixture.succeed("report", "-o", "json").contains("WeakerThanSource"))
         }

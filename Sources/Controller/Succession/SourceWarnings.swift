@@ -33,12 +33,17 @@ struct SourceWarnings {
         }
     }
 
-    /// A migration into an existing cluster changes none of its settings.
+    /// A migration that copies keys changes no setting of an existing destination.
     private func warnings(of migration: EtcdMigration) async throws -> [String] {
         guard !migration.spec.method.restoresDestination, !migration.status.phase.isOver,
-            let source = try await find(migration.spec.sourceRef.name, beside: migration.metadata),
-            let destination = try await find(migration.spec.destinationRef.name, beside: migration.metadata)
+            let source = try await find(migration.spec.sourceRef.name, beside: migration.metadata)
         else { return [] }
+        var created = EtcdCluster()
+        created.metadata = ObjectMeta(name: migration.spec.destinationRef.name, namespace: migration.metadata.namespace)
+        created.succeed(source, without: migration.spec.destination?.without ?? [])
+        // These methods copy no users, so a new destination has only those that the controller manages.
+        if created.spec.auth?.enabled == false { created.spec.auth = nil }
+        let destination = try await find(created.metadata.name, beside: migration.metadata) ?? created
         let (old, new) = (SourceSettings(of: source).spec, SourceSettings(of: destination).spec)
         let needs = [("TLS", old.tls != nil && new.tls == nil), ("a user", old.auth != nil && new.auth == nil)]
         return needs.filter(\.1).map {
