@@ -49,7 +49,7 @@ extension DashboardTests {
             try await Browser.run { browser in
                 let checks: [(Browser) async throws -> Void] = [
                     Self.checkRules, Self.checkPlace, Self.checkUsers, Self.checkFailures, Self.checkSteps,
-                    Self.checkWrites,
+                    Self.checkWrites, Self.checkRemedy,
                 ]
                 for check in checks {
                     try await browser.open("about:blank")
@@ -67,6 +67,17 @@ extension DashboardTests {
     private static func use(_ module: String, _ script: String, _ browser: Browser) async throws -> Value {
         try await browser.run(
             "return import(new URL('\(module)', document.baseURI).href).then(async (page) => { \(script) })")
+    }
+
+    /// Only the commands of a remedy's steps can be copied, whatever its texts contain.
+    private static func checkRemedy(_ browser: Browser) async throws {
+        let commands = try await use(
+            "parts.js",
+            """
+            const nodes = page.remedy([{ text: "Check `a`, run ", command: ["ls", "a b"], line: "ls 'a b'" }, { text: " `b`." }]);
+            return nodes.flat().filter((node) => node instanceof Node).map((node) => node.querySelector("code").textContent);
+            """, browser)
+        #expect(commands == ["ls 'a b'"])
     }
 
     private static func checkRules(_ browser: Browser) async throws {
