@@ -22,7 +22,7 @@ struct MemberFindingTests {
             #expect(equal.outcome(of: "version") == ["VersionDefective"])
             try await etcd.restart(1, version: .v3_5_30)
             let mixed = await checkup.judge()
-            #expect(mixed.outcome(of: "version") == ["VersionsDiffer", "VersionDefective"])
+            #expect(mixed.outcome(of: "version") == ["VersionDefective", "VersionsDiffer"])
             #expect(mixed.findings.first { $0.check == "version" }?.members == ["m0"])
         }
     }
