@@ -10,6 +10,8 @@ import Observers
 /// phases once more, from a snapshot of the standby itself. The former data is quarantined.
 struct FailoverRaise {
     private static let job: String = "failover-raise"
+    /// How long a member may take to stop: all of them stop, so a handover of the leadership would only delay clients.
+    private static let grace: Duration = .milliseconds(200)
 
     let services: ControllerServices
 
@@ -38,7 +40,7 @@ struct FailoverRaise {
             warn(cluster, "a machine of the cluster does not answer")
             return nil
         }
-        try await services.local.stop(cluster)
+        try await services.local.stop(cluster, grace: Self.grace)
         restore.fence = try await services.local.planFence(of: cluster)
         (restore.phase, restore.isOpen, restore.revisionBump, restore.failures) = (.fetching, false, amount, 0)
         restore.message = "raising the revision by \(amount), so that clients read everything again"
@@ -92,6 +94,7 @@ struct FailoverRaise {
                 client.endpoint, target.credentials, etcdVersion: version, subject: "the snapshot of \(newest.name)"),
             for: cluster)
         let raised = try await services.local.raiseStaged(of: cluster, by: bump, etcdVersion: version)
+        try await services.local.stop(cluster, grace: Self.grace)
         return RestoreResult(replayed: raised, seed: own.figures.map { ($0, version) }, revisionBump: bump)
     }
 }
