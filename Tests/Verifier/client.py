@@ -153,7 +153,7 @@ class Client:
             self.is_watching.set()
         for response in connection.stream("Watch/Watch", {1: message({1: b"\0", 2: b"\0", 3: self.watched + 1})}):
             if 5 in response:
-                self.watched = response[5][0] - 1
+                self.watched = response[5][0]
                 say("from", self.watched + 1)
             if 4 in response:
                 return connection.close()

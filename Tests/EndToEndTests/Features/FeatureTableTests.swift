@@ -23,7 +23,7 @@ struct FeatureTableTests {
     func violations() {
         for (lines, violation) in [
             ("write b 3;event b 3;read 3;lease 60;from 900;event c 900", nil),
-            ("write b 2", "a write got the revision 2 after 2"),
+            ("write a 2", "a write got the revision 2 after 2"),
             ("read 1", "a read got the revision 1 after 2"),
             ("event c 4", "the watch got the revision 4 after 2"),
             ("event a 2", "the watch got the revision 2 after 2"),
