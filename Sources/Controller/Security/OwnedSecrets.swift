@@ -27,10 +27,7 @@ struct OwnedSecrets {
     }
 
     /// Creates or replaces a Secret of the cluster.
-    ///
-    /// - Returns: Whether an existing Secret was changed.
-    @discardableResult
-    func put(_ name: String, _ texts: [String: String]) async throws -> Bool {
+    func put(_ name: String, _ texts: [String: String]) async throws {
         let existing = try await find(name)
         var secret = existing ?? Secret()
         secret.data = texts.mapValues { Base64.encode(Array($0.utf8)) }
@@ -39,11 +36,9 @@ struct OwnedSecrets {
             secret.metadata.ownerReferences = [OwnerReference(to: cluster)]
             secret.metadata.labels[ControllerServices.clusterLabel] = cluster.metadata.name
             try await store.create(secret)
-            return false
+            return
         }
-        guard secret != existing else { return false }
-        try await store.update(secret)
-        return true
+        if secret != existing { try await store.update(secret) }
     }
 
     /// Deletes a Secret of the cluster, if it exists.
