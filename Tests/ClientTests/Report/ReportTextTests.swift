@@ -78,7 +78,7 @@ struct ReportTextTests {
                     CRITICAL  MemberDiverged (orders-2), for 1m30s: orders-2 holds other data at revision 10230
                               Remedy: replace the member
                     WARNING   ClusterDegraded (orders-2): the cluster is Degraded
-                              Remedy: Run `lodestone describe ec orders` to see the members, conditions and events.
+                              Remedy: replace the member
                     WARNING   InspectionStale: the health inspection should run every 10s but last ran 50s ago
                               Remedy: Run `lodestone wait --for ready`. If the controller is not ready, read its log.
                     INFO      NoBackup, for 2h: the cluster has no backup, and none is scheduled; its data cannot be restored
