@@ -44,6 +44,7 @@ struct HistoryJudgeTests {
             (observation([110, 110, 900]), 110, nil), (observation([95], pending: 5), 100, nil),
             (observation([95], pending: 4), 100, 95), (observation([1], after: 0), 100, nil),
             (observation([1], cluster: 8), 100, nil), (observation([nil]), 100, nil),
+            (observation([95, 95, nil], after: 3), 100, nil), (observation([95, 95, 95], after: 3), 100, 95),
         ] as [(HealthObservation, Int64, Int64?)])
     func loss(seen: HealthObservation, highest: Int64, lower: Int64?) {
         let history = Self.cluster(after: seen).history
