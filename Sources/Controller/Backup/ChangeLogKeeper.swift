@@ -66,6 +66,10 @@ struct ChangeLogKeeper {
         }
         log.correctTimes(at: now)
         let base = backups.good.first { $0.status.storage == place }
+        if let gap = Self.gap(in: log, behind: base, accepted: cluster.history?.acceptedTime, at: now) {
+            log.begin(gapAt: gap)
+            log.message = "the revision went back; the log continues after the next backup"
+        }
         var hasProgress = false
         switch await services.logs.state(of: Self.job, for: cluster) {
         case .running(let progress):
@@ -90,6 +94,16 @@ struct ChangeLogKeeper {
             Self.condition(log, wanted, at: now), at: now, generation: cluster.metadata.generation)
         let isRecording = await services.logs.state(of: Self.job, for: cluster) != nil
         return Self.step(for: log, behind: base, isRecording: isRecording, hasProgress: hasProgress)
+    }
+
+    /// The start of the gap that an accepted loss leaves; nil if there is none, or if the log has it already.
+    ///
+    /// New writes may have passed the end of the log. Added to it, they would be restored on top of the former data.
+    static func gap(
+        in log: ChangeLogStatus, behind base: EtcdBackup?, accepted: Timestamp?, at now: Timestamp
+    ) -> Timestamp? {
+        guard let accepted, accepted <= now, let start = base?.status.startTime, start < accepted else { return nil }
+        return log.gapTime.map { $0 >= accepted } ?? false ? nil : accepted
     }
 
     /// What the log requires next.
