@@ -155,7 +155,11 @@ public enum FleetMetrics {
             perCluster(
                 "lodestone_backup_recoverable_to_timestamp_seconds", "The latest point in time that can be restored.",
                 clusters
-            ) { $0.status.backup?.recoverableTo.map { Double($0.secondsSinceEpoch) } },
+            ) { cluster in
+                // Backups that the next leader may not find promise no restore.
+                guard UnsharedBackups(of: cluster) == nil else { return nil }
+                return cluster.status.backup?.recoverableTo.map { Double($0.secondsSinceEpoch) }
+            },
             perCluster("lodestone_backup_failures", "Failed backups since the last good one.", clusters) {
                 $0.status.backup.map { Double($0.failures) }
             },

@@ -120,6 +120,21 @@ struct FleetMetricsTests {
         #expect(phase == "Deleting")
     }
 
+    @Test(
+        "Only backups that all controllers have promise a restore",
+        arguments: [([], 1), (["two"], 0)] as [([String], Int)])
+    func recoverable(notSharedWith: [String], series: Int) {
+        var cluster = EtcdCluster()
+        cluster.metadata = ObjectMeta(name: "orders")
+        var status = ClusterBackupStatus()
+        (status.lastSuccessTime, status.recoverableTo, status.notSharedWith) = (Self.now, Self.now, notSharedWith)
+        cluster.status.backup = status
+        let families = FleetMetrics.families(clusters: [cluster], inspections: [], at: Self.now)
+        func count(_ name: String) -> Int { families.first { $0.name == name }?.samples.count ?? 0 }
+        #expect(count("lodestone_backup_recoverable_to_timestamp_seconds") == series)
+        #expect(count("lodestone_backup_last_success_timestamp_seconds") == 1)
+    }
+
     @Test("Findings of the report have series too")
     func findings() {
         #expect(Self.series("code", of: "lodestone_finding", age: 600).contains("StatusStale"))
