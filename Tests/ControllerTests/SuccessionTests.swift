@@ -69,6 +69,18 @@ struct SuccessionTests {
         #expect((CopySource(manifest, record: record).settings.spec.tls != nil) == hasTLS)
     }
 
+    @Test("A new cluster of the same name without TLS does not hide the backup's authorities", arguments: [false, true])
+    func storedAuthorities(isNewEncrypted: Bool) {
+        var (stored, manifest, record) = (SourceSettings(), BackupManifest(), EtcdCluster())
+        stored.requireTLS()
+        (stored.authorities, stored.importedSecret) = (["former"], "certificates")
+        (manifest.settings, manifest.cluster.incarnation) = (stored.document, "old")
+        (record.spec.tls, record.status.incarnation) = (isNewEncrypted ? stored.spec.tls : nil, "new")
+        let settings = CopySource(manifest, record: record).settings
+        #expect(settings.authorities == (isNewEncrypted ? [] : ["former"]))
+        #expect(settings.importedSecret == (isNewEncrypted ? nil : "certificates"))
+    }
+
     @Test("The quota and the flags of an Imported cluster come from its backup")
     func importedQuota() {
         var (stored, manifest, record) = (SourceSettings(), BackupManifest(), EtcdCluster())

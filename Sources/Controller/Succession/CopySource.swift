@@ -68,6 +68,10 @@ extension CopySource {
         if manifest.member.endpoint.hasPrefix("https://") { stored.requireTLS() }
         var settings = record.map(SourceSettings.init(of:)) ?? stored
         if let record, record.status.incarnation != manifest.cluster.incarnation {
+            // The TLS of the backup is of no use to its clients without their authorities.
+            if settings.spec.tls == nil {
+                (settings.authorities, settings.importedSecret) = (stored.authorities, stored.importedSecret)
+            }
             Inheritance.fill(&settings.spec, from: stored.spec, without: [])
         } else if record?.spec.provider == .imported {
             // Only the members of an Imported cluster know them.
