@@ -69,7 +69,8 @@ struct SuccessionTests {
         #expect((CopySource(manifest, record: record).settings.spec.tls != nil) == hasTLS)
     }
 
-    @Test("A new cluster of the same name without TLS does not hide the backup's authorities", arguments: [false, true])
+    @Test(
+        "A new cluster of the same name without TLS does not hide the backup's authorities", arguments: [false, true])
     func storedAuthorities(isNewEncrypted: Bool) {
         var (stored, manifest, record) = (SourceSettings(), BackupManifest(), EtcdCluster())
         stored.requireTLS()
@@ -88,6 +89,18 @@ struct SuccessionTests {
         manifest.settings = stored.document
         record.spec.provider = .imported
         #expect(CopySource(manifest, record: record).settings == stored)
+    }
+
+    @Test(
+        "Only a standby that inherits changes its authority when it begins to serve",
+        arguments: [
+            (true, [], true, true), (nil, [], true, false), (nil, [], false, true), (true, ["tls"], true, false),
+        ] as [(Bool?, [String], Bool, Bool)])
+    func lateAuthority(inherit: Bool?, without: [String], isLate: Bool, takes: Bool) {
+        var spec = EtcdClusterSpec()
+        spec.restore = ClusterRestore()
+        spec.restore?.inherit = inherit
+        #expect(Succession.takesAuthority(spec, without: without, isLate: isLate) == takes)
     }
 
     @Test("Inherited TLS is removed only by naming it", arguments: [[], ["tls"]])

@@ -91,10 +91,17 @@ struct Succession {
             if copy != stored { try await store(copy, replacing: stored, from: source) }
             return .again(after: .zero, because: "the inherited settings are stored before they are used")
         }
-        if cluster.spec.tls?.secretRef == nil, settings.spec.tls != nil, !dropped.contains("tls") {
+        if settings.spec.tls != nil, Self.takesAuthority(cluster.spec, without: dropped, isLate: isLate) {
             try await pass(certificates, of: source, to: cluster)
         }
         return nil
+    }
+
+    /// Whether a copy gets the authority of its source.
+    ///
+    /// A standby that does not inherit, such as one of an earlier release, keeps its own: its clients are prepared for it.
+    static func takesAuthority(_ spec: EtcdClusterSpec, without dropped: [String], isLate: Bool) -> Bool {
+        spec.tls?.secretRef == nil && !dropped.contains("tls") && (!isLate || spec.restore?.inherit == true)
     }
 
     /// Stores a completed record, unless a user could not have written it; a manifest can contain anything.
