@@ -91,6 +91,34 @@ struct SuccessionTests {
         #expect(CopySource(manifest, record: record).settings == stored)
     }
 
+    @Test("A file or a directory in a manifest is taken only if a record names it, and is missed otherwise")
+    func untrusted() {
+        var (original, manifest, copy) = (EtcdCluster(), BackupManifest(), EtcdCluster())
+        original.spec.args = ["max-txn-ops": "500", "auth-token": "jwt,priv-key=/k"]
+        original.spec.backup = BackupPolicy()
+        original.spec.backup?.interval = .seconds(3600)
+        original.spec.backup?.storage.path = "/b"
+        manifest.settings = SourceSettings(of: original).document
+        var source = CopySource(manifest, record: nil)
+        let fields = ["args.auth-token", "backup"]
+        #expect(source.untrustedFields(for: copy) == fields)
+        copy.succeed(source.settings, without: fields)
+        #expect(copy.spec.args == ["max-txn-ops": "500"] && copy.spec.backup == nil)
+        #expect(SourceProtection(source.settings, named: "a").shortfalls(of: copy).map(\.field) == fields)
+
+        #expect(CopySource(manifest, record: original).untrustedFields(for: copy).isEmpty)
+        // Neither a new cluster of that name nor an Imported one vouches for the flags in the backup.
+        var (newer, imported) = (EtcdCluster(), EtcdCluster())
+        (newer.status.incarnation, imported.spec.provider) = ("new", .imported)
+        for record in [newer, imported] {
+            #expect(CopySource(manifest, record: record).untrustedFields(for: copy).first == "args.auth-token")
+        }
+        source.storage = original.spec.backup?.storage
+        #expect(source.untrustedFields(for: copy) == ["args.auth-token"])
+        copy.spec.args["auth-token"] = "jwt,priv-key=/own"
+        #expect(source.untrustedFields(for: copy).isEmpty)
+    }
+
     @Test(
         "Only a standby that inherits changes its authority when it begins to serve",
         arguments: [

@@ -14,6 +14,27 @@ struct CopySource {
     var sharesSecrets: Bool = true
     /// The fields that the migration does not pass on.
     var dropped: [String] = []
+    /// The storage in which the backup was found; nil if the data comes from elsewhere.
+    var storage: BackupStorageSpec?
+
+    /// The settings that a copy does not get, as `backup` or `args.NAME`.
+    ///
+    /// Whoever can write to a storage can change a manifest. So a directory, an address or a flag that may name one is
+    /// taken only if a record has it too, whoever restores.
+    func untrustedFields(for copy: EtcdCluster) -> [String] {
+        func claims(_ cluster: EtcdCluster) -> [Claim.Subject] {
+            ReachFields.claims(in: cluster.document, of: EtcdCluster.kind).map(\.subject)
+        }
+        var (flags, policy, origin) = (EtcdCluster(), EtcdCluster(), EtcdCluster())
+        (flags.spec.args, policy.spec.backup) = (settings.spec.args, settings.spec.backup)
+        origin.spec.restore = ClusterRestore()
+        origin.spec.restore?.storage = storage
+        let named = [copy, record, origin].compactMap(\.self).flatMap(claims)
+        let unnamed = Set(claims(flags)).subtracting(named)
+        let args = flags.spec.args.filter { copy.spec.args[$0] == nil && unnamed.contains(.flag("\($0)=\($1)")) }
+        let isElsewhere = copy.spec.backup == nil && !claims(policy).allSatisfy(named.contains)
+        return args.keys.sorted().map { "args.\($0)" } + (isElsewhere ? ["backup"] : [])
+    }
 
     /// The source of a cluster; nil if neither a restore nor a migration fills it.
     ///
@@ -36,7 +57,7 @@ struct CopySource {
         var source = CopySource(
             try await archive.manifest(of: backup.id),
             record: record?.metadata.uid == cluster.metadata.uid ? nil : record)
-        source.sharesSecrets = isNear
+        (source.sharesSecrets, source.storage) = (isNear, backup.storage)
         return source
     }
 

@@ -78,7 +78,7 @@ struct Succession {
             if isLate, !dropped.contains("auth"), settings.spec.auth?.secretRef == copy.spec.auth?.secretRef {
                 copy.spec.auth = nil
             }
-            copy.succeed(settings, without: dropped)
+            copy.succeed(settings, without: dropped + source.untrustedFields(for: stored))
         }
         let isInherited = (copy.spec.restore == nil || copy.spec.restore?.inherit == true) && !dropped.contains("tls")
         if isInherited, !isLate, copy.spec.tls?.automatic ?? false, certificates.authority == nil,
@@ -149,8 +149,14 @@ struct Succession {
         var protection = SourceProtection(source.settings, named: source.name)
         protection.isFollowed = cluster.spec.restore?.migrationRef != nil && cluster.status.restore?.phase != .succeeded
         cluster.status.source = protection
+        let untrusted = cluster.spec.restore?.inherit == true ? source.untrustedFields(for: cluster) : []
         for shortfall in protection.shortfalls(of: cluster) where !known.contains(shortfall) {
             services.events.warning(cluster, FindingCode.weakerThanSource.rawValue, shortfall.description)
+            guard untrusted.contains(shortfall.field) else { continue }
+            services.events.warning(
+                cluster, "SettingsNotInherited",
+                "spec.\(shortfall.field) is not taken from the backup: it may name a file or an address, and a manifest "
+                    + "is not authenticated; set it in the record, or name it in spec.restore.without")
         }
     }
 }
