@@ -112,6 +112,32 @@ struct NamespaceReachTests {
         }
     }
 
+    @Test("The destination of a migration has the limit of the migration")
+    func destination() async throws {
+        try await ControllerParts.run { parts in
+            try await Self.fleet(parts)
+            let policy = #""backup": {"interval": "1h", "storage": {"path": "/b"}}"#
+            _ = try await parts.store.create(try Self.cluster("source", in: "team", Self.local(policy)))
+            var (copy, migration) = (try Self.cluster("copy", in: "team", Self.local(policy)), EtcdMigration())
+            copy.spec.args = ["auth-token": "jwt,priv-key=/k"]
+            migration.spec.destination = MigrationDestination()
+            migration.spec.destination?.args = copy.spec.args
+            let reach = parts.services.reach
+            #expect(await reach.admit(destination: copy, of: migration).0 == copy)
+
+            let flag = "flag auth-token=jwt,priv-key=/k"
+            migration.metadata.annotations[ReachGrants.key] = ReachGrants(entries: [flag]).text
+            let (limited, problems) = await reach.admit(destination: copy, of: migration)
+            #expect(problems.isEmpty)
+            #expect(
+                ReachGrants.limit(limited.metadata.annotations[ReachGrants.key])?.entries == [flag, "directory /b"])
+            try await reach.require(limited)
+            // The members of an Imported source can show any flag.
+            copy.spec.args["flag-of-tomorrow"] = "file"
+            #expect(await reach.admit(destination: copy, of: migration).1.count == 1)
+        }
+    }
+
     @Test("Metadata and status are no way out")
     func sideDoors() async throws {
         try await ControllerParts.run { parts in

@@ -192,7 +192,13 @@ struct MigrationJobs {
             throw MigrationFailure(
                 "DestinationInvalid", "the record of the destination would be invalid: \(problem)", .again)
         }
-        return cluster
+        let (limited, outside) = await services.reach.admit(destination: cluster, of: migration)
+        if let problem = outside.first {
+            throw MigrationFailure(
+                "DestinationInvalid",
+                "the destination cannot inherit \(problem); migrate with the field in spec.destination.without", .again)
+        }
+        return limited
     }
 
     /// The flag that makes a Kubernetes API server use the destination for the migrated resources; empty if there is

@@ -67,6 +67,19 @@ public final class ReachControl: Sendable {
         return (granted, problems)
     }
 
+    /// Gives the destination of a migration the limit of the migration, and judges what it has from the source.
+    ///
+    /// - Returns: The record with its grants, and the problems that forbid it.
+    func admit(destination: EtcdCluster, of migration: EtcdMigration) async -> (EtcdCluster, [FieldProblem]) {
+        guard let grants = ReachGrants.limit(migration.metadata.annotations[ReachGrants.key]) else {
+            return (destination, [])
+        }
+        var (limited, wished) = (destination, EtcdCluster())
+        limited.metadata.annotations[ReachGrants.key] = grants.text
+        (wished.metadata, wished.spec.args) = (limited.metadata, migration.spec.destination?.args ?? [:])
+        return await admit(copy: limited, replacing: wished)
+    }
+
     /// Finds out what the claims name.
     private func gather(for claims: [Claim], in namespace: String) async throws(StoreError) -> NamespaceReach {
         var reach = NamespaceReach(namespace: namespace)
