@@ -190,7 +190,11 @@ package struct APIHandler: Sendable {
             return try await answer(request, target, of: requester)
         case .snapshot(let name, let namespace):
             return try await snapshots.respond(request, name, in: namespace)
-        case .recordedChanges: return try await recordedChanges.respond(request)
+        case .recordedChanges:
+            guard let requester else { throw .unknownPath }
+            // As for a single value, the right to reveal only adds to the right to read.
+            try access.require(KeyEndpoint.reading("", in: ""), of: requester)
+            return try await recordedChanges.respond(request)
         case .hosts(let topic): return try await hosts.respond(request, topic)
         case .controllers(let name): return try await controllers.respond(request, name)
         case .log(let name, let namespace):

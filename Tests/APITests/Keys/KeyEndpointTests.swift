@@ -87,6 +87,16 @@ struct KeyEndpointTests {
         #expect(reads.last?["verb"] == "reveal" && reads.last?["user"] == "olga" && !text.contains("hunter2"))
     }
 
+    @Test(
+        "Recorded changes need the rights to read and to reveal values",
+        arguments: [([.get], 403), ([.reveal], 403), ([.get, .reveal], 200)] as [([AccessVerb], Int)])
+    func recordedChanges(verbs: [AccessVerb], status: Int) async throws {
+        let api = try await APIFixture()
+        let token = try await api.makeToken("rita", user: "rita", rules: [RoleRule(verbs, on: ["etcdclusters/values"])])
+        let answer = try await api.call("POST", RecordedChangesQuery.path, ["migration": "uid"], token: token)
+        #expect(answer.status == status)
+    }
+
     @Test("A long value arrives in parts that fit together, also within characters")
     func parts() async throws {
         let text = String(repeating: "äx€", count: 40_000)
