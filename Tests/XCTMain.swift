@@ -1,3 +1,4 @@
+import Glibc
 import Testing
 
 /// The start of the test program.
@@ -6,6 +7,9 @@ import Testing
 @main
 struct TestProgram {
     static func main() async {
-        await __swiftPMEntryPoint() as Never
+        let status: CInt = await __swiftPMEntryPoint()
+        // As in the executable: the exit handlers of OpenSSL would free what threads of HTTP engines still use.
+        fflush(nil)
+        _exit(status)
     }
 }

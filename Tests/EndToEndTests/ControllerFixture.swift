@@ -203,14 +203,14 @@ final class ControllerFixture: Sendable {
             ] + arguments, environment: environment.merging(["PATH": "/usr/bin:/bin"]) { $1 }, output: file("host.log"))
     }
 
-    /// Lets `rack2` join on loopback, as the only machine that takes members, and returns its agent.
+    /// Lets `rack2` join on loopback, with the label `rack: "2"`, and returns its agent.
     func addHost(arguments: [String]) async throws -> ChildProcess {
         let command = "\(try await invite()) --port \(try FreePort.next()) --data-dir \(file("host"))"
         let joined = try await ChildProcess.run("/bin/sh", ["-c", command])
         guard joined.status == 0 else { throw TestSupportError(joined.errors) }
         let agent = try await startAgent(try FreePort.range(of: 20), arguments: arguments)
         try await wait(for: EtcdHost.self, "rack2", until: "answers") { $0.status.conditions[.ready]?.status == .true }
-        try await succeed("host", "cordon", "local")
+        try await reader.label(EtcdHost.self, "rack2", ["rack": "2"])
         return agent
     }
 

@@ -59,7 +59,7 @@ struct EtcdReleaseTests {
           provider: Imported
           endpoints: ["\(endpoints.joined(separator: "\", \""))"]
           auth: {secretRef: {name: root}}
-          inspections: {consistency: {interval: 10s}}
+          inspections: {consistency: {interval: 10s}, checkup: {checks: {version: {enabled: false}}}}
         """
     }
 }

@@ -6,7 +6,7 @@ import Testing
 import Transport
 
 /// Each fault is provoked on real etcd, the commands of its remedy are run as printed, and the fault ends.
-@Suite(.timeLimit(.minutes(10)), .enabled(if: RealEtcd.isAvailable(.v3_5_30)))
+@Suite(.timeLimit(.minutes(10)), .enabled(if: RealEtcd.isAvailable(.v3_5_30), "an etcd is missing"))
 struct PastedRemedyTests {
     /// A fault that the report shows as a finding.
     private struct Fault: Sendable {
@@ -48,6 +48,11 @@ struct PastedRemedyTests {
                         try await Self.commands(for: fault, fixture)
                     }
                     #expect(!commands.isEmpty)
+                    // The inspection's record can show a new member a moment before the cluster's record does.
+                    let count = try await client.memberList(linearizable: false).members.count
+                    try await fixture.wait(for: EtcdCluster.self, fault.cluster, until: "lists all members") {
+                        $0.status.members.count == count
+                    }
                     for command in commands { try await Self.run(command, fixture) }
                     try await eventually("\(fault.code) of \(fault.cluster) ends", timeout: .seconds(60)) {
                         try await Self.commands(for: fault, fixture) == nil

@@ -4,7 +4,7 @@ import TestSupport
 
 @testable import Client
 
-/// Reads and watches the records of a controller over one connection, in the process of the test.
+/// Reads, watches and labels the records of a controller over one connection, in the process of the test.
 final class RecordReader: Sendable {
     private let kubeconfig: String
     private let connected = Mutex<(text: String?, client: APIClient)?>(nil)
@@ -32,6 +32,12 @@ final class RecordReader: Sendable {
     /// All records of a kind in the namespace `default`.
     func records<Record: Resource>(_ type: Record.Type) async throws -> [Record] {
         try await client().list(RecordQuery(Record.kind, namespace: "default")).items.map { try Record(document: $0) }
+    }
+
+    /// Adds labels to a record.
+    func label(_ type: (some Resource).Type, _ name: String, _ labels: Value) async throws {
+        _ = try await client().patch(
+            ["metadata": ["labels": labels]], RecordQuery(type.kind, namespace: "default", name: name))
     }
 
     /// Watches a record until it meets a condition; at the deadline, the error has its last state.

@@ -74,7 +74,7 @@ struct UnableLeaderTests {
         }
     }
 
-    @Test("A leader that lacks the key of a new Secret steps down", .enabled(if: Soak.isLong))
+    @Test("A leader that lacks the key of a new Secret steps down", .enabled(if: Soak.isLong, "only in make soak"))
     func missingKey() async throws {
         try await withRealEtcd { etcd in
             try await ControllerFixture.run(extraArguments: Self.options("one", etcd)) { first, leader in

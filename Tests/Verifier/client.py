@@ -9,6 +9,7 @@ as a program reads a mounted Secret. The lines of the output:
     read REVISION        a linearizable read           from REVISION        the watch begins, or must after a compaction
     lease SECONDS        a renewal; 0 if it is gone    idle                 no write is under way, as the settings ask
 """
+import io
 import itertools
 import json
 import sys
@@ -41,15 +42,15 @@ def message(fields: dict[int, int | bytes]) -> bytes:
 
 
 def parse(data: bytes) -> Fields:
-    source, fields = iter(data), {}
+    source, fields = io.BytesIO(data), {}
 
-    def number(first: int) -> int:
-        return first if first < 0x80 else first - 0x80 + 0x80 * number(next(source))
+    def number() -> int:
+        byte = source.read(1)[0]
+        return byte if byte < 0x80 else byte - 0x80 + 0x80 * number()
 
-    for byte in source:
-        tag, kind = divmod(number(byte), 8)
-        value = number(next(source))
-        fields.setdefault(tag, []).append(bytes(itertools.islice(source, value)) if kind else value)
+    while source.tell() < len(data):
+        tag, kind = divmod(number(), 8)
+        fields.setdefault(tag, []).append(source.read(number()) if kind else number())
     return fields
 
 
@@ -76,7 +77,10 @@ class Connection:
             self.close()
         self.endpoints, self.metadata = wanted["endpoints"], [("hasleader", "true")]
         address = self.endpoints[self.turn % len(self.endpoints)].partition("://")[2]
-        options = [("grpc.enable_http_proxy", 0), ("grpc.use_local_subchannel_pool", 1)]
+        options = [
+            ("grpc.enable_http_proxy", 0), ("grpc.use_local_subchannel_pool", 1),
+            ("grpc.max_receive_message_length", -1),
+        ]
         if wanted["ca"]:
             files = [wanted[name].encode() for name in ("ca", "key", "cert")]
             self.channel = grpc.secure_channel(address, grpc.ssl_channel_credentials(*files), options)
@@ -142,7 +146,8 @@ class Client:
         try:
             self.reader.open()
             say("read", revision(self.reader.call("KV/Range", {1: b"verifier/0"})))
-        except grpc.RpcError:
+        except grpc.RpcError as error:
+            print("read", error.details(), file=sys.stderr, flush=True)
             self.reader.close()
             time.sleep(0.2)
 
@@ -167,6 +172,8 @@ class Client:
             self.lease = connection.call("Lease/LeaseGrant", {1: 60})[2][0]
         for response in connection.stream("Lease/LeaseKeepAlive", {1: self.lease}):
             return say("lease", response.get(3, [0])[0])
+        print("renew", "no answer", file=sys.stderr, flush=True)
+        connection.close()
 
     def run(self) -> None:
         for step, pause in (self.watch, 0), (self.write, 0.1), (self.renew, 1):

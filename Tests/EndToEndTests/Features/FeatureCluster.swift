@@ -119,6 +119,7 @@ struct FeatureCluster {
             spec["maintenance"] = ["compaction": ["keep": "1h"]]
         } else {
             (spec["version"], spec["size"]) = (.string(features.etcd.number), features.size == 3 ? 3 : 1)
+            if features.provider == .hosts { spec["placement"] = ["hostSelector": ["rack": "2"]] }
             if features.operation == .fillQuota { spec["storage"] = ["quota": "64Mi"] }
         }
         if features.hasTLS, imported != nil || features.operation == .rotateCertificates {

@@ -34,8 +34,6 @@ struct FeatureTests {
         case .nothing, .changeLog: break
         case .standby: try await controller.succeed("migrate", "orders", "standby", "--standby", "--size", "1")
         case .trialRestore:
-            // It runs on the controller's machine, also if the cluster does not.
-            try await controller.succeed("host", "uncordon", "local")
             try await controller.succeed("backup", "orders", "--wait")
             try await controller.succeed("backup", "drill", "orders", "--wait=false")
         }

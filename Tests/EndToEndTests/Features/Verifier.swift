@@ -75,7 +75,8 @@ final class Verifier: Sendable {
             let history = history
             guard isDone(history) else {
                 let errors = readTextFile(directory.file("errors")) ?? ""
-                throw TestSupportError("\(history.violations.prefix(3)); its last errors: \(errors.suffix(600))")
+                let counts = "\(history.writes.count) writes, \(history.reads) reads, \(history.renewals) renewals"
+                throw TestSupportError("\(counts), \(history.violations.prefix(3)); errors: \(errors.suffix(600))")
             }
             return history
         }
