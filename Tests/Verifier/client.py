@@ -42,13 +42,13 @@ def message(fields: dict[int, int | bytes]) -> bytes:
 
 
 def parse(data: bytes) -> Fields:
-    source, fields = io.BytesIO(data), {}
+    source, fields = io.BufferedReader(io.BytesIO(data)), {}
 
     def number() -> int:
         byte = source.read(1)[0]
         return byte if byte < 0x80 else byte - 0x80 + 0x80 * number()
 
-    while source.tell() < len(data):
+    while source.peek(1):
         tag, kind = divmod(number(), 8)
         fields.setdefault(tag, []).append(source.read(number()) if kind else number())
     return fields

@@ -19,8 +19,8 @@ struct CopySource {
 
     /// The settings that a copy does not get, as `backup` or `args.NAME`.
     ///
-    /// Whoever can write to a storage can change a manifest. So a directory, an address or a flag that may name one is
-    /// taken only if a record has it too, whoever restores.
+    /// A writer of a storage can change a manifest. So a directory, an address or a flag that may name one is
+    /// taken only if a record has it too, for every user who restores.
     func untrustedFields(for copy: EtcdCluster) -> [String] {
         func claims(_ cluster: EtcdCluster) -> [Claim.Subject] {
             ReachFields.claims(in: cluster.document, of: EtcdCluster.kind).map(\.subject)
