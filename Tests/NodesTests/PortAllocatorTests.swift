@@ -5,19 +5,9 @@ import Testing
 
 @Suite("Ports for members")
 struct PortAllocatorTests {
-    /// A range of consecutive free ports.
-    private func freeRange(_ count: Int) throws -> ClosedRange<Int> {
-        for _ in 0..<200 {
-            let first = try FreePort.next()
-            let range = first...(first + count - 1)
-            if range.allSatisfy(FreePort.isBindable) { return range }
-        }
-        throw TestSupportError("There are no \(count) consecutive free ports.")
-    }
-
     @Test("Concurrent allocations give different ports, and no reserved ones")
     func neverDoubled() async throws {
-        let range = try freeRange(40)
+        let range = try FreePort.range(of: 40)
         let named = [range.lowerBound, range.lowerBound + 3]
         let ports = PortAllocator(range: range, reserved: named)
         let given = try await withThrowingTaskGroup(of: [Int].self) { group in
@@ -32,7 +22,7 @@ struct PortAllocatorTests {
 
     @Test("If a range has too few free ports, none is allocated and the error contains the range")
     func exhausted() throws {
-        let range = try freeRange(4)
+        let range = try FreePort.range(of: 4)
         let ports = PortAllocator(range: range, reserved: [range.lowerBound, 1])
         let error = #expect(throws: NodeError.self) { try ports.allocate(4) }
         #expect(error == .portsExhausted(range: range, reserved: 1))
@@ -43,7 +33,7 @@ struct PortAllocatorTests {
 
     @Test("A released port is reused last")
     func released() throws {
-        let range = try freeRange(4)
+        let range = try FreePort.range(of: 4)
         let ports = PortAllocator(range: range)
         let first = try ports.allocate(1)
         ports.release(first)
@@ -57,7 +47,7 @@ struct PortAllocatorTests {
     )
     func retired() throws {
         let directory = try TemporaryDirectory("ports")
-        let range = try freeRange(4)
+        let range = try FreePort.range(of: 4)
         let ports = PortAllocator(range: range, file: directory.file("members/retired"))
         let first = try ports.allocate(2)
         let start = Timestamp(secondsSinceEpoch: 1_795_237_200)

@@ -155,8 +155,10 @@ struct WatchTests {
             var options = WatchStream.Options()
             options.bufferByteCount = 100_000
             try await client.withWatchStream(options: options) { stream in
-                let slow = stream.watch(.prefix("k/"), from: start)
-                let quick = stream.watch(.prefix("k/"), from: start)
+                let slow = stream.watch(.prefix("k/"), from: start + 1)
+                let quick = stream.watch(.prefix("k/"), from: start + 1)
+                // A watch that is behind gets all missed changes in one message, however large.
+                try await eventually("the member confirmed both") { slow.isEstablished && quick.isEstablished }
                 let value = [UInt8](repeating: 1, count: 10_000)
                 for index in 0..<100 { try await client.put(bytes("k/\(index)"), value) }
                 // The fast reader gets every event while the slow one has not read any.
