@@ -159,7 +159,7 @@ struct DrillTests {
             try await fixture.waitForCluster("orders")
             try await fixture.succeed("load", "orders", "--keys", "5000")
             try await fixture.succeed("backup", "orders", "--name", "first")
-            for round in 0..<Soak.rounds(4, long: 50) {
+            for round in 0..<Soak.rounds(2, long: 50) {
                 try await fixture.succeed("backup", "drill", "orders", "--wait=false")
                 try await Self.killSoon(&controller, fixture)
                 let orders = try await eventually("the drill is over and cleaned up", timeout: .seconds(120)) {

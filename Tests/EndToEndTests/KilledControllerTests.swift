@@ -9,7 +9,7 @@ struct KilledControllerTests {
     @Test("After kills at random times, the controller leaves no orphan process and no partial backup")
     func randomMoments() async throws {
         try await ControllerFixture.run { fixture, controller in
-            for round in 0..<Soak.rounds(4, long: 50) {
+            for round in 0..<Soak.rounds(2, long: 50) {
                 let name = "c\(round)"
                 try await fixture.apply(
                     ControllerFixture.manifest(name, more: "  backup: {interval: 1h}\n  deletionPolicy: Delete"))

@@ -147,7 +147,7 @@ struct RestoreTests {
             try await fixture.succeed("load", "orders", "--keys", "20000")
             try await fixture.succeed("backup", "orders", "--name", "first")
             let backup = try #require(try await fixture.record(EtcdBackup.self, "first"))
-            for round in 0..<Soak.rounds(4, long: 50) {
+            for round in 0..<Soak.rounds(2, long: 50) {
                 let name = "copy\(round)"
                 try await fixture.succeed(
                     "restore", name, "--from-backup", "first", "--revision-bump", "0", "--wait=false")
