@@ -55,6 +55,7 @@ public struct ClusterReconciler: Reconciler {
                 nextDrill, builder.now)
         }
         if cluster.spec.provider == .local { try await observeProcesses(cluster, &builder) }
+        let work = PlannedWork(on: cluster, at: builder.now)
         judge(&cluster, by: evidence, &builder)
         let nextBackup = try await BackupScheduler(services: services).advance(&cluster, at: builder.now)
         builder.update(&cluster)
@@ -69,7 +70,7 @@ public struct ClusterReconciler: Reconciler {
             let next = try await hibernate(&cluster, at: builder.now)
             nextChange = nextChange ?? next
         }
-        report(&cluster, since: before, at: builder.now)
+        report(&cluster, since: before, during: work, at: builder.now)
         if let nextChange { return .again(after: nextChange, because: "the members are being changed") }
         return Self.sooner(outcome(cluster, nextBackup, builder.now), nextDrill, builder.now)
     }
@@ -231,7 +232,9 @@ public struct ClusterReconciler: Reconciler {
 
     // MARK: Status and events
 
-    private func report(_ cluster: inout EtcdCluster, since before: ClusterPhase, at now: Timestamp) {
+    private func report(
+        _ cluster: inout EtcdCluster, since before: ClusterPhase, during work: PlannedWork?, at now: Timestamp
+    ) {
         let phase = cluster.status.phase
         if phase == .running, let operation = cluster.status.lastOperation, operation.state == "Processing",
             ["Create", "Restore", "Adopt", "Undelete", "Start"].contains(operation.type)
@@ -242,13 +245,21 @@ public struct ClusterReconciler: Reconciler {
         reportPause(cluster, at: now)
         guard phase != before else { return }
         let message = cluster.status.conditions[.ready]?.message ?? ""
-        let isGood = phase == .running || phase == .creating || phase == .pending
-        if isGood {
+        if Self.isExpected(cluster.status, during: work) {
             services.events.normal(cluster, "Phase\(phase.rawValue)", message)
         } else {
             services.events.warning(cluster, "Phase\(phase.rawValue)", message)
             cluster.status.lastErrors.record(RecordedError(code: phase.rawValue, description: message, at: now))
         }
+    }
+
+    /// Whether a phase is no problem: it is good, or only the member that the controller works on is missing.
+    static func isExpected(_ status: EtcdClusterStatus, during work: PlannedWork?) -> Bool {
+        guard status.phase == .degraded, let work else {
+            return [.running, .creating, .pending].contains(status.phase)
+        }
+        let missing = status.members.filter { $0.isVoter && $0.phase != .running }.map(\.name)
+        return missing == [work.member] || missing.isEmpty && status.conditions[.ready]?.message == work.message
     }
 
     private func reportPause(_ cluster: EtcdCluster, at now: Timestamp) {
