@@ -56,7 +56,7 @@ extension ReportBuilder {
     }
 
     private func lostFinding(_ backups: [EtcdBackup], of cluster: EtcdCluster) -> Finding? {
-        let lost = backups.filter { $0.status.phase == .lost && $0.status.incarnation == cluster.status.incarnation }
+        let lost = backups.filter { $0.status.phase == .lost && $0.status.incarnation == cluster.acceptedIncarnation }
             .sorted { finished($0) > finished($1) }
         guard let newest = lost.first else { return nil }
         let which =

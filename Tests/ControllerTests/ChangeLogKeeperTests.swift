@@ -48,20 +48,23 @@ struct ChangeLogKeeperTests {
         #expect(ChangeLogKeeper.condition(log, ChangeLogPolicy(), at: Self.now).reason == condition.reason)
     }
 
-    @Test(
-        "An accepted loss leaves one gap, so that new changes never follow a backup of the former data",
-        arguments: [
-            // How many minutes ago the loss was accepted, and the gap and the newest backup began.
-            (nil, nil, 60, nil), (5, nil, 60, 5), (5, 30, 60, 5), (5, 5, 60, nil), (5, 1, 60, nil), (5, nil, 5, nil),
-            (5, nil, nil, nil), (-5, nil, 60, nil),
-        ] as [(Int64?, Int64?, Int64?, Int64?)])
-    func acceptedLoss(accepted: Int64?, gap: Int64?, backup: Int64?, expected: Int64?) {
-        var log = ChangeLogStatus()
-        log.gapTime = gap.map(Self.minutesAgo)
-        var base = EtcdBackup()
-        base.status.startTime = backup.map(Self.minutesAgo)
-        let start = ChangeLogKeeper.gap(in: log, behind: base, accepted: accepted.map(Self.minutesAgo), at: Self.now)
-        #expect(start == expected.map(Self.minutesAgo))
+    @Test("A record that was created again does not continue the log of a history that was given up")
+    func acceptedLoss() {
+        let backups = ["7", "7-accepted-900", "7-accepted-1000", "7-accepted-1000-unaccepted", "8-accepted-2000"].map {
+            (incarnation: String) in
+            var backup = EtcdBackup()
+            backup.status.incarnation = incarnation
+            return backup
+        }
+        #expect(ClusterIdentity.histories(of: "7", among: backups) == ["7-accepted-1000", "7-accepted-900", "7"])
+        var cluster = EtcdCluster()
+        var history = ClusterHistoryStatus()
+        history.clusterID = "7"
+        (cluster.status.clusterID, cluster.status.incarnation, cluster.status.history) = ("7", "7", history)
+        ClusterIdentity.recallAcceptance(&cluster, from: [backups[0]])
+        #expect(cluster.backupIncarnation == "7")
+        ClusterIdentity.recallAcceptance(&cluster, from: backups)
+        #expect(cluster.backupIncarnation == "7-accepted-1000")
     }
 
     @Test("A recording without progress is restarted, but not while it waits for the storage with changes in memory")

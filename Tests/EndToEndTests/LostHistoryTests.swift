@@ -28,7 +28,10 @@ struct LostHistoryTests {
             apiVersion: lodestone.dev/v1alpha1
             kind: EtcdCluster
             metadata: {name: cp}
-            spec: {provider: Imported, endpoints: ["\(etcd.endpoints[0])"], backup: {interval: 1h, retention: {keepLast: 1}}}
+            spec:
+              provider: Imported
+              endpoints: ["\(etcd.endpoints[0])"]
+              backup: {interval: 1h, retention: {keepLast: 1}, log: {interval: 1s}}
             """)
         let former = try await wait("a backup exists") { $0.status.backup?.revision == 21 }
         try await etcd.kill(0)
@@ -51,6 +54,13 @@ struct LostHistoryTests {
         try await wait("the present data is the latest") {
             $0.status.phase == .running && $0.status.backup?.revision == 1
         }
+        try await SteadyWriter.fill(etcd.endpoints[0], (0..<3).map { "new/\($0)" })
+        let logged = try await wait("the new changes are recorded") { $0.status.backup?.log?.revision == 4 }
+        #expect(logged.status.backup?.log?.incarnation != former.status.incarnation)
+        let name = try #require(former.status.backup?.lastBackup)
+        #expect(try await fixture.record(EtcdBackup.self, name)?.status.phase == .succeeded)
+        try await fixture.succeed("restore", "new", "--source-cluster", "cp", "--latest", "--size", "1")
+        #expect(try await fixture.record(EtcdCluster.self, "new")?.status.restore?.keys == 3)
     }
 
     @Test("The first recover uses the database of a member whose log is damaged, and increases its revision")

@@ -64,7 +64,10 @@ struct HistoryJudgeTests {
         #expect(Self.findings(cluster, later).isEmpty)
         cluster.status.history = HistoryJudge(later, of: cluster).history
         #expect(cluster.history?.highestRevision == 600 && cluster.history?.acceptedTime == later.takenAt)
-        #expect(cluster.backupIncarnation == "7")
+        #expect(cluster.backupIncarnation == "7-accepted-1030")
+        cluster.status.history = HistoryJudge(Self.observation([2], after: 40), of: cluster).history
+        #expect(cluster.acceptedIncarnation == "7-accepted-1030")
+        #expect(cluster.backupIncarnation == "7-accepted-1030-unaccepted")
     }
 
     @Test("A record that stands for another cluster ID begins a new history")

@@ -72,7 +72,7 @@ struct BackupDrillCommand: Command {
         return try await connection.client.change(query, dryRun: isDryRun) { (record: inout EtcdCluster) in
             let isGood = { (backup: EtcdBackup) in
                 backup.spec.clusterRef.name == record.metadata.name && backup.status.phase == .succeeded
-                    && backup.status.incarnation == record.status.incarnation
+                    && backup.status.incarnation == record.acceptedIncarnation
             }
             guard !record.isDrill, backups.contains(where: isGood) else {
                 throw CommandFailure(

@@ -131,7 +131,7 @@ extension EtcdBackup {
     /// Whether the retention policy of a cluster applies to this backup.
     fileprivate func isPruned(withBackupsOf cluster: EtcdCluster) -> Bool {
         metadata.deletionTimestamp == nil && status.phase == .succeeded && spec.clusterRef.name == cluster.metadata.name
-            && status.incarnation == cluster.status.incarnation
+            && status.incarnation == cluster.acceptedIncarnation
             && metadata.labels[Self.scheduledLabel] == "true"
     }
 }

@@ -12,7 +12,7 @@ struct AcceptCommand: Command {
     static let discussion: String = """
         A cluster whose members started without data, or with an old snapshot, has the finding RevisionWentBack. Its
         earlier backups are kept and stay the latest ones. This command ends the finding: a new backup of the present
-        data becomes the latest one, and retention removes the earlier ones in time.
+        data becomes the latest one and begins a new change log. The earlier backups stay until you delete them.
         """
     static let operands: [Operand<AcceptCommand>] = [
         Operand("CLUSTER", \.cluster, completing: .records(EtcdCluster.kind), "Name of the EtcdCluster")

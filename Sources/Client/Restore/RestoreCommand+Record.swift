@@ -101,6 +101,6 @@ extension RestoreCommand {
             restore.storage = policy.storage
             restore.encryption = policy.encryption
         }
-        if incarnation == nil { restore.cluster?.incarnation = source.status.incarnation }
+        if incarnation == nil { restore.cluster?.incarnation = source.acceptedIncarnation }
     }
 }

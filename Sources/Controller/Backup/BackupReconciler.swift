@@ -119,11 +119,8 @@ public struct BackupReconciler: Reconciler {
         }
         let storageSpec = storage(of: backup, cluster)
         let id = Self.identity(of: backup)
-        guard
-            ["", EtcdCluster.unacceptedSuffix].contains(where: {
-                cluster.status.incarnation + $0 == id.cluster.incarnation
-            })
-        else {
+        // The job checks the ending, which names the history.
+        guard "\(id.cluster.incarnation)-".hasPrefix("\(cluster.status.incarnation)-") else {
             fail(
                 &backup,
                 "EtcdCluster \"\(backup.spec.clusterRef.name)\" was created again since the backup started; make a "

@@ -67,13 +67,11 @@ struct BackupSchedulePlan {
     }
 
     /// When the next scheduled backup is due; nil while one is running, or if none is scheduled.
-    ///
-    /// A backup from before `acceptance` has the history that a user gave up then.
-    func due(by policy: BackupPolicy, since acceptance: Timestamp? = nil, at now: Timestamp) -> Timestamp? {
+    func due(by policy: BackupPolicy, at now: Timestamp) -> Timestamp? {
         guard !policy.suspend, !isRunning else { return nil }
         var due = now
         // The first backup starts at once, whatever the schedule, because nothing can be restored before it.
-        if let last = good.first?.status.completionTime, acceptance.map({ last >= $0 || $0 > now }) ?? true {
+        if let last = good.first?.status.completionTime {
             if let interval = policy.interval {
                 due = last + interval + delay(by: policy)
             } else if let cron = policy.schedule, let schedule = try? CronLine(cron) {

@@ -16,7 +16,8 @@ struct BackupScheduler {
     func advance(_ cluster: inout EtcdCluster, at now: Timestamp) async throws -> Timestamp? {
         let labels = [ControllerServices.clusterLabel: cluster.metadata.name]
         let backups = try await services.store.list(EtcdBackup.self, in: cluster.metadata.namespace, labels: labels)
-        let plan = BackupSchedulePlan(backups, incarnation: cluster.status.incarnation, at: now)
+        ClusterIdentity.recallAcceptance(&cluster, from: backups)
+        let plan = BackupSchedulePlan(backups, incarnation: cluster.acceptedIncarnation, at: now)
         if let newest = plan.good.first { ClusterIdentity.followHistory(&cluster, by: newest) }
         let lacking = services.archives.directories.controllers(without: plan.good.first?.status.storage, of: cluster)
         guard let policy = cluster.spec.backup else {
@@ -27,9 +28,9 @@ struct BackupScheduler {
             return nil
         }
         // While a lower revision is not accepted, the status shows the former backups. Only the new ones are pruned.
-        let wentBack = cluster.backupIncarnation != cluster.status.incarnation
+        let wentBack = cluster.backupIncarnation != cluster.acceptedIncarnation
         let current = wentBack ? BackupSchedulePlan(backups, incarnation: cluster.backupIncarnation, at: now) : plan
-        let due = current.due(by: policy, since: cluster.history?.acceptedTime, at: now)
+        let due = current.due(by: policy, at: now)
         // A first backup that fails keeps its due time; otherwise it would never become overdue.
         let wasDue = plan.hasNone ? cluster.status.backup?.nextTime : nil
         let known = cluster.status.backup?.log

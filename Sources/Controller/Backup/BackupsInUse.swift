@@ -14,7 +14,7 @@ struct BackupsInUse {
         names = Set(
             restores.compactMap { other in
                 guard let restore = other.status.restore, let owner = restore.cluster,
-                    owner.name == cluster.metadata.name, owner.incarnation == cluster.status.incarnation
+                    owner.name == cluster.metadata.name, owner.incarnation == cluster.acceptedIncarnation
                 else { return nil }
                 return restore.backup
             })

@@ -47,7 +47,7 @@ struct ChangeLogKeeper {
             cluster.status.conditions.removeAll { $0.type == .logged }
             return .settled
         }
-        guard cluster.backupIncarnation == cluster.status.incarnation else {
+        guard cluster.backupIncarnation == cluster.acceptedIncarnation else {
             await end(cluster)
             let message = "no changes are recorded until a user accepts that the revision went back"
             cluster.status.conditions.set(
@@ -58,18 +58,14 @@ struct ChangeLogKeeper {
         let place = services.archives.resolved(policy.storage)
         var log = cluster.status.backup?.log ?? ChangeLogStatus()
         // Another storage, or another incarnation of the cluster, needs a new log.
-        if log.storage != place || log.incarnation != cluster.status.incarnation {
+        if log.storage != place || log.incarnation != cluster.acceptedIncarnation {
             await end(cluster)
             log = ChangeLogStatus()
             log.storage = place
-            log.incarnation = cluster.status.incarnation
+            log.incarnation = cluster.acceptedIncarnation
         }
         log.correctTimes(at: now)
         let base = backups.good.first { $0.status.storage == place }
-        if let gap = Self.gap(in: log, behind: base, accepted: cluster.history?.acceptedTime, at: now) {
-            log.begin(gapAt: gap)
-            log.message = "the revision went back; the log continues after the next backup"
-        }
         var hasProgress = false
         switch await services.logs.state(of: Self.job, for: cluster) {
         case .running(let progress):
@@ -94,16 +90,6 @@ struct ChangeLogKeeper {
             Self.condition(log, wanted, at: now), at: now, generation: cluster.metadata.generation)
         let isRecording = await services.logs.state(of: Self.job, for: cluster) != nil
         return Self.step(for: log, behind: base, isRecording: isRecording, hasProgress: hasProgress)
-    }
-
-    /// The start of the gap that an accepted loss leaves; nil if there is none, or if the log has it already.
-    ///
-    /// New writes may have passed the end of the log. Added to it, they would be restored on top of the former data.
-    static func gap(
-        in log: ChangeLogStatus, behind base: EtcdBackup?, accepted: Timestamp?, at now: Timestamp
-    ) -> Timestamp? {
-        guard let accepted, accepted <= now, let start = base?.status.startTime, start < accepted else { return nil }
-        return log.gapTime.map { $0 >= accepted } ?? false ? nil : accepted
     }
 
     /// What the log requires next.
@@ -210,7 +196,9 @@ struct ChangeLogKeeper {
         if isBroken { options.interval = min(options.interval, .seconds(5)) }
         let (services, cluster, place) = (services, cluster, services.archives.resolved(policy.storage))
         let id = ClusterIncarnation(
-            namespace: cluster.metadata.namespace, name: cluster.metadata.name, incarnation: cluster.status.incarnation)
+            namespace: cluster.metadata.namespace, name: cluster.metadata.name, incarnation: cluster.acceptedIncarnation
+        )
+        let incarnation = cluster.status.incarnation
         let record = {
             @Sendable [options] (report: @escaping @Sendable (ChangeLogRecorder.Progress) -> Void) -> Int64 in
             let cluster = try await services.store.get(EtcdCluster.self, named: id.name, in: id.namespace)
@@ -223,7 +211,7 @@ struct ChangeLogKeeper {
                     form: form, keys: keys)
             }
             let changes = try await open()
-            let members = try await BackupOrigin.members(of: cluster, incarnation: id.incarnation, services: services)
+            let members = try await BackupOrigin.members(of: cluster, incarnation: incarnation, services: services)
             // The log is read before the revision, so that the members have all of it unless their data was replaced.
             let segments = try await changes.segments()
             let end = segments.map(\.through).max() ?? 0

@@ -41,6 +41,29 @@ struct ClusterIdentity {
         cluster.status.history?.seenTime = backup.status.completionTime
     }
 
+    /// Takes an accepted loss from the backups if the record does not know it, for example because it was created again.
+    ///
+    /// Otherwise the present changes would be added to the log of the lost history.
+    static func recallAcceptance(_ cluster: inout EtcdCluster, from backups: [EtcdBackup]) {
+        guard let history = cluster.history, history.acceptedTime == nil,
+            let second = acceptances(of: cluster.status.incarnation, among: backups).first
+        else { return }
+        cluster.status.history?.acceptedTime = Timestamp(secondsSinceEpoch: second)
+    }
+
+    /// The incarnations of backups that belong to one incarnation of a cluster, the last accepted one first.
+    static func histories(of incarnation: String, among backups: [EtcdBackup]) -> [String] {
+        acceptances(of: incarnation, among: backups).map { "\(incarnation)\(EtcdCluster.acceptedInfix)\($0)" }
+            + [incarnation]
+    }
+
+    /// The seconds at which losses were accepted, the last one first.
+    private static func acceptances(of incarnation: String, among backups: [EtcdBackup]) -> [Int64] {
+        let start = incarnation + EtcdCluster.acceptedInfix
+        let names = Set(backups.map(\.status.incarnation)).filter { $0.hasPrefix(start) }
+        return names.compactMap { UInt32($0.dropFirst(start.count)) }.map { Int64($0) }.sorted(by: >)
+    }
+
     /// Whether a member belongs to the cluster whose backup has this `incarnation`.
     static func isMember(_ sample: StatusSample, of cluster: EtcdCluster, incarnation: String) -> Bool {
         let wanted = cluster.spec.provider == .imported ? incarnation : cluster.status.clusterID

@@ -271,7 +271,7 @@ struct DrillRunner {
     private func newestBackup(of cluster: EtcdCluster) async throws -> EtcdBackup? {
         let labels = [ControllerServices.clusterLabel: cluster.metadata.name]
         let backups = try await services.store.list(EtcdBackup.self, in: cluster.metadata.namespace, labels: labels)
-        return BackupSchedulePlan(backups, incarnation: cluster.status.incarnation, at: .now).good.first
+        return BackupSchedulePlan(backups, incarnation: cluster.acceptedIncarnation, at: .now).good.first
     }
 
     private func record<Object: Resource>(

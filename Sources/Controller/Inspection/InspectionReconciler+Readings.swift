@@ -164,7 +164,7 @@ extension InspectionReconciler {
             let member = origin.description.memberName
             let snapshot = try await MemberSnapshot.receive(
                 stream, from: "the snapshot of \(member)", scratch: services.archives.scratchDirectory)
-            let own = (backups ?? []).filter { $0.status.incarnation == incarnation }
+            let own = (backups ?? []).filter { $0.status.incarnation == cluster.acceptedIncarnation }
             return .keyspace(
                 try await .read(
                     snapshot, from: member, after: previous, marks: own.compactMap { KeyspaceMark($0) },

@@ -29,7 +29,7 @@ extension ClusterReconciler {
     /// The revisions at earlier times, as the record and the backups of the cluster know them.
     func history(of cluster: EtcdCluster) async throws -> [RevisionSample] {
         let backups = try await services.store.list(EtcdBackup.self, in: cluster.metadata.namespace).filter {
-            $0.spec.clusterRef.name == cluster.metadata.name && $0.status.incarnation == cluster.status.incarnation
+            $0.spec.clusterRef.name == cluster.metadata.name && $0.status.incarnation == cluster.acceptedIncarnation
         }
         return (cluster.status.maintenance?.revisions ?? [])
             + backups.compactMap { backup in

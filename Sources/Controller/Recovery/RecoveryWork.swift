@@ -129,7 +129,12 @@ struct RecoveryWork: Sendable {
     private func newestBackup() async throws -> RecoveryEvidence.StoredBackup? {
         let labels = [ControllerServices.clusterLabel: cluster.metadata.name]
         let backups = try await services.store.list(EtcdBackup.self, in: cluster.metadata.namespace, labels: labels)
-        let incarnations = try await services.local.servedIncarnations(of: cluster)
+        let served = try await services.local.servedIncarnations(of: cluster)
+        // The history that was accepted last may have no backup yet.
+        let isCurrent = served.first == cluster.status.incarnation && cluster.history != nil
+        let incarnations =
+            (isCurrent ? [cluster.acceptedIncarnation] : [])
+            + served.flatMap { ClusterIdentity.histories(of: $0, among: backups) }
         let good = incarnations.lazy.compactMap { incarnation in
             BackupSchedulePlan(backups, incarnation: incarnation, at: .now).good.first
         }.first

@@ -88,7 +88,7 @@ extension CopySource {
         // Backups of earlier releases have no settings.
         if manifest.member.endpoint.hasPrefix("https://") { stored.requireTLS() }
         var settings = record.map(SourceSettings.init(of:)) ?? stored
-        if let record, record.status.incarnation != manifest.cluster.incarnation {
+        if let record, record.acceptedIncarnation != manifest.cluster.incarnation {
             // The TLS of the backup is of no use to its clients without their authorities.
             if settings.spec.tls == nil {
                 (settings.authorities, settings.importedSecret) = (stored.authorities, stored.importedSecret)

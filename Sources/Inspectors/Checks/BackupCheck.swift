@@ -27,7 +27,7 @@ struct BackupCheck: Check {
             return .notApplicable("backups are known only for clusters with a record")
         }
         // A cluster that was created again under its old name has other data.
-        let own = backups.filter { $0.status.incarnation == cluster.status.incarnation }
+        let own = backups.filter { $0.status.incarnation == cluster.acceptedIncarnation }
         // Two backups can be complete in the same second.
         let good = own.filter { $0.status.phase == .succeeded && $0.status.completionTime != nil }.sorted {
             ($1.status.completionTime ?? .now, $1.status.revision ?? 0)

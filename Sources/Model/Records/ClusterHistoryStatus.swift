@@ -41,12 +41,22 @@ extension EtcdCluster {
     /// The history of the cluster that the record is for; nil if none was seen yet.
     public var history: ClusterHistoryStatus? { status.history?.clusterID == status.clusterID ? status.history : nil }
 
+    /// What stands between the incarnation and the second at which a user accepted a loss.
+    package static let acceptedInfix: String = "-accepted-"
+
+    /// The incarnation of the backups and the change log that count as the latest.
+    ///
+    /// Each accepted loss begins a new one, because the cluster uses the lost revisions again.
+    public var acceptedIncarnation: String {
+        status.incarnation + (history?.acceptedTime.map { "\(Self.acceptedInfix)\($0.secondsSinceEpoch)" } ?? "")
+    }
+
     /// The incarnation to which new backups belong.
     ///
     /// Backups of a history that no user has accepted are stored apart. They neither replace the earlier ones in retention
     /// nor count as the latest.
     public var backupIncarnation: String {
         let isApart = history?.wentBack ?? false
-        return status.incarnation + (isApart ? Self.unacceptedSuffix : "")
+        return acceptedIncarnation + (isApart ? Self.unacceptedSuffix : "")
     }
 }
