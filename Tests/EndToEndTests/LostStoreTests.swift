@@ -88,7 +88,6 @@ struct LostStoreTests {
             let orders = try await fixture.waitForCluster("orders")
             let before = fixture.members
             let marker = "\(fixture.data)/members/default/orders/\(orders.status.incarnation)/orders-0/lodestone-member"
-            let owner = readTextFile(marker)
             try await controller.end()
             for (name, hasMembers) in [("records", false), ("everything", true)] {
                 let copy = fixture.file(name)
@@ -97,6 +96,10 @@ struct LostStoreTests {
             }
             controller = try await fixture.start()
             try await fixture.waitUntilReady()
+            // The marker gets this line in a pass after the member's start.
+            let owner = try await eventually("the marker is complete", timeout: .seconds(60)) {
+                readTextFile(marker).flatMap { $0.contains("has-held-data=yes") ? $0 : nil }
+            }
             for (name, reason) in [("records", "had data"), ("everything", "is a copy of")] {
                 let copy = fixture.file(name)
                 let other = try await ChildProcess.start(
