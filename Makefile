@@ -14,7 +14,7 @@ INSTALLED = $(ROOT)/bin/lodestone $(ROOT)/bin/kubectl-lodestone $(ROOT)/bin/kube
 	$(ROOT)/lib/systemd/system/lodestone.service $(ROOT)/lib/systemd/system/lodestone-host.service
 # Settings are in /etc if PREFIX is /usr or /usr/local, otherwise below PREFIX.
 SETTINGS = $(if $(filter /usr /usr/local,$(PREFIX)),,$(PREFIX))/etc/lodestone
-# Debug information takes a quarter of the time of a build; DEBUG_INFO=dwarf adds it.
+# Debug information makes a build slower; DEBUG_INFO=dwarf adds it.
 export DEBUG_INFO ?= none
 STRICT = --explicit-target-dependency-import-check error --disable-index-store -debug-info-format $(DEBUG_INFO)
 export SWIFT_BACKTRACE := enable=no
