@@ -80,14 +80,14 @@ let package = Package(
         // Layer 4: machines that run members; reconciling in general, which knows nothing of etcd.
         library("Nodes", ["Model", "Threads", "Crypto", "Transport", "Etcd", "Archive", "CPlatform"], quick),
         library("ControllerRuntime", ["Model", "Store", "Telemetry"]),
+        library("Plans", ["Model", "Inspectors"], quick),
 
         // Layer 5: reconciling etcd, and the face to the outside.
         library(
             "Controller",
             [
                 "Model", "Threads", "Telemetry", "Transport", "Crypto", "Store", "Etcd", "Archive", "Replication",
-                "Nodes",
-                "Inspectors", "Observers", "Report", "ControllerRuntime",
+                "Nodes", "Inspectors", "Observers", "Report", "ControllerRuntime", "Plans",
             ], quick),
         library(
             "API",
@@ -149,7 +149,7 @@ let package = Package(
             of: "Controller",
             [
                 "TestSupport", "Model", "Threads", "Store", "ControllerRuntime", "Nodes", "Observers", "Inspectors",
-                "Telemetry", "Transport", "Etcd", "Archive", "Crypto", "Report",
+                "Telemetry", "Transport", "Etcd", "Archive", "Crypto", "Report", "Plans",
             ]),
         .testTarget(
             name: "EndToEndTests",

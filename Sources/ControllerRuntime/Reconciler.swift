@@ -37,25 +37,6 @@ extension Reconciler {
     public func isRoutine(_ object: Object, since base: Object) -> Bool { false }
 }
 
-/// The result of a successful pass.
-public enum Outcome: Sendable, Equatable {
-    /// No pass is needed until the record changes or is woken.
-    case settled
-    /// Another pass is due after this time, although nothing failed.
-    case again(after: Duration, because: String)
-}
-
-/// A failure that a retry cannot solve; the next pass follows when the record changes or is woken.
-public struct TerminalError: Error, Sendable, CustomStringConvertible {
-    /// The message for the log.
-    public let description: String
-
-    /// Creates a failure with a message.
-    public init(_ description: String) {
-        self.description = description
-    }
-}
-
 /// The failure of a pass that exceeded its time limit.
 public struct PassTimeout: Error, Sendable, Equatable, CustomStringConvertible {
     /// The time limit.

@@ -1,6 +1,7 @@
 import Archive
 import ControllerRuntime
 import Model
+import Plans
 import Store
 
 /// Checks every hour whether a finished backup is still in its storage.

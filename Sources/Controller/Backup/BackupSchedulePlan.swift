@@ -1,5 +1,6 @@
 import Archive
 import Model
+import Plans
 
 /// Decides when the next backup of a cluster is due: a pure function of its policy and its backups.
 struct BackupSchedulePlan {

@@ -2,6 +2,7 @@ import Archive
 import ControllerRuntime
 import Etcd
 import Model
+import Plans
 import Observers
 import Store
 

@@ -1,5 +1,6 @@
 import Archive
 import Model
+import Plans
 
 /// Decides when the next trial restore of a cluster is due, and what the earlier ones prove: a pure function.
 struct DrillPlan {

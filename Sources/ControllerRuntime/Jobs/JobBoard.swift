@@ -27,12 +27,12 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
     }
 
     private enum Entry {
-        case waiting(Job)
-        case running(Job)
+        case waiting(Order)
+        case running(Order)
         case finished(Result<Output, any Error>, number: UInt64)
     }
 
-    private struct Job: Sendable {
+    private struct Order: Sendable {
         let key: Key
         let record: RecordID
         let resource: String
@@ -56,8 +56,8 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
     /// The number of waiting jobs for each resource that one of them needs.
     private var waiting: [String: Int] = [:]
     private var lastNumber: UInt64 = 0
-    private let inbox: AsyncStream<Job>
-    private let outbox: AsyncStream<Job>.Continuation
+    private let inbox: AsyncStream<Order>
+    private let outbox: AsyncStream<Order>.Continuation
 
     /// Creates a board without jobs.
     ///
@@ -100,7 +100,7 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
         let key = Key(uid: record.metadata.uid, job: job)
         guard entries[key] == nil else { return false }
         entries[key] = .waiting(
-            Job(
+            Order(
                 key: key, record: RecordID(of: record), resource: resource, handle: JobHandle<Progress>(), work: work))
         line.append(key)
         Self.count(1, resource, in: &waiting)
@@ -204,7 +204,7 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
         return runningCount == limit && running.count == 1 && running[job.resource] == nil
     }
 
-    private func perform(_ job: Job) async {
+    private func perform(_ job: Order) async {
         let result = await LogContext.with(["record": .describing(job.record), "job": .text(job.key.job)]) {
             await job.handle.run(job.work)
         }
@@ -214,7 +214,7 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
         startNext()
     }
 
-    private func finish(_ job: Job, _ result: Result<Output, any Error>) {
+    private func finish(_ job: Order, _ result: Result<Output, any Error>) {
         lastNumber += 1
         entries[job.key] = .finished(result, number: lastNumber)
         dropOldResults()

@@ -1,3 +1,5 @@
+import Model
+
 /// Calls a reconciler once, with a time limit; returns the changed record also after an error.
 struct Pass<Work: Reconciler, Time: Clock>: Sendable where Time.Duration == Duration {
     let reconciler: Work

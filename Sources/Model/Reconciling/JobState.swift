@@ -1,0 +1,20 @@
+/// The state of a long effect, as a step sees it.
+package enum JobState<Progress: Sendable, Output: Sendable>: Sendable {
+    /// The record has no such job: none was started, its result was collected, or the controller restarted.
+    case absent
+    /// The job waits for others to end.
+    case waiting
+    /// The job is running; with its last reported progress.
+    case running(Progress?)
+    case succeeded(Output)
+    case failed(any Error)
+    case cancelled
+
+    /// Whether the job waits or runs.
+    package var isUnderway: Bool {
+        switch self {
+        case .waiting, .running: true
+        case .absent, .succeeded, .failed, .cancelled: false
+        }
+    }
+}
