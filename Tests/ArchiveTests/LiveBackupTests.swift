@@ -1,5 +1,6 @@
 import Archive
 import Etcd
+import Model
 import TestSupport
 import Testing
 import Transport

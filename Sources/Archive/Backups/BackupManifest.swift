@@ -188,3 +188,12 @@ extension BackupManifest.Content {
         hashKV = Int64(summary.hash.hash)
     }
 }
+
+extension BackupManifest: Retainable {
+    /// When the file was stored and verified.
+    public var finishTime: Timestamp { finished }
+    /// The latest revision.
+    public var heldRevision: Int64 { content.revision }
+    /// Whether members had different data when the backup was made.
+    public var isInDoubt: Bool { !doubt.isEmpty }
+}

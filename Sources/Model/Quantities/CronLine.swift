@@ -1,5 +1,3 @@
-public import Model
-
 /// The five fields of a cron line: minute, hour, day of month, month, day of week; all in UTC.
 ///
 /// A field contains `*`, numbers, ranges, steps (`*/15`, `8-18/2`), lists of these, or names (`jan`, `mon`). 7 also
@@ -163,5 +161,19 @@ extension Int64 {
     fileprivate func dividedRoundingDown(by divisor: Int64) -> Int64 {
         let quotient = self / divisor
         return self % divisor < 0 ? quotient - 1 : quotient
+    }
+}
+
+/// A cron line that is not valid.
+public struct ScheduleError: Error, Sendable, Equatable, CustomStringConvertible {
+    /// The original line.
+    public let line: String
+    /// The problem, as a clause without a full stop.
+    public let detail: String
+
+    /// A sentence with the line, the problem and the expected form.
+    public var description: String {
+        "the schedule \"\(line)\" is not valid: \(detail); "
+            + "use minute, hour, day of month, month and day of week, such as \"30 2 * * 1-5\"."
     }
 }

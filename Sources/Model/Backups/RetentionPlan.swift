@@ -1,5 +1,3 @@
-public import Model
-
 /// The properties of a backup that retention needs.
 public protocol Retainable: Sendable, Equatable {
     /// The name, which orders backups that are otherwise equal.
@@ -17,15 +15,6 @@ extension Retainable {
     public func isOlder(than other: Self) -> Bool {
         (finishTime, heldRevision, name) < (other.finishTime, other.heldRevision, other.name)
     }
-}
-
-extension BackupManifest: Retainable {
-    /// When the file was stored and verified.
-    public var finishTime: Timestamp { finished }
-    /// The latest revision.
-    public var heldRevision: Int64 { content.revision }
-    /// Whether members had different data when the backup was made.
-    public var isInDoubt: Bool { !doubt.isEmpty }
 }
 
 extension EtcdBackup: Retainable {

@@ -1,8 +1,7 @@
-import Archive
 import Model
 import Testing
 
-struct ScheduleTests {
+struct CronLineTests {
     struct Case: Sendable, CustomTestStringConvertible {
         let line: String
         let after: String
@@ -63,7 +62,7 @@ struct ScheduleTests {
         let line = try CronLine(sample.line)
         let after = try #require(Timestamp(sample.after))
         #expect(line.next(after: after) == sample.next.flatMap { Timestamp($0) })
-        #expect(Schedule.cron(line).next(after: after)?.description == sample.next)
+        #expect(line.next(after: after)?.description == sample.next)
     }
 
     @Test("All matching times of a line are found, and no others")
@@ -102,12 +101,6 @@ struct ScheduleTests {
             #expect(try CronLine(line).times(after: now, count: 9) == CronLine(same).times(after: now, count: 9))
         }
         #expect(throws: ScheduleError.self) { try CronLine("? 3 * * *") }
-    }
-
-    @Test("An interval starts at the last backup")
-    func interval() throws {
-        let last = try #require(Timestamp("2026-11-21T08:00:00.5Z"))
-        #expect(Schedule.every(.seconds(90)).next(after: last) == last + .seconds(90))
     }
 
     @Test(

@@ -1,5 +1,3 @@
-public import Model
-
 /// How many backups of a cluster are kept, by number and by calendar period.
 public struct RetentionPolicy: Sendable, Hashable {
     /// The number of newest backups to keep.
