@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// The lag, the loss and the readiness that a standby shows.
 struct MigrationFiguresTests {

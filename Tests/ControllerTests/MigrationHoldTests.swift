@@ -3,6 +3,7 @@ import Store
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// The finalizers on a source's record, and the freezes of migrations.
 struct MigrationHoldTests {

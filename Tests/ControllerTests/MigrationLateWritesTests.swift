@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// How a completed migration watches its source.
 struct MigrationLateWritesTests {

@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// Which fields of a migration can change, and when.
 struct MigrationRulesTests {

@@ -3,6 +3,7 @@ import Store
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// What the record of a cluster shows about its users.
 struct UserKeeperTests {

@@ -1,5 +1,6 @@
 import Model
 import Nodes
+import Plans
 
 /// The rules for migrations.
 extension RecordRules {

@@ -2,6 +2,7 @@ import ControllerRuntime
 import Inspectors
 import Model
 import Observers
+import Plans
 import Store
 
 /// Observations of members, whose results are stored on the observation board.

@@ -1,4 +1,5 @@
 import Model
+import Plans
 
 /// The conditions of a migration.
 enum MigrationConditions {

@@ -1,5 +1,6 @@
 import ControllerRuntime
 import Model
+import Plans
 import Store
 
 /// Starts, observes and stops the jobs of one migration.

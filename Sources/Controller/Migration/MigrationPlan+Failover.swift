@@ -1,4 +1,5 @@
 import Model
+import Plans
 
 /// Decides how the destination takes over from a lost source.
 ///

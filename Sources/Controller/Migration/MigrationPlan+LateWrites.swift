@@ -1,4 +1,5 @@
 import Model
+import Plans
 
 /// Decides how a completed migration watches its source, where forgotten clients may still write.
 extension MigrationPlan {

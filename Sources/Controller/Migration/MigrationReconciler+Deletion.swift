@@ -1,5 +1,6 @@
 import ControllerRuntime
 import Model
+import Plans
 import Store
 
 /// Ends a migration's jobs and releases its record.

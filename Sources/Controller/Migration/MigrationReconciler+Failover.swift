@@ -1,5 +1,6 @@
 import ControllerRuntime
 import Model
+import Plans
 import Replication
 
 /// Reports what a failover keeps and loses, and freezes a lost source that answers again.
@@ -69,24 +70,7 @@ extension MigrationReconciler {
     }
 }
 
-extension EtcdMigrationStatus {
-    /// Whether the destination serves without a cut-over, because the source was lost.
-    ///
-    /// A failover is recognized by the missing revision of a cut-over, because a manifest that is applied again resets
-    /// the goal.
-    var hasFailedOver: Bool { phase == .completed && frozenRevision == nil }
-
-    /// The last revision that any controller has recorded.
-    var lastRecorded: Int64 { max(recorded ?? 0, recordedElsewhere ?? 0) }
-}
-
 extension EtcdMigration {
-    /// The number of recorded changes that the destination does not have; they may exist nowhere else.
-    var unappliedChanges: Int64 {
-        guard status.frozenRevision == nil else { return 0 }
-        return max(0, status.lastRecorded - (status.applied ?? 0))
-    }
-
     /// Stores which generation of the spec is carried out.
     ///
     /// A failover gives up recorded changes after several failures. Those of the lost source do not count, except for

@@ -1,5 +1,6 @@
 import ControllerRuntime
 import Model
+import Plans
 import Store
 
 /// Ends freezes, including those that no record mentions.

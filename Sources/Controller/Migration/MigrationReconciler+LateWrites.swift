@@ -1,15 +1,6 @@
 import ControllerRuntime
 import Model
-
-extension ConditionType {
-    /// The migration removes moved keys from the source, or has removed them.
-    static let keysRemoved: ConditionType = "KeysRemoved"
-}
-
-extension EtcdMigrationStatus {
-    /// Whether the source may lack moved keys, so that no rollback is possible.
-    var lacksMovedKeys: Bool { removedKeys != nil || conditions[.keysRemoved]?.status == .true }
-}
+import Plans
 
 /// Reports writes that clients still make at the source after the cut-over.
 extension MigrationReconciler {

@@ -1,5 +1,6 @@
 public import ControllerRuntime
 public import Model
+import Plans
 import Store
 
 /// Migrates the data of one cluster to another: checks both, fills the destination, follows, compares and cuts over.

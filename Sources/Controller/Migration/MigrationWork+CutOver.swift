@@ -1,5 +1,6 @@
 import Model
 import Observers
+import Plans
 import Replication
 import Store
 

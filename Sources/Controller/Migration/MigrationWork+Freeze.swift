@@ -1,4 +1,5 @@
 import Model
+import Plans
 import Replication
 import Store
 
@@ -77,51 +78,5 @@ extension MigrationWork {
             // Another cluster answers now, which this migration has not frozen.
         }
         return .thawed
-    }
-}
-
-extension EtcdMigration {
-    /// The member ID of the alarm by which this migration freezes its source.
-    var freezeTag: UInt64 { RaisedAlarm.freezeTag(of: metadata.uid) }
-
-    /// The freeze tag as the record stores it.
-    var freezeTagText: String { String(freezeTag, radix: 16) }
-
-    /// Whether the source may be frozen by an alarm of this migration, according to the record.
-    ///
-    /// If a person stops the writers, the recorded freeze has no tag, unless a freeze was found.
-    var isSourceFrozen: Bool {
-        status.freezeTime != nil && (spec.cutover.freeze == .alarm || !status.freezeTag.isEmpty)
-    }
-
-    /// Whether the source may be frozen when it answers again after a failover.
-    ///
-    /// With a selection, its other keys are in use. Earlier versions left it to its clients, and stored no tag at the
-    /// failover; it is not stopped later.
-    var mayFreezeReturned: Bool {
-        !status.freezeTag.isEmpty && status.lateWrites == nil && spec.selection.isEmpty
-            && spec.cutover.freeze == .alarm
-    }
-
-    /// Whether the source is to be frozen: during a cut-over, and after a failover until a person decides which cluster
-    /// takes writes.
-    var wantsFreeze: Bool {
-        guard status.freezeTime != nil else { return false }
-        return status.phase == .cutOver || status.hasFailedOver && spec.goal != .rolledBack
-    }
-
-    /// Whether the source may be frozen under the shared tag of older migrations.
-    var hasCommonFreeze: Bool { isSourceFrozen && status.freezeTag.isEmpty }
-
-    /// Stores that the source is frozen by this migration's alarm, or is about to be.
-    mutating func noteFreeze(at time: Timestamp) {
-        status.freezeTime = time
-        status.freezeTag = freezeTagText
-    }
-
-    /// Stores that this migration does not freeze the source.
-    mutating func noteThaw() {
-        status.freezeTime = nil
-        status.freezeTag = ""
     }
 }

@@ -1,5 +1,6 @@
 import Etcd
 import Model
+import Plans
 import Replication
 import Store
 

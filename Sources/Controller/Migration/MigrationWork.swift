@@ -2,6 +2,7 @@ import Etcd
 import Model
 import Nodes
 import Observers
+import Plans
 import Replication
 import Store
 

@@ -3,6 +3,7 @@ import Crypto
 import Etcd
 import Model
 import Observers
+import Plans
 import Store
 
 extension ConditionType {

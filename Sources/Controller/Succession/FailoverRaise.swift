@@ -3,6 +3,7 @@ import Etcd
 import Model
 import Nodes
 import Observers
+import Plans
 
 /// Raises the revision of a standby after a failover, where ``RevisionRaise`` asks for it.
 ///

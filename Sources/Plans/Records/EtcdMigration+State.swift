@@ -1,0 +1,72 @@
+package import Model
+
+extension ConditionType {
+    /// The migration removes moved keys from the source, or has removed them.
+    package static let keysRemoved: ConditionType = "KeysRemoved"
+}
+
+extension EtcdMigrationStatus {
+    /// Whether the destination serves without a cut-over, because the source was lost.
+    ///
+    /// A failover is recognized by the missing revision of a cut-over, because a manifest that is applied again resets
+    /// the goal.
+    package var hasFailedOver: Bool { phase == .completed && frozenRevision == nil }
+
+    /// The last revision that any controller has recorded.
+    package var lastRecorded: Int64 { max(recorded ?? 0, recordedElsewhere ?? 0) }
+
+    /// Whether the source may lack moved keys, so that no rollback is possible.
+    package var lacksMovedKeys: Bool { removedKeys != nil || conditions[.keysRemoved]?.status == .true }
+}
+
+extension EtcdMigration {
+    /// The number of recorded changes that the destination does not have; they may exist nowhere else.
+    package var unappliedChanges: Int64 {
+        guard status.frozenRevision == nil else { return 0 }
+        return max(0, status.lastRecorded - (status.applied ?? 0))
+    }
+
+    /// The member ID of the alarm by which this migration freezes its source.
+    package var freezeTag: UInt64 { RaisedAlarm.freezeTag(of: metadata.uid) }
+
+    /// The freeze tag as the record stores it.
+    package var freezeTagText: String { String(freezeTag, radix: 16) }
+
+    /// Whether the source may be frozen by an alarm of this migration, according to the record.
+    ///
+    /// If a person stops the writers, the recorded freeze has no tag, unless a freeze was found.
+    package var isSourceFrozen: Bool {
+        status.freezeTime != nil && (spec.cutover.freeze == .alarm || !status.freezeTag.isEmpty)
+    }
+
+    /// Whether the source may be frozen when it answers again after a failover.
+    ///
+    /// With a selection, its other keys are in use. Earlier versions left it to its clients, and stored no tag at the
+    /// failover; it is not stopped later.
+    package var mayFreezeReturned: Bool {
+        !status.freezeTag.isEmpty && status.lateWrites == nil && spec.selection.isEmpty
+            && spec.cutover.freeze == .alarm
+    }
+
+    /// Whether the source is to be frozen: during a cut-over, and after a failover until a person decides which cluster
+    /// takes writes.
+    package var wantsFreeze: Bool {
+        guard status.freezeTime != nil else { return false }
+        return status.phase == .cutOver || status.hasFailedOver && spec.goal != .rolledBack
+    }
+
+    /// Whether the source may be frozen under the shared tag of older migrations.
+    package var hasCommonFreeze: Bool { isSourceFrozen && status.freezeTag.isEmpty }
+
+    /// Stores that the source is frozen by this migration's alarm, or is about to be.
+    package mutating func noteFreeze(at time: Timestamp) {
+        status.freezeTime = time
+        status.freezeTag = freezeTagText
+    }
+
+    /// Stores that this migration does not freeze the source.
+    package mutating func noteThaw() {
+        status.freezeTime = nil
+        status.freezeTag = ""
+    }
+}
