@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// How a cluster changes between connections with and without TLS, simulated with the plan alone.
 struct EncryptionPlanTests {

@@ -6,6 +6,7 @@ import TestSupport
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// Clusters over several machines that get their data back: from a backup, without their records, and after most of
 /// their members lost it.

@@ -5,6 +5,7 @@ import Observers
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// A problem on one machine must not affect what happens on the others.
 struct MachineFailureTests {

@@ -10,6 +10,7 @@ import Testing
 import Transport
 
 @testable import Controller
+@testable import Plans
 
 /// A cluster over several machines, which are addresses of this one.
 @Suite(.timeLimit(.minutes(4)))
@@ -27,7 +28,7 @@ struct MachinesTests {
             try await parts.store.create(cluster)
             // Which machines are chosen depends on their free memory.
             let first = try await fleet.hosts(of: "orders") { Set($0).count == 3 }
-            let others = first.filter { $0 != LocalProvider.hostName }
+            let others = first.filter { $0 != HostName.own }
             let (drained, gone) = (try #require(others.first), try #require(others.last))
             let written = try await withThrowingTaskGroup(of: Void.self) { group in
                 let writer = TestWriter(parts: parts)

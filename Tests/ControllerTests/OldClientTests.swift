@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// How clients that connect in the old way are counted.
 struct OldClientTests {

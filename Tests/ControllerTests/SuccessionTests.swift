@@ -4,6 +4,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 struct SuccessionTests {
     private static func authority() throws -> CertificateAuthority {

@@ -8,6 +8,7 @@ import Testing
 import Transport
 
 @testable import Controller
+@testable import Plans
 
 /// What tests do with the records of machines and of clusters on them.
 struct TestFleet {

@@ -2,6 +2,7 @@ import Etcd
 import Model
 import Nodes
 import Observers
+import Plans
 
 /// Decides which existing members a new record takes over: a pure function of what was found in the data directory.
 ///

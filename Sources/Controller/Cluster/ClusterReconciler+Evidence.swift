@@ -3,6 +3,7 @@ import Inspectors
 import Model
 import Nodes
 import Observers
+import Plans
 import Store
 
 /// How a pass over a cluster obtains observations of its members.

@@ -1,6 +1,7 @@
 public import ControllerRuntime
 public import Model
 import Observers
+import Plans
 import Store
 
 /// Brings one etcd cluster to its spec, in this order: finalize, plan, run, observe, inspect, back up, report.

@@ -1,6 +1,7 @@
 import Model
 import Nodes
 import Observers
+import Plans
 
 extension LocalProvider {
     /// Rejects a cluster at whose addresses only processes of others listen.

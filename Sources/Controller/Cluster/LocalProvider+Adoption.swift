@@ -1,6 +1,7 @@
 import Model
 import Nodes
 import Observers
+import Plans
 
 extension LocalProvider {
     /// Finds the members that a new record takes over.

@@ -1,17 +1,12 @@
 import Model
 import Nodes
 import Observers
+import Plans
 
 /// Where the members of clusters are.
 extension LocalProvider {
-    /// The name of the controller's machine in records.
-    static let hostName = LocalHost.localName
-
     /// The name of a controller's machine in records that several controllers share.
-    public static func hostName(ofController name: String) -> String { "\(hostName).\(name)" }
-
-    /// Whether a machine is that of a controller, and not one with an agent.
-    static func isController(_ machine: String) -> Bool { machine == hostName || machine.hasPrefix("\(hostName).") }
+    public static func hostName(ofController name: String) -> String { "\(HostName.own).\(name)" }
 
     /// All machines that run members, the controller's own first.
     nonisolated var machines: [any MemberHost] { hosts.hosts }
@@ -105,9 +100,4 @@ extension LocalProvider {
             url.split(separator: ":").last.flatMap { Int($0) }
         }
     }
-}
-
-extension MemberStatus {
-    /// The name of the machine; a record without one is from an earlier version.
-    var machine: String { host.isEmpty ? LocalProvider.hostName : host }
 }

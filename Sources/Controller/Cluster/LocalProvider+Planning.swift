@@ -1,6 +1,7 @@
 import Model
 import Nodes
 import Observers
+import Plans
 
 extension LocalProvider {
     /// Plans names, machines and ports for the members of a cluster.
@@ -12,7 +13,7 @@ extension LocalProvider {
         }
         hosts.notePlan(on: places)
         var cluster = cluster
-        if places.contains(where: { $0 != hosts.own.name }) || !Machine.isLoopback(home.address) {
+        if places.contains(where: { $0 != hosts.own.name }) || !HostName.isLoopback(home.address) {
             cluster.requireTLS()
         }
         var ports: [String: ArraySlice<Int>] = [:]
@@ -125,15 +126,5 @@ extension LocalProvider {
             guard try await reach(member.machine, { try await $0.isUntouched(identity) }) ?? false else { return false }
         }
         return true
-    }
-}
-
-extension EtcdCluster {
-    /// The members that Lodestone planned and runs; the status may contain others that a person added.
-    var plannedMembers: [MemberStatus] { status.members.filter { !$0.peerURL.isEmpty } }
-
-    /// Whether the member's data is being moved away, so that its process must not be started.
-    func isRetiring(_ member: MemberStatus) -> Bool {
-        status.action?.type == .retire && status.action?.member == member.name
     }
 }

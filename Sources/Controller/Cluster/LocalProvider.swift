@@ -1,6 +1,7 @@
 public import Model
 public import Nodes
 import Observers
+import Plans
 
 /// Runs the members of Local clusters: which members a cluster has, with which settings, and on which machine.
 ///

@@ -1,6 +1,7 @@
 import ControllerRuntime
 import Model
 import Nodes
+import Plans
 import Store
 import Synchronization
 import Telemetry
@@ -55,7 +56,7 @@ final class OrphanBoard: Sendable {
         let paths = homes.map(\.path).joined(separator: ", ")
         let what = homes.count == 1 ? "1 member" : "\(homes.count) members"
         // The controller's own machine needs no name.
-        let there = LocalProvider.isController(machine) ? "" : " on machine \"\(machine)\""
+        let there = HostName.isController(machine) ? "" : " on machine \"\(machine)\""
         let metadata = ObjectMeta(name: parts.count > 1 ? parts[1] : "", namespace: parts.first ?? "")
         let adoption: Remedy =
             "Restore the controller's record store, or apply the manifest of the cluster again and run "
@@ -165,7 +166,7 @@ struct OrphanWatch: Component {
     /// On another machine, a cluster can have members that were replaced while the machine was away. `FormerMembers`
     /// retires them.
     static func unclaimed(_ homes: [MemberHome], on machine: String, by claims: Claims) -> [MemberHome] {
-        let isOwn = LocalProvider.isController(machine)
+        let isOwn = HostName.isController(machine)
         return homes.filter { home in
             !claims.places.contains(home.place)
                 && (isOwn || !(home.owner.map { claims.owners.contains($0.clusterUID) } ?? false))

@@ -1,4 +1,5 @@
 import Model
+import Plans
 
 /// The client ports that the members of a cluster have had, so that a member which returns to a machine gets one again.
 ///

@@ -1,4 +1,5 @@
 import Model
+import Plans
 
 extension ClusterReconciler {
     /// Shows whether each member has a machine of its own, and notes the ports that clients know.

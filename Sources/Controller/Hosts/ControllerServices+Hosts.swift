@@ -1,5 +1,6 @@
 public import Model
 import Nodes
+import Plans
 import Store
 
 extension ControllerServices {
@@ -26,7 +27,7 @@ extension ControllerServices {
         let clusters = try await store.list(EtcdCluster.self)
         for record in try await store.list(EtcdHost.self) {
             let name = record.metadata.name
-            if LocalProvider.isController(name), name != own.metadata.name,
+            if HostName.isController(name), name != own.metadata.name,
                 !clusters.contains(where: { $0.plannedMembers.contains { $0.machine == name } })
             {
                 // A former leader has created it for its own machine, which no other controller can use.

@@ -1,4 +1,5 @@
 import Model
+import Plans
 
 /// The moves that empty a machine: a pure function of the records.
 struct DrainOutline {

@@ -2,6 +2,7 @@ import ControllerRuntime
 import Etcd
 import Model
 import Nodes
+import Plans
 import Store
 
 /// The members that were replaced while their machine was away, and are still there when it answers again.

@@ -1,6 +1,7 @@
 import Model
 import Nodes
 import Observers
+import Plans
 import Synchronization
 import Telemetry
 
@@ -107,7 +108,7 @@ final class HostBoard: Sendable {
                 if !entry.isAsked { (machine.silentSince, machine.isExpected) = (now, true) }
                 return machine
             }
-            + unusable.withLock(\.self).filter { !LocalProvider.isController($0) }.sorted().map { name in
+            + unusable.withLock(\.self).filter { !HostName.isController($0) }.sorted().map { name in
                 var machine = Machine(name: name)
                 machine.silentSince = now
                 return machine

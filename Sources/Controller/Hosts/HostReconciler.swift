@@ -1,6 +1,7 @@
 public import ControllerRuntime
 public import Model
 import Nodes
+import Plans
 import Store
 
 /// Keeps the record of each machine up to date: asks the machine what it has, and notes when it does not answer.

@@ -1,4 +1,5 @@
 import Model
+import Plans
 
 /// A machine, as far as it decides where members run.
 struct Machine: Equatable, Sendable {
@@ -35,12 +36,7 @@ struct Machine: Equatable, Sendable {
     static let patience = Duration.seconds(60)
 
     /// Whether only members on the same machine can connect to its members.
-    var isLoopback: Bool { Self.isLoopback(address) }
-
-    /// Whether only the same machine can connect to an address.
-    static func isLoopback(_ address: String) -> Bool {
-        address.hasPrefix("127.") || ["", "::1", "localhost"].contains(address)
-    }
+    var isLoopback: Bool { HostName.isLoopback(address) }
 }
 
 extension Machine {

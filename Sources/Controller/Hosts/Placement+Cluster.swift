@@ -1,4 +1,5 @@
 import Model
+import Plans
 
 extension Placement {
     /// What decides where the members of a cluster run.
@@ -12,7 +13,7 @@ extension Placement {
         // A member without TLS gets a new address when it changes to TLS, before any other one joins.
         hiddenMember =
             cluster.plannedMembers.first { member in
-                member.peerURL.hasPrefix("https://") && Machine.isLoopback(MemberStatus.host(of: member.peerURL) ?? "")
+                member.peerURL.hasPrefix("https://") && HostName.isLoopback(MemberStatus.host(of: member.peerURL) ?? "")
                     && machine(of: member)?.isLoopback == false
             }?.name
         guard !cluster.status.clusterID.isEmpty else { return }
@@ -31,7 +32,7 @@ extension Placement {
         guard !cluster.status.clusterID.isEmpty else { return false }
         if let own = machines.first, own.isDrained || own.isTemporary { return false }
         return cluster.spec.placement == nil
-            && cluster.plannedMembers.allSatisfy { LocalProvider.isController($0.machine) }
+            && cluster.plannedMembers.allSatisfy { HostName.isController($0.machine) }
     }
 
     /// The machine of a member; nil if its record was deleted.
@@ -58,7 +59,7 @@ extension Placement {
     /// etcd cannot start with the old address. A loopback address always works.
     func hasNewAddress(_ member: MemberStatus) -> Bool {
         guard let machine = machine(of: member), !machine.isLoopback,
-            let known = MemberStatus.host(of: member.peerURL), !Machine.isLoopback(known)
+            let known = MemberStatus.host(of: member.peerURL), !HostName.isLoopback(known)
         else { return false }
         return known != machine.address
     }
@@ -126,7 +127,7 @@ extension Placement {
     ///
     /// Other members reach it there, but this controller does not reach its process.
     private func isStranded(_ member: MemberStatus) -> Bool {
-        LocalProvider.isController(member.machine) && !Machine.isLoopback(MemberStatus.host(of: member.peerURL) ?? "")
+        HostName.isController(member.machine) && !HostName.isLoopback(MemberStatus.host(of: member.peerURL) ?? "")
     }
 
     /// The member that leaves first when there are more members than `spec.size`; nil if the place does not matter.

@@ -1,4 +1,5 @@
 import Model
+import Plans
 import Store
 
 /// The rules for machines.
@@ -7,7 +8,7 @@ extension RecordAdmission {
     func residents(of record: Value) async throws(StoreError) -> String? {
         guard let host = try? EtcdHost(document: record) else { return nil }
         let name = host.metadata.name
-        guard name != LocalProvider.hostName else {
+        guard name != HostName.own else {
             return "it is the controller's own machine; to run no members there, run `lodestone host drain \(name)`"
         }
         // A lost machine can be given up with the members that are still on it.
@@ -28,7 +29,7 @@ extension RecordAdmission {
         var machines: [Machine] = []
         for var record in records {
             if record.metadata.name == new.metadata.name { record.spec = new.spec }
-            let (isOwn, ready) = (record.metadata.name == LocalProvider.hostName, record.status.conditions[.ready])
+            let (isOwn, ready) = (record.metadata.name == HostName.own, record.status.conditions[.ready])
             let machine = Machine(record, isOwn: isOwn, isSilent: !isOwn && ready?.status != .true, at: .now)
             machines.insert(machine, at: isOwn ? 0 : machines.endIndex)
         }

@@ -1,5 +1,6 @@
 import Etcd
 import Model
+import Plans
 
 /// What is done to the databases and the leadership of a running cluster.
 extension ClusterActuator {

@@ -2,6 +2,7 @@ import ControllerRuntime
 import Etcd
 import Model
 import Observers
+import Plans
 
 /// Makes one stored change to a cluster's members.
 ///

@@ -1,4 +1,5 @@
 import Model
+import Plans
 
 /// How members join and leave.
 extension ClusterPlan {

@@ -1,4 +1,5 @@
 import Model
+import Plans
 
 /// How members move between machines.
 extension ClusterPlan {

@@ -1,4 +1,5 @@
 import Model
+import Plans
 
 /// How damaged and hanging members are repaired.
 extension ClusterPlan {

@@ -1,4 +1,5 @@
 import Model
+import Plans
 
 /// Decides the next change to the members of a formed Local cluster: a pure function of its situation.
 ///

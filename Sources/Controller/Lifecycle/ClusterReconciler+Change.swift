@@ -2,6 +2,7 @@ import ControllerRuntime
 import Etcd
 import Model
 import Observers
+import Plans
 import Store
 
 /// How the members of a Local cluster follow its spec and are repaired.
@@ -31,7 +32,7 @@ extension ClusterReconciler {
             var settings = MemberSettings(of: cluster.spec)
             if EtcdVersion(member.version) != nil { settings.version = member.version }
             cluster.status.members[index].settings = settings
-            if member.host.isEmpty { cluster.status.members[index].host = LocalProvider.hostName }
+            if member.host.isEmpty { cluster.status.members[index].host = HostName.own }
         }
     }
 

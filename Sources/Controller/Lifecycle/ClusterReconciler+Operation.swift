@@ -1,5 +1,6 @@
 import ControllerRuntime
 import Model
+import Plans
 
 /// How the operations that users request begin and end.
 extension ClusterReconciler {

@@ -1,6 +1,7 @@
 import Model
 import Nodes
 import Observers
+import Plans
 
 /// What changes of a cluster do to the processes and files of its members.
 extension LocalProvider {

@@ -1,4 +1,5 @@
 import Model
+import Plans
 
 /// Which operations a cluster can carry out.
 extension ClusterOperation {

@@ -1,5 +1,6 @@
 public import Model
 import Nodes
+import Plans
 import Store
 import Synchronization
 

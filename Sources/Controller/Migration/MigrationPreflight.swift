@@ -3,6 +3,7 @@ import Etcd
 import Model
 import Nodes
 import Observers
+import Plans
 import Replication
 
 /// Checks source and destination before a migration starts; every failure names the figures and the remedy.

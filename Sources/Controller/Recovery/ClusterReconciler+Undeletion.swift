@@ -1,6 +1,7 @@
 import ControllerRuntime
 import Model
 import Observers
+import Plans
 import Store
 
 /// How a new record takes over the data of a deleted cluster.

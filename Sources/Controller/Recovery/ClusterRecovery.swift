@@ -2,6 +2,7 @@ import ControllerRuntime
 import Model
 import Nodes
 import Observers
+import Plans
 
 /// Creates a cluster again whose majority lost its data.
 ///

@@ -2,6 +2,7 @@ import Archive
 import Model
 import Nodes
 import Observers
+import Plans
 
 /// What a recovery does with the data and processes of members, on all machines.
 extension LocalProvider {

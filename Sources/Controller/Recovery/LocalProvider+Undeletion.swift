@@ -1,6 +1,7 @@
 import Model
 import Nodes
 import Observers
+import Plans
 
 /// How deleted clusters are restored from quarantine.
 extension LocalProvider {

@@ -2,6 +2,7 @@ import ControllerRuntime
 import Model
 import Nodes
 import Observers
+import Plans
 
 /// Asks all machines for the members of a Local cluster, and adds those to its record that are missing there.
 struct MemberSearch {

@@ -2,6 +2,7 @@ import Archive
 import Model
 import Nodes
 import Observers
+import Plans
 import Store
 
 /// The work of a recovery that takes long; it can be repeated from the start at any time.

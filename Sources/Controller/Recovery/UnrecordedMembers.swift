@@ -1,6 +1,7 @@
 import Etcd
 import Model
 import Nodes
+import Plans
 
 /// The members of a Local cluster that exist on the machines, but not in its record: a pure function of their files.
 ///

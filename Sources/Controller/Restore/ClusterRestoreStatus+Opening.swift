@@ -1,4 +1,5 @@
 import Model
+import Plans
 
 /// How clients reach a restored cluster without a second start of its members.
 extension ClusterRestoreStatus {

@@ -1,6 +1,7 @@
 import ControllerRuntime
 import Model
 import Nodes
+import Plans
 
 /// How a restore continues after another controller was elected.
 extension ClusterRestorer {
@@ -14,7 +15,7 @@ extension ClusterRestorer {
         let own = services.local.home.name
         let machines = cluster.plannedMembers.map(\.machine)
         guard cluster.spec.restore?.migrationRef == nil, cluster.status.restore?.phase != .failed,
-            let former = machines.first(where: { LocalProvider.isController($0) && $0 != own })
+            let former = machines.first(where: { HostName.isController($0) && $0 != own })
         else { return nil }
         cluster.status.clusterID = ""
         cluster.status.incarnation = LocalProvider.newIncarnation(of: cluster.metadata)

@@ -1,6 +1,7 @@
 import Archive
 import ControllerRuntime
 import Model
+import Plans
 import Store
 
 /// Creates a new Local cluster from a backup, phase by phase, before it runs like any other cluster.

@@ -2,6 +2,7 @@ import Archive
 import Model
 import Nodes
 import Observers
+import Plans
 import Synchronization
 
 /// How many members of a cluster have their data, on all its machines.

@@ -2,6 +2,7 @@ import Archive
 import Crypto
 import Model
 import Nodes
+import Plans
 
 /// How the snapshot from which members are created comes to their machines.
 extension LocalProvider {

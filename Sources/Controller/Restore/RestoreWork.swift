@@ -4,6 +4,7 @@ import Etcd
 import Model
 import Nodes
 import Observers
+import Plans
 import Replication
 
 /// The result of a phase's work.

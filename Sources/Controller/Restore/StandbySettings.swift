@@ -1,4 +1,5 @@
 import Model
+import Plans
 
 /// Decides which settings reach the members of a cluster while it follows the source of a migration.
 ///

@@ -5,6 +5,7 @@ import Glibc
 import Model
 import Nodes
 import Observers
+import Plans
 
 /// Keeps the certificates of a Local cluster: in a Secret for the controller, in the members' homes, and in a Secret for
 /// clients.

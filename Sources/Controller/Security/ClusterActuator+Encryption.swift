@@ -1,6 +1,7 @@
 import Etcd
 import Model
 import Observers
+import Plans
 import Transport
 
 extension ClusterActuator {

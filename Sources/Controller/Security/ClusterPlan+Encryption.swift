@@ -1,4 +1,5 @@
 import Model
+import Plans
 
 /// How a cluster changes between connections with and without TLS.
 ///

@@ -1,6 +1,7 @@
 import Model
 import Nodes
 import Observers
+import Plans
 
 extension LocalProvider {
     /// Stores the certificates of a cluster's members, by name.

@@ -2,6 +2,7 @@ import ControllerRuntime
 import Etcd
 import Model
 import Observers
+import Plans
 
 /// Counts the clients that connect in the old way, while a cluster changes between connections with and without TLS.
 struct OldClientWatch {

@@ -1,4 +1,5 @@
 import Model
+import Plans
 import Synchronization
 
 /// What is known about clients that still connect in the old way while a cluster changes to TLS or back.

@@ -1,4 +1,5 @@
 import Model
+import Plans
 import Store
 
 /// The addresses from which the members of a cluster connect to each other.

@@ -2,6 +2,7 @@ import Crypto
 import Etcd
 import Model
 import Observers
+import Plans
 import Transport
 
 /// Changes the users and roles in etcd, and enables or disables its authentication.

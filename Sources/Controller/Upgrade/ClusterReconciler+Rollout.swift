@@ -1,5 +1,6 @@
 import ControllerRuntime
 import Model
+import Plans
 import Store
 
 /// How a change of settings is prepared, noted and stopped.

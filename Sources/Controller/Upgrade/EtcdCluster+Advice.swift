@@ -1,4 +1,5 @@
 import Model
+import Plans
 
 /// What users can do after a change of settings was stopped.
 extension EtcdCluster {

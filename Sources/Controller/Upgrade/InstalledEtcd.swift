@@ -1,5 +1,6 @@
 import Model
 import Nodes
+import Plans
 import Store
 
 /// The etcd binaries with which the members of a cluster can run: those on their machines.

@@ -2,6 +2,7 @@ import Etcd
 import Inspectors
 import Model
 import Observers
+import Plans
 
 /// A comparison of all members and the time of their reads, made before and during a change of the etcd version.
 struct RolloutCheck: Sendable, Equatable {

@@ -1,5 +1,6 @@
 import Inspectors
 import Model
+import Plans
 
 /// What a change of the version, the flags or the quota does to a running Local cluster: a pure function of its record.
 struct UpgradeOutline {

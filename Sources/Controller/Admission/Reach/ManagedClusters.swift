@@ -1,4 +1,5 @@
 import Model
+import Plans
 
 /// Which records hold which addresses and cluster IDs, at one time.
 struct ManagedClusters: Sendable {

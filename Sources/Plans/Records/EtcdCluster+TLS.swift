@@ -1,9 +1,9 @@
-import Model
+package import Model
 
 /// The rule for TLS without `spec.tls`: members that other machines can reach always use it.
 extension EtcdCluster {
     /// How connections to the members are encrypted: by `spec.tls`, or automatically if other machines reach them.
-    var appliedTLS: ClusterTLS? {
+    package var appliedTLS: ClusterTLS? {
         guard spec.provider == .local, spec.tls == nil,
             status.tls?.required ?? false || plannedMembers.contains(where: \.isReachable)
         else { return spec.tls }
@@ -13,7 +13,7 @@ extension EtcdCluster {
     }
 
     /// Gives the cluster TLS before its first member runs on another machine.
-    mutating func requireTLS() {
+    package mutating func requireTLS() {
         guard spec.tls == nil else { return }
         var status = status.tls ?? ClusterTLSStatus()
         status.required = true
@@ -25,6 +25,6 @@ extension EtcdCluster {
 extension MemberStatus {
     /// Whether other machines than the controller's can connect to the member.
     fileprivate var isReachable: Bool {
-        !LocalProvider.isController(machine) || !Machine.isLoopback(Self.host(of: peerURL) ?? "")
+        !HostName.isController(machine) || !HostName.isLoopback(Self.host(of: peerURL) ?? "")
     }
 }

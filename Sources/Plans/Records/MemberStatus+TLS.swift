@@ -1,37 +1,45 @@
-import Etcd
-import Model
-import Transport
+package import Model
 
 extension EtcdCluster {
     /// The annotation that, set to `true`, ends a change of `spec.tls` although clients still connect in the old way.
     ///
     /// The controller removes it when the change has ended.
-    static let dropOldClients = "lodestone.dev/drop-old-clients"
+    package static let dropOldClients: String = "lodestone.dev/drop-old-clients"
 }
 
 extension MemberStatus {
     /// Whether it accepts connections with TLS.
-    var usesTLS: Bool { settings.map { $0.tls != .off } ?? false }
+    package var usesTLS: Bool { settings.map { $0.tls != .off } ?? false }
 
     /// Whether clients and members connect to it with TLS, or without.
-    func isMoved(toTLS isEncrypted: Bool) -> Bool {
+    package func isMoved(toTLS isEncrypted: Bool) -> Bool {
         [endpoint, peerURL].allSatisfy { $0.hasPrefix("https://") == isEncrypted }
     }
 
     /// Exchanges its peer URLs after the cluster has accepted the other one, and its client URL with them.
-    mutating func move() {
+    package mutating func move() {
         guard !otherPeerURL.isEmpty else { return }
         (peerURL, otherPeerURL) = (otherPeerURL, peerURL)
         if endpoint.hasPrefix("https://") != peerURL.hasPrefix("https://") { endpoint = Self.otherScheme(of: endpoint) }
     }
 
     /// The same address with TLS instead of without, or the reverse.
-    static func otherScheme(of url: String) -> String {
+    package static func otherScheme(of url: String) -> String {
         url.hasPrefix("https://") ? "http://" + url.dropFirst(8) : "https://" + url.dropFirst(7)
     }
 
     /// The host of a member's URL; nil if it is invalid.
-    static func host(of url: String) -> String? { (try? Endpoint(url: url))?.host }
+    package static func host(of url: String) -> String? {
+        guard let scheme = ["http://", "https://"].first(where: url.lowercased().hasPrefix) else { return nil }
+        let authority = url.dropFirst(scheme.count).dropLast(url.hasSuffix("/") ? 1 : 0)
+        let isBracketed = authority.first == "["
+        let host = isBracketed ? authority.dropFirst().prefix { $0 != "]" } : authority.prefix { $0 != ":" }
+        let port = authority.dropFirst(host.count + (isBracketed ? 2 : 0))
+        guard !host.isEmpty, !host.contains(where: "/?#@ ".contains),
+            port.isEmpty || port.first == ":" && UInt16(port.dropFirst()) ?? 0 > 0
+        else { return nil }
+        return String(host)
+    }
 }
 
 extension MemberSettings {
@@ -39,7 +47,7 @@ extension MemberSettings {
     ///
     /// Before 3.4.25 and 3.5.8, the server for the first kind may take over those of the second. This cannot happen if
     /// the start takes long enough, for which many copies of the trusted authorities suffice.
-    var needsSlowStart: Bool {
+    package var needsSlowStart: Bool {
         guard tls == .optional, let version = EtcdVersion(version) else { return false }
         let fixed = (version.major, version.minor) == (3, 4) ? EtcdVersion("3.4.25") : EtcdVersion("3.5.8")
         return fixed.map { version < $0 } ?? false

@@ -1,0 +1,30 @@
+package import Model
+
+extension EtcdCluster {
+    /// The members that Lodestone planned and runs; the status may contain others that a person added.
+    package var plannedMembers: [MemberStatus] { status.members.filter { !$0.peerURL.isEmpty } }
+
+    /// Whether the member's data is being moved away, so that its process must not be started.
+    package func isRetiring(_ member: MemberStatus) -> Bool {
+        status.action?.type == .retire && status.action?.member == member.name
+    }
+}
+
+extension MemberStatus {
+    /// The name of its host; a record without one is from an earlier version.
+    package var machine: String { host.isEmpty ? HostName.own : host }
+}
+
+/// What the name or the address of a host shows.
+package enum HostName {
+    /// The name of the controller's host in records.
+    package static let own: String = "local"
+
+    /// Whether a host is that of a controller, and not one with an agent.
+    package static func isController(_ host: String) -> Bool { host == own || host.hasPrefix("\(own).") }
+
+    /// Whether only the same host can connect to an address.
+    package static func isLoopback(_ address: String) -> Bool {
+        address.hasPrefix("127.") || ["", "::1", "localhost"].contains(address)
+    }
+}
