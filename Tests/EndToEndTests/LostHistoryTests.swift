@@ -75,9 +75,9 @@ struct LostHistoryTests {
             let pid = pid_t(try #require(member.pid))
             kill(pid, SIGSTOP)
             let home = "\(fixture.data)/members/default/orders/\(cluster.status.incarnation)/orders-0"
-            let log = open("\(home)/data/member/wal/0000000000000000-0000000000000000.wal", O_WRONLY)
-            defer { close(log) }
-            try #require(pwrite(log, [UInt8](repeating: 0x55, count: 200), 200, 2000) == 200)
+            // Inside a record: etcd takes a damaged length for a torn write, cuts the log there, and starts.
+            let log = "\(home)/data/member/wal/0000000000000000-0000000000000000.wal"
+            try #require(try damage(log, at: "key/20") == 1)
             kill(pid, SIGKILL)
 
             let output = try await fixture.succeed("recover", "orders", "--yes")

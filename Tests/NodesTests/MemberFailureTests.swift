@@ -81,16 +81,18 @@ struct MemberFailureTests {
 
     @Test("A damaged database or log is reported, and the member is not restarted")
     func corrupt() async throws {
-        for (file, offset, reason) in [
-            ("snap/db", 0, ExitReason.databaseCorrupt), ("snap/db", 8_192, .databaseCorrupt),
-            ("wal/0000000000000000-0000000000000000.wal", 200, .logCorrupt),
-        ] {
+        for (offset, reason) in [(0, ExitReason.databaseCorrupt), (8_192, .databaseCorrupt), (nil, .logCorrupt)] {
             let member = try await stopped()
-            let path = "\(member.directory.dataPath)/member/\(file)"
-            let descriptor = open(path, O_WRONLY)
-            var noise = [UInt8](repeating: 0xa5, count: offset == 200 ? 4 : 12_288)
-            #expect(pwrite(descriptor, &noise, noise.count, off_t(offset)) == noise.count)
-            close(descriptor)
+            let files = "\(member.directory.dataPath)/member"
+            if let offset {
+                let descriptor = open("\(files)/snap/db", O_WRONLY)
+                var noise = [UInt8](repeating: 0xa5, count: 12_288)
+                #expect(pwrite(descriptor, &noise, noise.count, off_t(offset)) == noise.count)
+                close(descriptor)
+            } else {
+                // The places of the records vary with the IDs, and etcd cuts the log at a damaged length.
+                #expect(try damage("\(files)/wal/0000000000000000-0000000000000000.wal", at: "peerURLs") > 0)
+            }
             try await withSupervisor { supervisor, log in
                 let (exit, isGivenUp) = try await exit(of: member, supervisor, log)
                 #expect(exit.reason == reason)
