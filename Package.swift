@@ -155,6 +155,9 @@ let package = Package(
             name: "EndToEndTests",
             dependencies: ["lodestone", "TestSupport", "Model", "Crypto", "Etcd", "Transport", "Client"],
             swiftSettings: strict),
+        .testTarget(
+            name: "SimulationTests", dependencies: ["Model", "Inspectors", "Plans", "TestSupport"],
+            swiftSettings: strict),
         .testTarget(name: "DocsTests", dependencies: ["TestSupport", "Inspectors"], swiftSettings: strict),
         tests(of: "ControllerRuntime", ["Model", "Store", "Telemetry", "TestSupport"]),
         tests(

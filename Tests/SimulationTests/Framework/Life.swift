@@ -1,0 +1,93 @@
+import Model
+import TestSupport
+
+/// One run of a scenario: its random numbers, its clock, and what has happened.
+///
+/// Everything in a life follows from its seed. A scenario therefore never reads the machine's clock, and never depends on
+/// the order of a set or a dictionary.
+final class Life {
+    /// When every life begins.
+    static let start = Timestamp(secondsSinceEpoch: 1_800_000_000)
+
+    private(set) var now = Life.start
+    /// How often each fault and each kind of effect has occurred.
+    private(set) var counts: [String: Int] = [:]
+    /// What has happened, in words; empty unless the life is narrated.
+    private(set) var history: [(time: Timestamp, text: String)] = []
+    /// The first invariant that did not hold.
+    private(set) var violation: Violation?
+    /// Whether the history is written, which is only done when a life has failed and is run again.
+    let isNarrated: Bool
+    private var random: SeededRandom
+
+    init(seed: UInt64, isNarrated: Bool = false) {
+        random = SeededRandom(seed: seed)
+        self.isNarrated = isNarrated
+    }
+
+    // MARK: Chance and time
+
+    func number() -> UInt64 { random.next() }
+
+    func draw(_ range: ClosedRange<Int>) -> Int {
+        range.lowerBound + Int(random.next() % UInt64(range.upperBound - range.lowerBound + 1))
+    }
+
+    func chance(_ percent: Int) -> Bool { Int(random.next() % 100) < percent }
+
+    /// One of the elements; nil if there is none.
+    func pick<Element>(_ elements: [Element]) -> Element? {
+        elements.isEmpty ? nil : elements[draw(0...elements.count - 1)]
+    }
+
+    /// One of the arguments.
+    func either<Element>(_ first: Element, _ others: Element...) -> Element { pick([first] + others) ?? first }
+
+    func advance(by time: Duration) { now = now + time }
+
+    // MARK: What happens
+
+    /// Adds a line to the history; the text is only made if the life is narrated, so it must not draw a number.
+    func note(_ text: @autoclosure () -> String) {
+        guard isNarrated, violation == nil else { return }
+        history.append((now, text()))
+    }
+
+    /// Counts something that ``Scenario/expected`` can name.
+    func count(_ occurrence: String) { counts[occurrence, default: 0] += 1 }
+
+    /// Counts something, and adds a line to the history.
+    func count(_ occurrence: String, _ text: @autoclosure () -> String) {
+        count(occurrence)
+        note(text())
+    }
+
+    /// Checks an invariant; the life has failed after the first one that does not hold.
+    func require(_ holds: Bool, _ invariant: Invariant, _ detail: @autoclosure () -> String) {
+        guard !holds, violation == nil else { return }
+        violation = Violation(invariant: invariant, detail: detail())
+    }
+
+    var hasFailed: Bool { violation != nil }
+}
+
+/// What must hold in every life.
+enum Invariant: String, Sendable {
+    case quorumKept = "no effect gives up a quorum"
+    case oneAtATime = "one member changes at a time"
+    case neverStartsEmpty = "a directory that held data never starts empty"
+    case quarantined = "no data goes without quarantine"
+    case writesKept = "no acknowledged write is lost beyond what was stated"
+    case revisionsRise = "no revision goes back unannounced at an address"
+    case oneWriter = "two clusters of a migration never both take writes unnoticed"
+    case freshEvidence = "nothing is green or 0 without fresh evidence"
+    case backupKept = "the newest good backup is never removed"
+    case converges = "once faults end, the spec is reached and no operation waits for ever"
+    case modelled = "the model knows every effect that a step asks for"
+}
+
+/// An invariant that did not hold.
+struct Violation: Sendable, Equatable {
+    let invariant: Invariant
+    let detail: String
+}
