@@ -65,7 +65,7 @@ public enum ControllerLoops {
                 HostReconciler(services: services), store: services.store, wakeups: services.wakeups, options: hosts,
                 clock: ContinuousClock(), logger: logger, metrics: metrics),
             ControllerLoop(
-                NotifierReconciler(services: services), store: services.store, wakeups: services.wakeups,
+                services.makeNotifierReconciler(), store: services.store, wakeups: services.wakeups,
                 options: notifiers, related: [secrets(services, of: EtcdNotifier.kind)], clock: ContinuousClock(),
                 logger: logger, metrics: metrics),
             services.observer, services.jobs, services.presence, services.chores, services.logs, services.restores,

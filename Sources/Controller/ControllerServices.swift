@@ -25,7 +25,6 @@ public struct ControllerServices: Sendable {
     let local: LocalProvider
     let orphans = OrphanBoard()
     let oldClients = OldClientBoard()
-    let problems = ProblemBoard()
     let spools: MigrationSpools
     let archives: BackupArchives
     let jobs: JobBoard<BackupProgress, BackupManifest>

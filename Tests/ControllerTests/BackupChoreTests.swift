@@ -7,6 +7,7 @@ import Testing
 import Transport
 
 @testable import Controller
+@testable import Plans
 
 struct BackupChoreTests {
     @Test("Backups in a former storage count together with the present ones, and each of them once")
@@ -57,7 +58,7 @@ struct BackupChoreTests {
             return backup
         }
         var manifest = BackupManifest()
-        manifest.name = BackupReconciler.identity(of: backup("a")).name
+        manifest.name = backup("a").storedName
         var found = BackupChore.Result()
         #expect(found.waiting(among: [backup("a"), backup("b")], besides: [manifest]).isEmpty)
         found.isPartial = true

@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 struct BackupPlanTests {
     static let start = Timestamp(secondsSinceEpoch: 1_795_237_200)

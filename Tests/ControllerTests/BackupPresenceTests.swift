@@ -3,6 +3,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 struct BackupPresenceTests {
     static let start = Timestamp(secondsSinceEpoch: 1_795_237_200)

@@ -3,6 +3,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// The verdict of a trial restore, by the cluster it restored.
 struct DrillJudgeTests {
@@ -200,7 +201,7 @@ struct DrillJudgeTests {
         #expect(copy.isDrill && !cluster.isDrill && copy.validate().isEmpty)
         #expect(copy.spec.size == 1 && copy.spec.backup == nil && copy.spec.deletionPolicy == .delete)
         #expect(copy.spec.restore?.cluster?.incarnation == "i1")
-        #expect(copy.spec.restore?.backup == BackupReconciler.identity(of: backup).name)
+        #expect(copy.spec.restore?.backup == backup.storedName)
         // A label alone does not hide a cluster.
         var labelled = cluster
         labelled.metadata.labels[EtcdCluster.drillKey] = "true"

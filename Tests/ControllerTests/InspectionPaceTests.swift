@@ -4,6 +4,7 @@ import Observers
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 struct InspectionPaceTests {
     private static let start = Timestamp(secondsSinceEpoch: 1_795_237_200)

@@ -3,6 +3,7 @@ import Report
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// Messages say only what was seen.
 struct MessageTruthTests {
@@ -65,7 +66,7 @@ struct MessageTruthTests {
         func subject(_ clusters: [EtcdCluster], _ inspections: [EtcdInspection], codes: [FindingCode] = []) -> String? {
             var desk = Desk { $0.criticalDelay = .zero }
             _ = desk.round(0, [found])
-            desk.inventory = FleetInventory(FleetRecords(clusters: clusters, inspections: inspections))
+            desk.inventory = FleetInventory(clusters: clusters, inspections: inspections, migrations: [])
             desk.spec.codes = codes
             _ = desk.round(100, codes.isEmpty ? [] : [found])
             return desk.message?.subject
@@ -90,7 +91,7 @@ struct MessageTruthTests {
         func round(_ second: Int64, _ phase: ClusterPhase, ran: Int64) -> String? {
             let records = FleetRecords(
                 clusters: [Self.cluster(phase, at: second)], inspections: [Self.checkup([ghost], at: ran)])
-            var fleet = FleetProblems(records, at: Desk.start + .seconds(second))
+            var fleet = ReportedProblems.collect(records, at: Desk.start + .seconds(second))
             fleet.follow(former)
             former = fleet
             return desk.round(second, fleet.problems, explained: [])
@@ -120,7 +121,8 @@ struct MessageTruthTests {
             Finding(.memberSilent, .critical, members: ["m2"], "m2 hangs", remedy: ""),
         ]
         let records = FleetRecords(clusters: [cluster], inspections: [Self.checkup(findings, at: 50)])
-        let finding = try #require(FleetProblems(records, at: Desk.start + .seconds(50)).problems.first).finding
+        let finding = try #require(ReportedProblems.collect(records, at: Desk.start + .seconds(50)).problems.first)
+            .finding
         #expect(finding.since == Desk.start + .seconds(40))
         #expect(finding.message == "the cluster has no quorum; no answer from: m1, m2")
         #expect(finding.remedy == "Start etcd on m1 and m2.")
@@ -135,7 +137,8 @@ struct MessageTruthTests {
         (operation.type, operation.done) = (.restart, ["m1"])
         (cluster.status.members, cluster.status.operation) = ([member], operation)
         func finding() -> Finding? {
-            FleetProblems(FleetRecords(clusters: [cluster]), at: Desk.start + .seconds(5)).problems.first?.finding
+            ReportedProblems.collect(FleetRecords(clusters: [cluster]), at: Desk.start + .seconds(5)).problems.first?
+                .finding
         }
         #expect(finding()?.severity == .info && finding()?.message == "m1 is starting after a planned restart")
         let work = PlannedWork(on: cluster, at: Desk.start + .seconds(5))

@@ -4,6 +4,7 @@ import Testing
 import Transport
 
 @testable import Controller
+@testable import Plans
 
 /// The problems of a fleet, and how messages show them.
 @Suite("Messages about problems")
@@ -33,7 +34,7 @@ struct NotificationTests {
     }
 
     private static func problems(_ cluster: EtcdCluster, _ findings: [Finding]) -> FleetProblems {
-        FleetProblems(
+        ReportedProblems.collect(
             FleetRecords(clusters: [cluster], inspections: [inspection(cluster.metadata.name, findings)]), at: now)
     }
 
@@ -93,7 +94,7 @@ struct NotificationTests {
                 clusters: [Self.cluster("orders")],
                 inspections: [Self.inspection("orders", [Finding(code, .warning, "it is frozen", remedy: "")])],
                 migrations: [Self.migration(phase, [frozen])])
-            return FleetProblems(records, at: Self.now).problems.first { $0.id.code == code }?.work
+            return ReportedProblems.collect(records, at: Self.now).problems.first { $0.id.code == code }?.work
         }
         #expect(work(.completed, .frozenByMigration) == "the cut-over of move")
         #expect(work(.cutOver, .frozenByMigration) == nil)
@@ -114,7 +115,7 @@ struct NotificationTests {
     ) {
         let migration = Self.migration(phase, [Condition(type, status, reason: reason, message: "7 keys")])
         let orders = Self.cluster("orders") { $0.metadata.labels = ["tier": "gold"] }
-        let problem = FleetProblems(FleetRecords(clusters: [orders], migrations: [migration]), at: Self.now)
+        let problem = ReportedProblems.collect(FleetRecords(clusters: [orders], migrations: [migration]), at: Self.now)
             .problems.first { $0.id.code == .migrationProblem }
         #expect(problem?.finding.severity == severity)
         guard let problem else { return }
@@ -129,10 +130,10 @@ struct NotificationTests {
         different.status.proof = MigrationProof()
         different.status.proof?.verdict = .different
         different.status.proof?.differenceCount = 3
-        let problem = Problem(of: different, at: Self.now)
+        let problem = ReportedProblems.problem(of: different, at: Self.now)
         #expect(problem?.finding.severity == .critical)
         #expect(problem?.finding.message == "migration move to new: 3 of 500 keys differ")
-        let failed = Problem(of: Self.migration(.failed), at: Self.now)
+        let failed = ReportedProblems.problem(of: Self.migration(.failed), at: Self.now)
         #expect(failed?.finding.severity == .warning)
         #expect(failed?.finding.remedy.contains("`lodestone delete em move`") ?? false)
     }
@@ -140,7 +141,8 @@ struct NotificationTests {
     @Test("Accepted differences are no problem, and a comparison that was not possible does not end one")
     func comparisons() {
         func fleet(_ migration: EtcdMigration) -> FleetProblems {
-            FleetProblems(FleetRecords(clusters: [Self.cluster("orders")], migrations: [migration]), at: Self.now)
+            ReportedProblems.collect(
+                FleetRecords(clusters: [Self.cluster("orders")], migrations: [migration]), at: Self.now)
         }
         var migration = Self.migration(.ready)
         let id = Problem.ID(of: migration)
@@ -187,7 +189,7 @@ struct NotificationTests {
         suspended.status.lastRunTime = Self.now - .seconds(86_400)
         func isUncertain(_ inspections: [EtcdInspection]) -> Bool {
             let records = FleetRecords(clusters: [Self.cluster("orders")], inspections: inspections)
-            return !FleetProblems(records, at: Self.now).uncertain.isEmpty
+            return !ReportedProblems.collect(records, at: Self.now).uncertain.isEmpty
         }
         #expect(isUncertain([suspended]))
         #expect(!isUncertain([suspended, Self.inspection("orders", [])]))

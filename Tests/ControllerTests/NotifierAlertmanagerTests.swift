@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// What the replicas of an Alertmanager get, round by round.
 @Suite("Plans of notifiers for an Alertmanager")

@@ -26,7 +26,7 @@ struct NotifierDeliveryTests {
         _ parts: ControllerParts, _ name: String, _ what: String,
         until isDone: (EtcdNotifierStatus) async throws -> Bool
     ) async throws {
-        let reconciler = NotifierReconciler(services: parts.services)
+        let reconciler = parts.services.makeNotifierReconciler()
         try await eventually(what, timeout: .seconds(60), poll: .milliseconds(300)) {
             var notifier = try await parts.store.get(EtcdNotifier.self, named: name)
             notifier.status.retryTime = nil

@@ -1,6 +1,7 @@
 import Model
 
 @testable import Controller
+@testable import Plans
 
 /// A notifier with its status, for which time passes in tests.
 struct NotifierDesk {

@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// What a receiver gets, round by round.
 @Suite("Plans of notifiers")

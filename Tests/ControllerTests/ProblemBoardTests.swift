@@ -4,6 +4,7 @@ import Telemetry
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// What notifiers and metrics read from the store.
 @Suite("Collection of problems", .timeLimit(.minutes(10)))
@@ -31,7 +32,7 @@ struct ProblemBoardTests {
             document["spec"] = ["clusterRef": ["name": "billing"], "interval": "often"]
             _ = try await parts.store.create(document, kind: EtcdInspection.kind)
 
-            let collected = try await parts.services.problems.current(parts.services)
+            let collected = try await parts.services.makeProblemBoard().current()
             let fleet = try #require(collected)
             #expect(fleet.problems.contains { $0.id.cluster == "orders" && $0.id.code == .clusterQuorumLost })
             #expect(fleet.uncertain.contains(FleetProblems.Cluster(namespace: "default", name: "billing")))
@@ -44,10 +45,10 @@ struct ProblemBoardTests {
     @Test("After a start, problems of machines have not ended until the machines were asked")
     func start() async throws {
         try await ControllerParts.run { parts in
-            let early = try await ProblemBoard().current(parts.services)
+            let early = try await parts.services.makeProblemBoard().current()
             #expect(early?.isUncertain(Problem.ID(code: .orphanMembers)) == true)
             _ = parts.services.orphans.put([OrphanBoard.Search(machine: "local", homes: [])])
-            let late = try await ProblemBoard().current(parts.services)
+            let late = try await parts.services.makeProblemBoard().current()
             #expect(late?.unknown == [])
         }
     }
@@ -61,11 +62,11 @@ struct ProblemBoardTests {
                 _ = try parts.services.local.hosts.connect(record)
                 parts.services.local.hosts.put(record, silence: "no answer")
             }
-            let own = try await ProblemBoard().current(parts.services)
+            let own = try await parts.services.makeProblemBoard().current()
             #expect(own?.problems.map(\.id.title) == ["HostSilent b", "HostSilent c"])
             var services = parts.services
             services.reportFindings = { [Finding(.auditLogIncomplete, .critical, "the disk is full", remedy: "")] }
-            let all = try await ProblemBoard().current(services)
+            let all = try await services.makeProblemBoard().current()
             #expect(all?.problems.map(\.id.title) == ["AuditLogIncomplete"])
         }
     }
@@ -78,7 +79,7 @@ struct ProblemBoardTests {
             var document = wrong.document
             document["spec"] = ["sourceRef": ["name": "orders"], "destinationRef": ["name": "new"], "method": "Magic"]
             _ = try await parts.store.create(document, kind: EtcdMigration.kind)
-            let fleet = try await ProblemBoard().current(parts.services)
+            let fleet = try await parts.services.makeProblemBoard().current()
             let id = Problem.ID(namespace: "default", cluster: "orders", code: .migrationProblem, object: "move")
             #expect(fleet?.isUncertain(id) == true)
         }
@@ -87,7 +88,7 @@ struct ProblemBoardTests {
     @Test("A notifier that was resumed does not say that it is suspended, and a suspended one has no failures")
     func resumed() async throws {
         try await ControllerParts.run { parts in
-            let reconciler = NotifierReconciler(services: parts.services)
+            let reconciler = parts.services.makeNotifierReconciler()
             var notifier = EtcdNotifier()
             notifier.metadata = ObjectMeta(name: "on-call", namespace: "")
             notifier.spec.webhook = WebhookReceiver()
@@ -122,7 +123,7 @@ struct ProblemBoardTests {
         ]
         let first = delivered(notifier, 0, "1 of 2 accepted; no answer after 15.002 s")
         try await ControllerParts.run { parts in
-            let reconciler = NotifierReconciler(services: parts.services)
+            let reconciler = parts.services.makeNotifierReconciler()
             let second = delivered(first, 60, "1 of 2 accepted; no answer after 15.013 s")
             #expect(reconciler.isRoutine(second, since: first))
             #expect(!reconciler.isRoutine(delivered(first, 60, "2 of 2 accepted"), since: first))

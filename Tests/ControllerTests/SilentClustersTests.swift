@@ -4,6 +4,7 @@ import TestSupport
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// Clusters of which no member answers.
 @Suite(.timeLimit(.minutes(10)))

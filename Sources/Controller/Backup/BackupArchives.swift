@@ -1,5 +1,6 @@
 import Archive
 import Model
+import Plans
 public import Transport
 
 /// Opens the archives that storage settings name; only this type distinguishes the types of storage.
@@ -80,5 +81,15 @@ public struct BackupArchives: Sendable {
     /// Creates the pipeline that writes backups into a storage, with this compression and encryption.
     func pipeline(into storage: any BackupStorage, form: StoredForm) -> BackupPipeline {
         BackupPipeline(storage: storage, writer: writer, form: form, scratch: scratchDirectory)
+    }
+}
+
+extension EtcdBackup {
+    /// The identity of the stored backup.
+    var storedID: BackupID {
+        BackupID(
+            cluster: ClusterIncarnation(
+                namespace: metadata.namespace, name: spec.clusterRef.name, incarnation: status.incarnation),
+            name: storedName)
     }
 }

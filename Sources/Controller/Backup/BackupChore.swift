@@ -1,5 +1,6 @@
 import Archive
 import Model
+import Plans
 
 /// Maintenance of a backup storage: listing the backups that retention may remove, and removing them.
 ///
@@ -25,7 +26,7 @@ enum BackupChore {
         func waiting(among backups: [EtcdBackup], besides removed: [BackupManifest]) -> [EtcdBackup] {
             guard isPartial else { return [] }
             let names = Set(removed.map(\.name))
-            return backups.filter { !names.contains(BackupReconciler.identity(of: $0).name) }
+            return backups.filter { !names.contains($0.storedName) }
         }
     }
 

@@ -34,8 +34,6 @@ struct BackupPresence {
     static let interval = Duration.seconds(3600)
     /// The delay before a failed check is repeated.
     static let retryDelay = Duration.seconds(300)
-    /// The maximum age of the last successful check; after that the state of the newest backup is unknown.
-    static let maximumAge = interval * 3
 
     /// The interval between two checks that read all bytes of a backup which is probably still bad.
     private static let wholeInterval = Duration.seconds(86_400)
@@ -110,7 +108,7 @@ struct BackupPresence {
             return .again(after: due - now, because: "the next check of the storage is due")
         }
         guard let spec = backup.status.storage else { return .settled }
-        let id = BackupReconciler.identity(of: backup)
+        let id = backup.storedID
         let (archives, secrets) = (services.archives, services.access.secrets(of: backup))
         let keys = BackupKeys(store: services.store)
         let (encryption, namespace) = (backup.status.encryption, backup.metadata.namespace)

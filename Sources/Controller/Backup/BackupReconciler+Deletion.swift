@@ -45,7 +45,7 @@ extension BackupReconciler {
         case nil: break
         }
         let cluster = try? await self.cluster(of: backup)
-        let (spec, id) = (storage(of: backup, cluster), Self.identity(of: backup))
+        let (spec, id) = (storage(of: backup, cluster), backup.storedID)
         let (archives, secrets) = (services.archives, services.access.secrets(of: backup))
         let clusterID = backup.status.clusterID
         let log = cluster?.status.backup?.log

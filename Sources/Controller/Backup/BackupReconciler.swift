@@ -118,7 +118,7 @@ public struct BackupReconciler: Reconciler {
             return .settled
         }
         let storageSpec = storage(of: backup, cluster)
-        let id = Self.identity(of: backup)
+        let id = backup.storedID
         // The job checks the ending, which names the history.
         guard "\(id.cluster.incarnation)-".hasPrefix("\(cluster.status.incarnation)-") else {
             fail(
@@ -158,9 +158,8 @@ public struct BackupReconciler: Reconciler {
             }
             // Later revisions that are stored before the snapshot is taken belong to data that was replaced.
             let stored = try await archive.newestRevisions(of: id.cluster)
-            let origin = try await BackupOrigin.find(
-                for: cluster, incarnation: cluster.status.incarnation, services: services)
-            try origin.requireHistory(of: id.cluster.incarnation, cluster, services)
+            let origin = try await services.origins.find(for: cluster, incarnation: cluster.status.incarnation)
+            try services.origins.requireHistory(of: id.cluster.incarnation, at: origin, cluster)
             var description = origin.description
             description.stored = stored
             description.settings = try await BackedUpSettings(store: services.store).document(
@@ -282,20 +281,6 @@ public struct BackupReconciler: Reconciler {
 
     func storage(of backup: EtcdBackup, _ cluster: EtcdCluster?) -> BackupStorageSpec {
         backup.status.storage ?? backup.spec.storage ?? cluster?.spec.backup?.storage ?? BackupStorageSpec()
-    }
-
-    /// The identity of the stored backup.
-    ///
-    /// It contains the creation time of the record, so that a new record with an old name never uses the files of the
-    /// old one.
-    static func identity(of backup: EtcdBackup) -> BackupID {
-        let created = (backup.metadata.creationTimestamp ?? Timestamp(secondsSinceEpoch: 0)).description
-        let stamp = created.filter { $0.isNumber }
-        return BackupID(
-            cluster: ClusterIncarnation(
-                namespace: backup.metadata.namespace, name: backup.spec.clusterRef.name,
-                incarnation: backup.status.incarnation),
-            name: "\(stamp)-\(backup.metadata.name)-\(backup.metadata.uid.prefix(8))")
     }
 
     private static func isWorthRetrying(_ error: any Error) -> Bool {

@@ -1,6 +1,7 @@
 import Archive
 import ControllerRuntime
 import Model
+import Plans
 import Report
 import Store
 
@@ -94,7 +95,7 @@ struct BackupScheduler {
             for failure in plan.everFailed.dropFirst(retained.keepLast) {
                 try await services.store.delete(failure)
             }
-            let byName = Dictionary(scheduled.map { (BackupReconciler.identity(of: $0).name, $0) }) { first, _ in first
+            let byName = Dictionary(scheduled.map { ($0.storedName, $0) }) { first, _ in first
             }
             // The storage is listed only if the records show that a backup is beyond retention. Backups from the future
             // are kept, and have no time in the plan.

@@ -133,7 +133,7 @@ struct ChangeLogKeeper {
             log.firstRevision.map({ $0 < revision }) ?? true
         else { return }
         let (archives, secrets) = (services.archives, services.access.secrets(of: cluster))
-        let id = BackupReconciler.identity(of: oldest).cluster
+        let id = oldest.storedID.cluster
         await services.logs.start(Self.pruning, for: cluster) { [delay] _ in
             if delay > .zero { try await Task.sleep(for: delay) }
             let changes = ChangeLog(of: id, in: try await archives.storage(place, with: secrets))
@@ -212,7 +212,7 @@ struct ChangeLogKeeper {
                     form: form, keys: keys)
             }
             let changes = try await open()
-            let members = try await BackupOrigin.members(of: cluster, incarnation: incarnation, services: services)
+            let members = try await services.origins.members(of: cluster, incarnation: incarnation)
             // The log is read before the revision, so that the members have all of it unless their data was replaced.
             let segments = try await changes.segments()
             let end = segments.map(\.through).max() ?? 0

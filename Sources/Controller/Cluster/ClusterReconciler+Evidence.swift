@@ -42,7 +42,7 @@ extension ClusterReconciler {
         // The inspection judges the same observation, so that both records show the same state.
         let inspection = RecordID(
             EtcdInspection.kind, namespace: cluster.metadata.namespace, name: Self.inspectionName(.health, of: cluster))
-        let hasEnded = await services.observeMembers(
+        let hasEnded = await services.observing.observeMembers(
             target, named: key, timeout: cluster.spec.inspections.health.timeout ?? .seconds(5),
             for: RecordID(of: cluster), alsoWaking: inspection)
         if hasEnded, let seen = board.health(of: key, notOlderThan: Self.oldestEvidence) {

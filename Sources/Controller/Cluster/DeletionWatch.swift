@@ -37,7 +37,7 @@ struct DeletionWatch: Component {
             services.drillTurns.release(uid)
         }
         let key = "\(record.id.namespace)/\(record.id.name)"
-        services.forgetObservations(at: key)
+        services.observing.forget(key)
         // A new record of the same name may already use the connections.
         guard (try? await services.store.get(record.id)) == nil else { return }
         services.secretUsers.forget(record.id)

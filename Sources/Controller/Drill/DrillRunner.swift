@@ -2,6 +2,7 @@ import Archive
 import ControllerRuntime
 import Model
 import Nodes
+import Plans
 import Store
 
 /// Makes trial restores: restores the newest backup of a cluster into a new cluster of one member, and removes it
@@ -245,7 +246,7 @@ struct DrillRunner {
         copy.spec.inspections.consistency.enabled = false
         copy.spec.inspections.checkup.enabled = false
         var restore = ClusterRestore()
-        let identity = BackupReconciler.identity(of: backup)
+        let identity = backup.storedID
         var owner = BackedUpCluster()
         owner.namespace = identity.cluster.namespace
         owner.name = identity.cluster.name

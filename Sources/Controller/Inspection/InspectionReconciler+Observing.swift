@@ -1,6 +1,7 @@
 import Inspectors
 import Model
 import Observers
+import Plans
 import Store
 
 /// How an inspection obtains observations of its cluster.
@@ -126,7 +127,7 @@ extension InspectionReconciler {
         let record = RecordID(of: inspection)
         switch inspection.spec.type {
         case .health:
-            return await services.observeMembers(target, named: key, timeout: timeout, for: record)
+            return await services.observing.observeMembers(target, named: key, timeout: timeout, for: record)
                 ? .finished : .running
         case .consistency:
             guard let health = await health(of: cluster, target, key, for: record) else { return .running }
@@ -135,7 +136,7 @@ extension InspectionReconciler {
                     .inspect(silence)
                 return .impossible(cluster.isStarting(at: .now) ? judgement.whileStarting : judgement)
             }
-            return await services.compareMembers(
+            return await services.observing.compareMembers(
                 target, named: key, timeout: timeout, for: record, pace(of: inspection, key).effort)
                 ? .finished : .running
         case .checkup:
@@ -149,7 +150,7 @@ extension InspectionReconciler {
                         verdict: .unknown, message: "no member answers", findings: inspection.status.findings,
                         evidence: [], checks: inspection.status.checks))
             }
-            return await services.gatherEvidence(target, named: key, timeout: timeout, for: record)
+            return await services.observing.gatherEvidence(target, named: key, timeout: timeout, for: record)
                 ? .finished : .running
         }
     }
@@ -161,7 +162,9 @@ extension InspectionReconciler {
         let limit = EtcdCluster.evidenceLimit
         if let health = services.observations.health(of: key, notOlderThan: limit) { return health }
         let timeout = cluster.spec.inspections.health.timeout ?? .seconds(5)
-        guard await services.observeMembers(target, named: key, timeout: timeout, for: record) else { return nil }
+        guard await services.observing.observeMembers(target, named: key, timeout: timeout, for: record) else {
+            return nil
+        }
         return services.observations.health(of: key, notOlderThan: limit)
     }
 

@@ -4,6 +4,7 @@ import Etcd
 import Inspectors
 import Model
 import Observers
+import Plans
 import Store
 
 /// What was read from a cluster's members for one of its inspections.
@@ -158,7 +159,7 @@ extension InspectionReconciler {
         await services.readings.start(DataReading.Kind.keyspace.rawValue, for: inspection) { _ in
             let cluster = try await services.store.get(EtcdCluster.self, named: name, in: namespace)
             let incarnation = cluster.status.incarnation
-            let origin = try await BackupOrigin.find(for: cluster, incarnation: incarnation, services: services)
+            let origin = try await services.origins.find(for: cluster, incarnation: incarnation)
             let stream = try await origin.client.snapshot()
             defer { stream.cancel() }
             let member = origin.description.memberName
@@ -178,8 +179,7 @@ extension InspectionReconciler {
         let (name, namespace) = (inspection.spec.clusterRef.name, inspection.metadata.namespace)
         await services.watches.start(DataReading.Kind.writes.rawValue, for: inspection) { _ in
             let cluster = try await services.store.get(EtcdCluster.self, named: name, in: namespace)
-            let origin = try await BackupOrigin.find(
-                for: cluster, incarnation: cluster.status.incarnation, services: services)
+            let origin = try await services.origins.find(for: cluster, incarnation: cluster.status.incarnation)
             return .writes(try await .watch(origin.client, named: origin.description.memberName))
         }
     }

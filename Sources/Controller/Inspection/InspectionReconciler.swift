@@ -2,6 +2,7 @@ public import ControllerRuntime
 import Inspectors
 public import Model
 import Observers
+import Plans
 import Store
 import Telemetry
 

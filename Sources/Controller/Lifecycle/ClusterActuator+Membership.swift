@@ -76,7 +76,7 @@ extension ClusterActuator {
     /// - Throws: `ChangeRefusal` if no member with the right data can lead.
     func requireRightLeader(in membership: Membership) async throws {
         guard membership.voters.count > 1, membership.leader != 0 else { return }
-        let culprits = try await BackupOrigin.suspicion(of: cluster, services).culprits
+        let culprits = try await services.origins.suspicion(of: cluster).culprits
         func isWrong(_ id: UInt64) -> Bool { culprits.contains { $0.id == String(id, radix: 16) } }
         guard isWrong(membership.leader) else { return }
         var right = membership

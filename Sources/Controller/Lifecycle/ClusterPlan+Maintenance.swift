@@ -1,5 +1,6 @@
 import Archive
 import Model
+import Plans
 
 /// What `spec.maintenance` asks for: old revisions are removed, and databases are defragmented.
 extension ClusterPlan {

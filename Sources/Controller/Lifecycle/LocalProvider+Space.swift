@@ -1,5 +1,6 @@
 import Model
 import Nodes
+import Plans
 
 extension LocalProvider {
     /// The free space on the disk of a member.

@@ -1,11 +1,9 @@
 import Crypto
 import Model
+import Plans
 
 /// The forms of Alertmanager: its API for alerts, and its webhooks, which many programs understand.
 extension Notification {
-    /// How long an Alertmanager keeps an alert if the controller stops.
-    static let alertLifetime = Duration.seconds(4 * 3600)
-
     /// The alerts for `POST /api/v2/alerts`.
     var alerts: Value {
         guard !isTest else {
@@ -13,7 +11,7 @@ extension Notification {
         }
         return .array(
             states.map { item in
-                let end = item.alert.endTime ?? time + Self.alertLifetime
+                let end = item.alert.endTime ?? time + NotifierPlan.alertLifetime
                 return Self.alert(
                     Self.labels(of: item), Self.summary(of: item), item.finding?.remedy ?? "",
                     from: item.alert.since ?? time, until: end, status: nil)

@@ -1,5 +1,6 @@
 import Crypto
 import Model
+import Plans
 import Transport
 
 /// The form of an e-mail (RFC 5322).

@@ -1,4 +1,5 @@
 import Model
+import Plans
 
 /// A message for a receiver, before it gets the form of the receiver.
 struct Notification: Sendable, Equatable {

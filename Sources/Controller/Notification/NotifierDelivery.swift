@@ -11,7 +11,9 @@ struct NotifierDelivery: Sendable {
     /// How long a receiver may take.
     static let timeout = Duration.seconds(15)
 
-    let services: ControllerServices
+    let store: RecordStore
+    let secretUsers: SecretUsers
+    let engine: HTTPEngine
     let notifier: RecordID
 
     /// Why a message was not delivered.
@@ -106,7 +108,7 @@ struct NotifierDelivery: Sendable {
         let isHere = endpoint.host == "localhost" || endpoint.host == "::1" || endpoint.host.hasPrefix("127.")
         endpoint.proxy = isHere ? .never : .ofEnvironment
         let rest = String(url[path...])
-        let response = try await HTTPClient(engine: services.engine, endpoint: endpoint).send(
+        let response = try await HTTPClient(engine: engine, endpoint: endpoint).send(
             HTTPClientRequest(
                 method: "POST", path: rest.hasPrefix("/") ? rest : "/" + rest,
                 headers: [("Content-Type", "application/json")] + credentials, body: body, timeout: Self.timeout,
@@ -122,9 +124,9 @@ struct NotifierDelivery: Sendable {
     // MARK: Secrets
 
     private func secret(_ reference: SecretReference) async throws -> Secret {
-        services.secretUsers.note(notifier, uses: reference.name, in: reference.namespace)
+        secretUsers.note(notifier, uses: reference.name, in: reference.namespace)
         guard
-            let secret = try await services.store.find(Secret.self, named: reference.name, in: reference.namespace)
+            let secret = try await store.find(Secret.self, named: reference.name, in: reference.namespace)
         else {
             throw Failure(
                 description:

@@ -1,23 +1,22 @@
-public import ControllerRuntime
-public import Model
+import ControllerRuntime
+import Model
+import Plans
 import Store
 
 /// Sends each notifier's receiver what it is to know.
-public struct NotifierReconciler: Reconciler {
+struct NotifierReconciler: Reconciler {
     /// The waits after failed attempts: 10 s, doubled up to 5 minutes.
     private static func retryDelay(_ failures: Int64) -> Duration {
         min(.seconds(10) * (1 << min(max(failures - 1, 0), 5)), .seconds(300))
     }
 
-    let services: ControllerServices
-
-    /// Creates the reconciler.
-    public init(services: ControllerServices) {
-        self.services = services
-    }
+    let problems: ProblemBoard
+    /// The delivery for a notifier.
+    let delivery: @Sendable (RecordID) -> NotifierDelivery
+    let events: EventRecorder
 
     /// Compares the problems of the fleet with what the receiver knows, and sends the difference when it is due.
-    public func reconcile(_ notifier: inout EtcdNotifier) async throws -> Outcome {
+    func reconcile(_ notifier: inout EtcdNotifier) async throws -> Outcome {
         guard notifier.metadata.deletionTimestamp == nil else { return .settled }
         if notifier.status.observedGeneration != notifier.metadata.generation { notifier.status.retryTime = nil }
         notifier.status.observedGeneration = notifier.metadata.generation
@@ -28,7 +27,7 @@ public struct NotifierReconciler: Reconciler {
             (notifier.status.failures, notifier.status.retryTime, notifier.status.waiting) = (0, nil, 0)
             return .settled
         }
-        guard let fleet = try await services.problems.current(services) else {
+        guard let fleet = try await problems.current() else {
             return .again(after: .seconds(1), because: "the problems of the fleet are being collected")
         }
         var plan = NotifierPlan(notifier.spec, notifier.status, fleet)
@@ -53,7 +52,7 @@ public struct NotifierReconciler: Reconciler {
     }
 
     /// Whether only the times of alerts changed that an Alertmanager gets again and again.
-    public func isRoutine(_ notifier: EtcdNotifier, since base: EtcdNotifier) -> Bool {
+    func isRoutine(_ notifier: EtcdNotifier, since base: EtcdNotifier) -> Bool {
         guard notifier.spec.alertmanager != nil else { return false }
         var quiet = notifier.status
         let old = base.status
@@ -75,14 +74,13 @@ public struct NotifierReconciler: Reconciler {
     ) async throws {
         let message = Notification(batch, of: notifier.metadata.name, plan.open, at: .now)
         do {
-            let delivery = NotifierDelivery(services: services, notifier: RecordID(of: notifier))
-            let answer = try await delivery.send(message, by: notifier.spec)
+            let answer = try await delivery(RecordID(of: notifier)).send(message, by: notifier.spec)
             plan.noteDelivery(of: batch, toAll: answer.isFromAll)
             noteSuccess(answer.text, in: &notifier)
             notifier.status.deliveredTime = .now.wholeSeconds
             notifier.status.deliveredMessage = message.subject
             if !(batch.new.isEmpty && batch.ended.isEmpty) {
-                services.events.normal(notifier, "Notified", message.subject)
+                events.normal(notifier, "Notified", message.subject)
             }
         } catch  where !(error is CancellationError) {
             noteFailure(error, in: &notifier)
@@ -96,9 +94,8 @@ public struct NotifierReconciler: Reconciler {
         var test = NotifierTest()
         test.id = id
         do {
-            let delivery = NotifierDelivery(services: services, notifier: RecordID(of: notifier))
             let message = Notification(testOf: notifier.metadata.name, at: .now)
-            test.message = try await delivery.send(message, by: notifier.spec).text
+            test.message = try await delivery(RecordID(of: notifier)).send(message, by: notifier.spec).text
             test.isDelivered = true
             noteSuccess(test.message, in: &notifier)
         } catch  where !(error is CancellationError) {
@@ -111,7 +108,7 @@ public struct NotifierReconciler: Reconciler {
 
     private func noteSuccess(_ answer: String, in notifier: inout EtcdNotifier) {
         if notifier.status.failures > 0 {
-            services.events.normal(notifier, "DeliveryResumed", "messages are delivered again: \(answer)")
+            events.normal(notifier, "DeliveryResumed", "messages are delivered again: \(answer)")
         }
         (notifier.status.failures, notifier.status.retryTime) = (0, nil)
         set(.true, "Delivered", answer, in: &notifier)
@@ -121,7 +118,7 @@ public struct NotifierReconciler: Reconciler {
         notifier.status.failures += 1
         notifier.status.retryTime = (.now + Self.retryDelay(notifier.status.failures)).wholeSeconds
         let message = "\(error)"
-        if notifier.status.failures == 1 { services.events.warning(notifier, "DeliveryFailed", message) }
+        if notifier.status.failures == 1 { events.warning(notifier, "DeliveryFailed", message) }
         set(.false, "DeliveryFailed", "messages wait and are sent again: \(message)", in: &notifier)
     }
 

@@ -1,4 +1,5 @@
 import Model
+import Plans
 import Report
 import Store
 
@@ -7,18 +8,33 @@ actor ProblemBoard {
     /// How long the collection is used.
     static let interval = Duration.seconds(10)
 
+    private let store: RecordStore
+    private let findings: @Sendable () async -> [Finding]
+    private let unknown: @Sendable () -> [FindingCode]
     private var fleet: FleetProblems?
     private var end = ContinuousClock.now
+
+    /// Creates a board that has not read the fleet yet.
+    ///
+    /// - Parameters:
+    ///   - store: The store of all records.
+    ///   - findings: Returns the findings that belong to no record.
+    ///   - unknown: Returns the codes of those that cannot be known yet.
+    init(
+        store: RecordStore, findings: @escaping @Sendable () async -> [Finding],
+        unknown: @escaping @Sendable () -> [FindingCode]
+    ) {
+        (self.store, self.findings, self.unknown) = (store, findings, unknown)
+    }
 
     /// The problems, at most one interval old; nil while they are collected for the first time.
     ///
     /// A fleet that takes long to read is read less often, but at least once a minute.
-    func current(_ services: ControllerServices) async throws -> FleetProblems? {
+    func current() async throws -> FleetProblems? {
         guard end <= .now else { return fleet }
         let start = ContinuousClock.now
         // Callers that come meanwhile use the collection of before.
         end = start + Self.interval
-        let store = services.store
         // One record that cannot be read must not stop the messages about all clusters.
         let inspections = try await store.readable(EtcdInspection.self)
         let backups = try await store.readable(EtcdBackup.self)
@@ -26,8 +42,8 @@ actor ProblemBoard {
         let records = FleetRecords.ofFleet(
             clusters: try await store.shownClusters(at: .now), inspections: inspections.objects,
             backups: backups.objects, migrations: migrations.objects,
-            findings: await services.reportFindings?() ?? services.findings)
-        var collected = FleetProblems(records, at: .now)
+            findings: await findings())
+        var collected = ReportedProblems.collect(records, at: .now)
         if let fleet { collected.follow(fleet) }
         let machines = try await store.readable(EtcdHost.self)
         collected.inventory?.machines = Set(machines.objects.map(\.metadata.name) + machines.unreadable.map(\.id.name))
@@ -40,9 +56,7 @@ actor ProblemBoard {
                 Problem.ID(
                     namespace: record.namespace, cluster: source ?? "", code: .migrationProblem, object: record.name))
         }
-        // After a start, silent machines and members without a record are not known yet.
-        if services.local.hosts.expectsAnswers { collected.unknown.insert(Problem.ID(code: .hostSilent)) }
-        if services.orphans.metrics.isEmpty { collected.unknown.insert(Problem.ID(code: .orphanMembers)) }
+        collected.unknown.formUnion(unknown().map { Problem.ID(code: $0) })
         fleet = collected
         end = .now + min(max(Self.interval, (.now - start) * 20), .seconds(60))
         return fleet

@@ -117,7 +117,7 @@ struct RestoreSource {
             throw RestoreFailure("NotRecoverable", complaint, .over)
         }
         return RestoreSource(
-            storage: storage, id: BackupReconciler.identity(of: backup),
+            storage: storage, id: backup.storedID,
             encryption: cluster.spec.restore?.encryption ?? backup.status.encryption)
     }
 }

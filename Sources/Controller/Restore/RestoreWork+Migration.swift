@@ -12,8 +12,7 @@ extension RestoreWork {
         let migration = try await migration()
         let source = try await services.store.get(
             EtcdCluster.self, named: migration.spec.sourceRef.name, in: cluster.metadata.namespace)
-        let origin = try await BackupOrigin.find(
-            for: source, incarnation: source.status.incarnation, services: services)
+        let origin = try await services.origins.find(for: source, incarnation: source.status.incarnation)
         let id = String(origin.description.clusterID, radix: 16)
         guard id == migration.status.sourceClusterID else {
             throw RestoreFailure(

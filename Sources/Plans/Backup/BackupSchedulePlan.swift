@@ -1,35 +1,35 @@
-import Archive
-import Model
-import Plans
+package import Model
 
 /// Decides when the next backup of a cluster is due: a pure function of its policy and its backups.
-struct BackupSchedulePlan {
+package struct BackupSchedulePlan {
     /// The delay after the first failed backup; each further failure doubles it.
     static let firstRetry = Duration.seconds(30)
     /// The maximum delay after failed backups.
     static let longestRetry = Duration.seconds(1800)
+    /// The maximum age of the last successful check; after that the state of the newest backup is unknown.
+    static let maximumAge: Duration = .seconds(3 * 3600)
 
     /// The good backups, newest first, by time and then by revision.
-    let good: [EtcdBackup]
+    package let good: [EtcdBackup]
     /// The scheduled backups that failed since the newest good one, newest first.
     let failed: [EtcdBackup]
     /// All scheduled backups that failed, newest first.
-    let everFailed: [EtcdBackup]
+    package let everFailed: [EtcdBackup]
     /// The backups that succeeded but are missing from their storage, newest first.
     let lost: [EtcdBackup]
     /// Whether a scheduled backup is waiting or running.
-    let isRunning: Bool
+    package let isRunning: Bool
     /// The share of the policy's jitter that this cluster waits, from 0 to 1.
     private let share: Double
 
     /// Whether no backup was completed, attempted or started.
-    var hasNone: Bool { good.isEmpty && failed.isEmpty && !isRunning }
+    package var hasNone: Bool { good.isEmpty && failed.isEmpty && !isRunning }
 
     /// Sorts the backups of one incarnation of a cluster.
     ///
     /// A completion time after `now` is ignored, because the clock was set back since then. Such a backup counts as the
     /// oldest.
-    init(_ backups: [EtcdBackup], incarnation: String, at now: Timestamp) {
+    package init(_ backups: [EtcdBackup], incarnation: String, at now: Timestamp) {
         share = Self.share(of: incarnation)
         let own = backups.filter { $0.metadata.deletionTimestamp == nil }.map { backup in
             var backup = backup
@@ -55,7 +55,7 @@ struct BackupSchedulePlan {
     /// The good backup in a storage with the lowest revision, from which a change log is needed.
     ///
     /// Times do not decide, because the clock may have been set back between two backups.
-    func oldest(in place: BackupStorageSpec) -> EtcdBackup? {
+    package func oldest(in place: BackupStorageSpec) -> EtcdBackup? {
         good.filter { $0.status.storage == place && $0.status.revision != nil }
             .min { $0.status.revision ?? 0 < $1.status.revision ?? 0 }
     }
@@ -68,7 +68,7 @@ struct BackupSchedulePlan {
     }
 
     /// When the next scheduled backup is due; nil while one is running, or if none is scheduled.
-    func due(by policy: BackupPolicy, at now: Timestamp) -> Timestamp? {
+    package func due(by policy: BackupPolicy, at now: Timestamp) -> Timestamp? {
         guard !policy.suspend, !isRunning else { return nil }
         var due = now
         // The first backup starts at once, whatever the schedule, because nothing can be restored before it.
@@ -96,14 +96,14 @@ struct BackupSchedulePlan {
     }
 
     /// When the next attempt may start: at once, or after the delay that follows a failure.
-    func retry(at time: Timestamp) -> Timestamp {
+    package func retry(at time: Timestamp) -> Timestamp {
         guard let lastFailure = failed.first?.status.completionTime else { return time }
         let wait = Self.firstRetry * (1 << min(failed.count - 1, 6))
         return max(time, lastFailure + min(wait, Self.longestRetry))
     }
 
     /// The latest point in time that can be restored: the end of the change log, or the newest backup.
-    func recoverableTo(log: ChangeLogStatus?) -> Timestamp? {
+    package func recoverableTo(log: ChangeLogStatus?) -> Timestamp? {
         let backup = good.first?.status.startTime
         guard let log, log.gapTime == nil, let time = log.time,
             good.contains(where: { $0.status.storage == log.storage })
@@ -112,7 +112,7 @@ struct BackupSchedulePlan {
     }
 
     /// The state of the cluster's backups, for its status.
-    func status(nextTime: Timestamp?) -> ClusterBackupStatus {
+    package func status(nextTime: Timestamp?) -> ClusterBackupStatus {
         var status = ClusterBackupStatus()
         if let newest = good.first {
             status.lastSuccessTime = newest.status.completionTime
@@ -139,7 +139,7 @@ struct BackupSchedulePlan {
     }
 
     /// Whether the newest good backup is as recent as the policy requires.
-    func condition(by policy: BackupPolicy, at now: Timestamp) -> Condition {
+    package func condition(by policy: BackupPolicy, at now: Timestamp) -> Condition {
         let failure = failed.first.map { "; the last attempt failed: \($0.status.message)" } ?? ""
         guard let newest = good.first, let end = newest.status.completionTime else {
             if let lost = lost.first {
@@ -171,7 +171,7 @@ struct BackupSchedulePlan {
                 message: "\(message) and is \(age.ageText) old; backups are due \(wanted)\(failure)")
         }
         if let seen = newest.status.checkedTime, let stored = newest.status.conditions[.stored],
-            stored.status == .unknown, now - seen > BackupPresence.maximumAge
+            stored.status == .unknown, now - seen > Self.maximumAge
         {
             return Condition(
                 .backupReady, .unknown, reason: "StorageUnavailable",

@@ -14,16 +14,24 @@ struct BackupOrigin {
     let description: BackupPipeline.Origin
     /// The history of the cluster when the member was chosen.
     let history: ClusterHistoryStatus?
+}
+
+/// Chooses the members from which the data of a cluster is read.
+struct BackupOrigins: Sendable {
+    let store: RecordStore
+    let access: ClusterAccess
+    let finder: MemberFinder
+    let observer: HealthObserver
+    let observations: ObservationBoard
+    let wakeups: Wakeups
 
     /// Observes the members of a cluster and chooses the best one.
     ///
     /// Only members of the requested incarnation are considered. If another cluster answers at the same addresses, its
     /// data must not be stored among the backups of this one.
-    static func find(
-        for cluster: EtcdCluster, incarnation: String, services: ControllerServices
-    ) async throws -> BackupOrigin {
-        let target = try await services.access.target(for: cluster)
-        var health = await services.health.observe(target, named: cluster.displayName, timeout: .seconds(6))
+    func find(for cluster: EtcdCluster, incarnation: String) async throws -> BackupOrigin {
+        let target = try await access.target(for: cluster)
+        var health = await observer.observe(target, named: cluster.displayName, timeout: .seconds(6))
         let foreign = health.members.compactMap { $0.status.answer?.answer }.first {
             !ClusterIdentity.isMember($0, of: cluster, incarnation: incarnation)
         }
@@ -39,13 +47,13 @@ struct BackupOrigin {
                     + "\(cluster.metadata.command("describe ec \(cluster.metadata.name)")) and follow the remedy "
                     + "of ClusterReplaced")
         }
-        let choice = try BackupSource.choose(from: health, against: try await suspicion(of: cluster, services)).get()
+        let choice = try BackupSource.choose(from: health, against: try await suspicion(of: cluster)).get()
         let member = choice.member
         guard let sample = member.status.answer?.answer else {
             throw EvidenceFailure(.other, "\(member.name) did not report its version")
         }
         return BackupOrigin(
-            client: try services.members.client(for: member.endpoint, of: target), credentials: target.credentials,
+            client: try finder.client(for: member.endpoint, of: target), credentials: target.credentials,
             description: BackupPipeline.Origin(
                 clusterID: sample.clusterID, memberName: member.name, memberID: sample.memberID,
                 endpoint: member.endpoint, etcdVersion: sample.version,
@@ -57,23 +65,42 @@ struct BackupOrigin {
     /// Rejects a backup that would be stored with those of another history; the next attempt finds the right place.
     ///
     /// - Throws: `EvidenceFailure`.
-    func requireHistory(of incarnation: String, _ cluster: EtcdCluster, _ services: ControllerServices) throws {
+    func requireHistory(of incarnation: String, at origin: BackupOrigin, _ cluster: EtcdCluster) throws {
         var present = cluster
-        present.status.history = history
+        present.status.history = origin.history
         guard present.backupIncarnation != incarnation else { return }
-        services.observations.invalidate(cluster.displayName)
-        services.wakeups.wake(RecordID(of: cluster))
+        observations.invalidate(cluster.displayName)
+        wakeups.wake(RecordID(of: cluster))
         throw EvidenceFailure(.other, "the revision of EtcdCluster \(cluster.displayName) went back; make a new backup")
     }
 
     /// The accusations against the cluster's members; every inspection carries the label of its cluster.
-    static func suspicion(of cluster: EtcdCluster, _ services: ControllerServices) async throws -> Suspicion {
+    func suspicion(of cluster: EtcdCluster) async throws -> Suspicion {
         let labels = [ControllerServices.clusterLabel: cluster.metadata.name]
-        let inspections = try await services.store.list(
+        let inspections = try await store.list(
             EtcdInspection.self, in: cluster.metadata.namespace, labels: labels)
         return Suspicion(
             of: inspections.filter {
                 $0.spec.type == .consistency && $0.spec.clusterRef.name == cluster.metadata.name
             })
+    }
+
+    /// The members whose changes may be recorded, the best one first, and their cluster ID.
+    ///
+    /// A member that holds other data than the majority is excluded, because its changes belong to a different history.
+    func members(of cluster: EtcdCluster, incarnation: String) async throws -> (
+        endpoints: EtcdEndpoints, clusterID: UInt64
+    ) {
+        let best = try await find(for: cluster, incarnation: incarnation)
+        let suspicion = try await suspicion(of: cluster)
+        let target = try await access.target(for: cluster)
+        let health = await observer.observe(target, named: cluster.displayName, timeout: .seconds(6))
+        let others = try health.members.filter { member in
+            guard let sample = member.status.answer?.answer else { return false }
+            return !member.isLearner && !suspicion.accuses(member)
+                && member.endpoint != best.description.endpoint
+                && ClusterIdentity.isMember(sample, of: cluster, incarnation: incarnation)
+        }.map { try finder.client(for: $0.endpoint, of: target) }
+        return (EtcdEndpoints(best.client, others), best.description.clusterID)
     }
 }

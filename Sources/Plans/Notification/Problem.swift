@@ -1,46 +1,66 @@
-import Model
+package import Model
 
 /// An open problem of a cluster, or of the controller and its machines.
-struct Problem: Sendable, Equatable {
+package struct Problem: Sendable, Equatable {
     /// Identifies a problem over time.
-    struct ID: Hashable, Sendable {
+    package struct ID: Hashable, Sendable {
         /// The namespace of the cluster; empty for the controller.
-        var namespace = ""
+        package var namespace = ""
         /// The name of the cluster; empty for the controller.
-        var cluster = ""
+        package var cluster = ""
         /// The code of the finding.
-        var code: FindingCode
+        package var code: FindingCode
         /// The machine or migration that has the problem; empty if the cluster or the controller has it.
-        var object = ""
+        package var object = ""
+
+        package init(namespace: String = "", cluster: String = "", code: FindingCode, object: String = "") {
+            (self.namespace, self.cluster, self.code, self.object) = (namespace, cluster, code, object)
+        }
     }
 
     /// What identifies it.
-    var id: ID
+    package var id: ID
     /// The finding; findings of one code are one problem, with all their members, but each machine has its own.
-    var finding: Finding
+    package var finding: Finding
     /// The labels of the cluster.
-    var labels: [String: String] = [:]
+    package var labels: [String: String] = [:]
     /// The declared work that causes it; nil if there is none.
-    var work: String?
+    package var work: String?
     /// The EtcdInspection that reports it; empty if the report itself does.
-    var inspection: String = ""
+    package var inspection: String = ""
     /// When that inspection last ran.
-    var runTime: Timestamp?
+    package var runTime: Timestamp?
+
+    package init(id: ID, finding: Finding, labels: [String: String] = [:], work: String? = nil) {
+        (self.id, self.finding, self.labels, self.work) = (id, finding, labels, work)
+    }
+}
+
+extension FindingCode {
+    /// A migration fails or is behind, or its destination lacks data of the source.
+    package static let migrationProblem: FindingCode = "MigrationProblem"
 }
 
 extension Problem.ID {
+    /// Identifies the problem of a migration, which concerns the users of the source.
+    package init(of migration: EtcdMigration) {
+        self.init(
+            namespace: migration.metadata.namespace, cluster: migration.spec.sourceRef.name, code: .migrationProblem,
+            object: migration.metadata.name)
+    }
+
     /// The cluster, with its namespace unless that is `default`; `the controller` if there is none.
-    var place: String {
+    package var place: String {
         cluster.isEmpty ? "the controller" : namespace == "default" ? cluster : "\(namespace)/\(cluster)"
     }
 
     /// The code, with the machine or migration if one has the problem.
-    var title: String { object.isEmpty ? code.rawValue : "\(code.rawValue) \(object)" }
+    package var title: String { object.isEmpty ? code.rawValue : "\(code.rawValue) \(object)" }
 }
 
 extension NotifierAlert {
     /// What identifies the problem.
-    var id: Problem.ID { Problem.ID(namespace: namespace, cluster: cluster, code: code, object: object) }
+    package var id: Problem.ID { Problem.ID(namespace: namespace, cluster: cluster, code: code, object: object) }
 
     /// Creates an entry for a new problem.
     init(_ problem: Problem, at now: Timestamp) {

@@ -1,12 +1,12 @@
-import Model
+package import Model
 
 /// The backups of a cluster that running restores read; retention keeps them until those restores end.
-struct BackupsInUse {
+package struct BackupsInUse {
     private let names: Set<String>
     private let records: Set<String>
 
     /// Finds the backups in use, from the records of all clusters.
-    init(of cluster: EtcdCluster, by clusters: [EtcdCluster]) {
+    package init(of cluster: EtcdCluster, by clusters: [EtcdCluster]) {
         let restores = clusters.filter { other in
             guard other.spec.restore != nil, other.metadata.deletionTimestamp == nil else { return false }
             return other.status.restore.map { $0.phase != .succeeded && $0.phase != .failed } ?? true
@@ -25,5 +25,5 @@ struct BackupsInUse {
     }
 
     /// Whether a restore reads the stored backup `name`, or the backup of the record `record`.
-    func contains(_ name: String, record: String) -> Bool { names.contains(name) || records.contains(record) }
+    package func contains(_ name: String, record: String) -> Bool { names.contains(name) || records.contains(record) }
 }

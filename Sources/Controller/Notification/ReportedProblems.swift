@@ -1,43 +1,21 @@
 import Model
+import Plans
 import Report
 
-/// All open problems of the fleet at one time.
-struct FleetProblems: Sendable, Equatable {
-    /// A cluster.
-    struct Cluster: Hashable, Sendable {
-        let namespace: String
-        let name: String
-    }
-
-    /// When the records were read.
-    var time: Timestamp
-    /// The problems.
-    var problems: [Problem] = []
-    /// The clusters whose present state is unknown: a problem that is missing there may still exist.
-    var uncertain: Set<Cluster> = []
-    /// Single problems that may still exist although they are missing.
-    ///
-    /// An entry without a machine or migration is for all of them.
-    var unknown: Set<Problem.ID> = []
-    /// Open problems that others explain: they get no message, but they have not ended.
-    var explained: Set<Problem.ID> = []
-    /// What exists; nil if that is unknown.
-    var inventory: FleetInventory?
-    /// The problems whose cause has ended and whose inspection has not run since, each with the time of that end.
-    private var leftOver: [Problem.ID: Timestamp] = [:]
-
-    /// Creates a fleet without problems.
-    init(at time: Timestamp) { self.time = time }
+/// Finds the problems of the fleet in its report.
+enum ReportedProblems {
+    private typealias Cluster = FleetProblems.Cluster
 
     /// Collects the problems that the report of the fleet shows.
-    init(_ records: FleetRecords, at now: Timestamp) {
-        time = now
-        inventory = FleetInventory(records)
+    static func collect(_ records: FleetRecords, at now: Timestamp) -> FleetProblems {
+        var fleet = FleetProblems(at: now)
+        fleet.inventory = FleetInventory(
+            clusters: records.clusters, inspections: records.inspections, migrations: records.migrations)
         let report = records.report(at: now)
         let clusters = Dictionary(
             records.clusters.map { (Cluster(namespace: $0.metadata.namespace, name: $0.metadata.name), $0) },
             uniquingKeysWith: { first, _ in first })
-        add(report.findings, Problem.ID(code: "")) { _ in }
+        add(report.findings, Problem.ID(code: ""), to: &fleet) { _ in }
         for own in report.clusters {
             let place = Cluster(namespace: own.namespace, name: own.name)
             guard let record = clusters[place] else { continue }
@@ -45,12 +23,12 @@ struct FleetProblems: Sendable, Equatable {
             // one that a user has suspended must not keep every problem open.
             let health = own.inspections.filter { $0.type == .health }
             let isUnseen = !health.isEmpty && health.allSatisfy { $0.verdict == .unknown }
-            if own.isStale || own.phase == .unknown || isUnseen { uncertain.insert(place) }
+            if own.isStale || own.phase == .unknown || isUnseen { fleet.uncertain.insert(place) }
             let id = Problem.ID(namespace: own.namespace, cluster: own.name, code: "")
             let work = DeclaredWork(on: record, records.migrations, at: now)
             // After a restart, the last known phase explains findings until the members are observed again.
             let former = own.isStale ? Self.cause(in: record.status.phase) : []
-            add(own.findings.map(\.finding), id, former) { problem in
+            add(own.findings.map(\.finding), id, former, to: &fleet) { problem in
                 problem.labels = record.metadata.labels
                 problem.inspection = own.findings.first { $0.finding.code == problem.id.code }?.inspection ?? ""
                 problem.runTime = own.inspections.first { !$0.name.isEmpty && $0.name == problem.inspection }?.time
@@ -58,10 +36,10 @@ struct FleetProblems: Sendable, Equatable {
             }
         }
         for migration in records.migrations {
-            guard var problem = Problem(of: migration, at: now) else {
+            guard var problem = problem(of: migration, at: now) else {
                 // A comparison that was not possible does not show that the ends are equal now.
                 if !migration.status.phase.isOver, migration.status.proof?.verdict == .unknown {
-                    unknown.insert(Problem.ID(of: migration))
+                    fleet.unknown.insert(Problem.ID(of: migration))
                 }
                 continue
             }
@@ -69,31 +47,9 @@ struct FleetProblems: Sendable, Equatable {
                 clusters[Cluster(namespace: migration.metadata.namespace, name: $0.name)]
             }
             problem.labels = ends.first?.metadata.labels ?? [:]
-            problems.append(problem)
+            fleet.problems.append(problem)
         }
-    }
-
-    /// Marks problems as unconfirmed that another one or declared work explained, until their inspection runs again.
-    ///
-    /// Inspections run at different times, so a symptom is often still listed after the repair of its cause.
-    mutating func follow(_ former: FleetProblems) {
-        let hidden = former.explained.union(former.problems.filter { $0.work != nil }.map(\.id))
-        for (index, problem) in problems.enumerated() where problem.work == nil {
-            guard let end = hidden.contains(problem.id) ? time.wholeSeconds : former.leftOver[problem.id],
-                let runTime = problem.runTime, runTime <= end
-            else { continue }
-            leftOver[problem.id] = min(end, time)
-            problems[index].finding.isUnconfirmed = true
-        }
-    }
-
-    /// Whether a problem that is missing may still exist, because its state is unknown.
-    func isUncertain(_ id: Problem.ID) -> Bool {
-        var all = id
-        all.object = ""
-        if unknown.contains(id) || unknown.contains(all) { return true }
-        // The state of a migration does not depend on that of its source.
-        return id.object.isEmpty && uncertain.contains(Cluster(namespace: id.namespace, name: id.cluster))
+        return fleet
     }
 
     /// The finding with which the report shows a phase, as far as it explains others.
@@ -106,8 +62,9 @@ struct FleetProblems: Sendable, Equatable {
     }
 
     /// Adds findings of one place; those that another finding, or a former one, explains are no problems of their own.
-    private mutating func add(
-        _ findings: [Finding], _ place: Problem.ID, _ former: [Finding] = [], complete: (inout Problem) -> Void
+    private static func add(
+        _ findings: [Finding], _ place: Problem.ID, _ former: [Finding] = [], to fleet: inout FleetProblems,
+        complete: (inout Problem) -> Void
     ) {
         let causes = Symptoms.causes(of: findings).filter {
             $0.code == .statusStale || Symptoms.cause(of: $0, among: former) == nil
@@ -115,11 +72,11 @@ struct FleetProblems: Sendable, Equatable {
         for code in Set(findings.map(\.code)).subtracting(causes.map(\.code)) {
             var id = place
             id.code = code
-            explained.insert(id)
+            fleet.explained.insert(id)
         }
         for var problem in Self.joined(causes, place) {
             complete(&problem)
-            problems.append(problem)
+            fleet.problems.append(problem)
         }
     }
 
@@ -147,5 +104,37 @@ struct FleetProblems: Sendable, Equatable {
     private static func machine(of finding: Finding) -> String {
         guard finding.code == .hostSilent else { return "" }
         return finding.message.split(separator: "\"").dropFirst().first.map(String.init) ?? ""
+    }
+
+    /// The problem of a migration; nil if the report shows none.
+    static func problem(of migration: EtcdMigration, at now: Timestamp) -> Problem? {
+        let report = MigrationReport(migration, at: now)
+        guard report.state == .critical || report.state == .attention else { return nil }
+        let (metadata, name) = (migration.metadata, migration.metadata.name)
+        var remedy: Remedy = "Run \(metadata.command("describe em \(name)")) to see its conditions and events."
+        if report.phase == .failed {
+            remedy += " If you do not need the migration any more, run \(metadata.command("delete em \(name)"))."
+        }
+        return Problem(
+            id: Problem.ID(of: migration),
+            finding: Finding(
+                .migrationProblem, report.state == .critical ? .critical : .warning,
+                "migration \(name) to \(report.destination): \(Self.trouble(of: migration, report))", remedy: remedy))
+    }
+
+    /// The conditions that are not met, or else the message of the report.
+    private static func trouble(of migration: EtcdMigration, _ report: MigrationReport) -> String {
+        let conditions = migration.status.conditions
+        let types: [ConditionType] = [.proven, .synced, .sourceFrozen, .steady]
+        let unmet: [Condition] = types.compactMap { type in
+            // A source that accepts writes is no problem by itself.
+            guard let condition = conditions[type], condition.status == .false, condition.reason != "NotFrozen",
+                type != .proven || !migration.hasAcceptedDifferences
+            else { return nil }
+            return condition
+        }
+        guard unmet.isEmpty else { return unmet.map(\.message).joined(separator: "; ") }
+        let failures = report.phase.isOver ? 0 : migration.status.cutoverFailures
+        return failures > 0 ? "failed cut-overs: \(failures); \(report.message)" : report.message
     }
 }

@@ -1,4 +1,3 @@
-import Archive
 import Model
 
 extension NotifierSilence {
@@ -13,15 +12,5 @@ extension NotifierSilence {
         let names = [problem.place, "\(problem.namespace)/\(problem.cluster)"]
         return (clusters.isEmpty || clusters.contains { names.contains($0) })
             && (codes.isEmpty || codes.contains(problem.code))
-    }
-}
-
-extension MaintenanceWindow {
-    /// When the window opened that is open now; nil if it is closed.
-    func start(at now: Timestamp) -> Timestamp? {
-        guard let line = try? CronLine(schedule), let start = line.next(after: now - duration), start <= now else {
-            return nil
-        }
-        return start
     }
 }

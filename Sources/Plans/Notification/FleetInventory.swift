@@ -1,8 +1,7 @@
-import Model
-import Report
+package import Model
 
 /// What exists and is watched, which distinguishes a problem that was repaired from one that is no longer seen.
-struct FleetInventory: Sendable, Equatable {
+package struct FleetInventory: Sendable, Equatable {
     /// The phase of each cluster, by namespace and name.
     private var clusters: [[String]: ClusterPhase] = [:]
     /// The checks that each inspection leaves out, by namespace and name.
@@ -10,19 +9,19 @@ struct FleetInventory: Sendable, Equatable {
     /// The namespace and the name of each migration.
     private var migrations: Set<[String]> = []
     /// The names of the machines; nil if they are unknown.
-    var machines: Set<String>?
+    package var machines: Set<String>?
 
     /// Lists the records of a fleet.
-    init(_ records: FleetRecords) {
+    package init(clusters: [EtcdCluster], inspections: [EtcdInspection], migrations: [EtcdMigration]) {
         func key(_ metadata: ObjectMeta) -> [String] { [metadata.namespace, metadata.name] }
-        for cluster in records.clusters {
-            clusters[key(cluster.metadata)] =
+        for cluster in clusters {
+            self.clusters[key(cluster.metadata)] =
                 cluster.metadata.deletionTimestamp == nil ? cluster.status.phase : .deleting
         }
-        for inspection in records.inspections {
-            inspections[key(inspection.metadata)] = Set(inspection.spec.checks.filter { !$0.value.enabled }.keys)
+        for inspection in inspections {
+            self.inspections[key(inspection.metadata)] = Set(inspection.spec.checks.filter { !$0.value.enabled }.keys)
         }
-        migrations = Set(records.migrations.map { key($0.metadata) })
+        self.migrations = Set(migrations.map { key($0.metadata) })
     }
 
     /// Why a problem can no longer be seen; nil if its absence shows that it is resolved.

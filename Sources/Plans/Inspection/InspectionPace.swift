@@ -1,9 +1,8 @@
 import Inspectors
-import Model
-import Observers
+package import Model
 
 /// Decides when an inspection runs next, and what a comparison of the members' data may cost them.
-struct InspectionPace {
+package struct InspectionPace {
     /// The shortest interval for a cluster of which no member answers.
     ///
     /// Its return is noticed after this interval and one timeout at the latest.
@@ -19,6 +18,8 @@ struct InspectionPace {
     let inspection: EtcdInspection
     /// Since when the last comparison of the members is in doubt; nil if it is not.
     let doubt: Timestamp?
+
+    package init(inspection: EtcdInspection, doubt: Timestamp?) { (self.inspection, self.doubt) = (inspection, doubt) }
 
     private var interval: Duration { inspection.spec.interval ?? .seconds(60) }
 
@@ -37,7 +38,7 @@ struct InspectionPace {
     /// The time from the start of one run to the start of the next.
     ///
     /// An observation of members that do not answer always takes the full timeout, so it runs less often.
-    var period: Duration {
+    package var period: Duration {
         if isHastened { return Self.soon }
         let evidence = inspection.status.evidence
         let isSilent = !evidence.isEmpty && evidence.allSatisfy { $0.verdict == .unreachable }
@@ -48,7 +49,7 @@ struct InspectionPace {
     ///
     /// The run then comes a whole number of minutes after the last one. So the clusters of a fleet are not all compared
     /// at once after a restart of the controller.
-    var nextRunTime: Timestamp? {
+    package var nextRunTime: Timestamp? {
         let status = inspection.status
         guard isHastened, let doubt, let last = status.lastRunTime, let planned = status.nextRunTime else {
             return status.nextRunTime
@@ -64,7 +65,7 @@ struct InspectionPace {
     ///   - comparedAt: When the members computed the hashes of its result; the interval counts from there.
     ///   - isPaused: Whether most checks could not judge.
     /// - Returns: The time, which may have passed.
-    func run(after began: Timestamp, comparedAt: Timestamp?, isPaused: Bool) -> Timestamp {
+    package func run(after began: Timestamp, comparedAt: Timestamp?, isPaused: Bool) -> Timestamp {
         let earliest = began + min(period, Self.soon)
         return isPaused ? earliest : max(min(began, comparedAt ?? began) + period, earliest)
     }
@@ -72,7 +73,7 @@ struct InspectionPace {
     /// What a comparison of the members may cost them now.
     ///
     /// Hashes of a compaction only confirm an agreement: they may be from before the cause of a doubt.
-    var effort: ComparisonEffort {
+    package var effort: ComparisonEffort {
         guard inspection.metadata.annotations[EtcdInspection.requestKey] == nil else { return .full }
         return isOpen || interval < Self.standard ? .limited : .sparing(interval: interval)
     }

@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// Decides what a receiver is to get now: a pure function of the open problems and of what the receiver knows.
 ///
@@ -6,18 +6,20 @@ import Model
 /// that is down loses a message. An entry without `deliveredTime` is to be sent, also if the receiver knows the problem
 /// with its `formerSeverity`. One with an `endTime` has ended, and with `endDeliveredTime` only for some replicas of an
 /// Alertmanager.
-struct NotifierPlan: Sendable {
+package struct NotifierPlan: Sendable {
     /// The largest number of problems that a status holds; the most severe ones come first.
     static let capacity = 5000
     /// How often an Alertmanager gets all open alerts, which it would otherwise end.
     static let alertmanagerInterval = Duration.seconds(60)
+    /// How long an Alertmanager keeps an alert if the controller stops.
+    package static let alertLifetime = Duration.seconds(4 * 3600)
 
     /// The problems that the receiver knows or is to get, after this round.
-    private(set) var alerts: [NotifierAlert]
+    package private(set) var alerts: [NotifierAlert]
     /// The open problems that concern the receiver and are not silenced.
-    private(set) var open: [Problem.ID: Problem] = [:]
+    package private(set) var open: [Problem.ID: Problem] = [:]
     /// The open problems that are silenced, each with the reason.
-    private(set) var silenced: [Problem.ID: String] = [:]
+    package private(set) var silenced: [Problem.ID: String] = [:]
     /// The open problems that are severe enough, but that the notifier does not select.
     private var unselected: Set<Problem.ID> = []
     /// Whether a message that is due can wait for long: the receiver is down, or messages are rare.
@@ -26,7 +28,7 @@ struct NotifierPlan: Sendable {
     private let now: Timestamp
 
     /// Compares the fleet with what the receiver knows.
-    init(_ spec: EtcdNotifierSpec, _ status: EtcdNotifierStatus, _ fleet: FleetProblems) {
+    package init(_ spec: EtcdNotifierSpec, _ status: EtcdNotifierStatus, _ fleet: FleetProblems) {
         (self.spec, now) = (spec, fleet.time)
         isDelayed = status.failures > 0 || spec.alertmanager == nil && spec.groupInterval > .seconds(300)
         for problem in fleet.problems where problem.finding.severity >= spec.severity {
@@ -138,22 +140,22 @@ struct NotifierPlan: Sendable {
     // MARK: What is due
 
     /// The problems for the next message.
-    struct Batch: Sendable, Equatable {
+    package struct Batch: Sendable, Equatable {
         /// Problems that the receiver does not know yet.
-        var new: [NotifierAlert] = []
+        package var new: [NotifierAlert] = []
         /// Open problems that are sent again, and ends that some replicas of an Alertmanager lack.
-        var repeated: [NotifierAlert] = []
+        package var repeated: [NotifierAlert] = []
         /// Problems that ended.
-        var ended: [NotifierAlert] = []
+        package var ended: [NotifierAlert] = []
         /// The other problems that are open as far as the receiver knows; they are no reason for a message.
-        var standing: [NotifierAlert] = []
+        package var standing: [NotifierAlert] = []
 
         /// Whether there is nothing to send.
-        var isEmpty: Bool { new.isEmpty && repeated.isEmpty && ended.isEmpty }
+        package var isEmpty: Bool { new.isEmpty && repeated.isEmpty && ended.isEmpty }
     }
 
     /// Everything that is due now.
-    var batch: Batch {
+    package var batch: Batch {
         var batch = Batch()
         let new = alerts.filter(isNews)
         // Problems of one cluster have one message, also those that would be due a little later.
@@ -191,7 +193,7 @@ struct NotifierPlan: Sendable {
     }
 
     /// When the next message may be sent; `now` or earlier if nothing forbids it.
-    func earliestTime(_ status: EtcdNotifierStatus) -> Timestamp {
+    package func earliestTime(_ status: EtcdNotifierStatus) -> Timestamp {
         // An Alertmanager groups alerts itself.
         let pause = spec.alertmanager == nil ? spec.groupInterval : .zero
         // A time that is far ahead was stored while the clock was wrong.
@@ -203,14 +205,14 @@ struct NotifierPlan: Sendable {
     }
 
     /// Notes that the receiver has a message; with `toAll` false, some replicas of an Alertmanager do not have it.
-    mutating func noteDelivery(of batch: Batch, toAll: Bool = true) {
+    package mutating func noteDelivery(of batch: Batch, toAll: Bool = true) {
         let sent = Dictionary(
             (batch.new + batch.repeated + batch.ended).map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })
         alerts = alerts.compactMap { alert in
             guard var next = sent[alert.id] else { return alert }
             if let end = next.endTime {
                 // After this time, a replica that never got the end has ended the alert itself.
-                if toAll || now - end >= Notification.alertLifetime { return nil }
+                if toAll || now - end >= Self.alertLifetime { return nil }
                 next.endDeliveredTime = next.endDeliveredTime ?? now.wholeSeconds
             } else {
                 next.seenTime = nil
@@ -222,7 +224,7 @@ struct NotifierPlan: Sendable {
     }
 
     /// The number of problems whose beginning or end the receiver does not know, although it should.
-    var waiting: Int {
+    package var waiting: Int {
         alerts.count { alert in
             guard alert.endTime == nil else {
                 return alert.endDeliveredTime == nil && (sendsEnds || alert.deliveredTime == nil)

@@ -5,8 +5,20 @@ import Observers
 import Plans
 import Store
 
-/// Observations of members, whose results are stored on the observation board.
-extension ControllerServices {
+/// Observes the members of clusters outside the loops, and puts the results on the board.
+///
+/// A cluster without any answer is observed again after 2 s, later every 30 s, and is not compared.
+struct ClusterObserver: Sendable {
+    let board: ObservationBoard
+    let background: BackgroundObserver
+    let health: HealthObserver
+    let consistency: ConsistencyObserver
+    let checkup: CheckupObserver
+    let store: RecordStore
+    let wakeups: Wakeups
+    /// Notes that a freeze was seen; returns the migration that made it, if it is known.
+    let noteFreeze: @Sendable (UInt64) -> RecordID?
+
     /// Observes the health of a cluster's members; callers that come meanwhile join the running observation.
     ///
     /// - Parameters:
@@ -20,24 +32,24 @@ extension ControllerServices {
         _ target: ClusterTarget, named key: String, timeout: Duration, for record: RecordID,
         alsoWaking listener: RecordID? = nil
     ) async -> Bool {
-        await observer.observe(Self.health(key), for: record) { [self] in
-            let start = observations.begin(key)
+        await background.observe(Self.health(key), for: record) { [self] in
+            let start = board.begin(key)
             var seen = await health.observe(target, named: key, timeout: timeout)
             let freezes = seen.freezes
             if !freezes.isEmpty { seen.knownFreezes = await knownFreezes() }
             // An observation that was cancelled because the controller stops is incomplete and is discarded.
             guard !Task.isCancelled else { return }
-            let (lastReturn, doubt) = (observations.lastReturn(of: key), observations.doubt(about: key))
-            observations.put(seen, from: start, at: key)
-            if observations.lastReturn(of: key) != lastReturn {
+            let (lastReturn, doubt) = (board.lastReturn(of: key), board.doubt(about: key))
+            board.put(seen, from: start, at: key)
+            if board.lastReturn(of: key) != lastReturn {
                 // Both may have lacked the member that serves again.
                 for type in [InspectionType.consistency, .checkup] {
                     if let record = Self.inspection(type, of: key) { wakeups.wake(record) }
                 }
             }
-            if doubt == nil, observations.doubt(about: key) != nil { await wakeComparisons(of: key) }
+            if doubt == nil, board.doubt(about: key) != nil { await wakeComparisons(of: key) }
             // The migration whose record does not mention this freeze lifts it.
-            for owner in freezes.compactMap(migrationBoard.noteFreeze) { wakeups.wake(owner) }
+            for owner in freezes.compactMap(noteFreeze) { wakeups.wake(owner) }
             if let listener { wakeups.wake(listener) }
         }
     }
@@ -63,14 +75,14 @@ extension ControllerServices {
     func compareMembers(
         _ target: ClusterTarget, named key: String, timeout: Duration, for record: RecordID, _ effort: ComparisonEffort
     ) async -> Bool {
-        await observer.observe(Self.consistency(key), for: record) { [self] in
-            let start = observations.begin(key)
-            var (earlier, budget) = observations.consistency(of: key)
+        await background.observe(Self.consistency(key), for: record) { [self] in
+            let start = board.begin(key)
+            var (earlier, budget) = board.consistency(of: key)
             let seen = await consistency.observe(
                 target, named: key, timeout: timeout, effort: effort, earlier: earlier,
-                started: observations.startedMembers(of: key), budget: &budget)
+                started: board.startedMembers(of: key), budget: &budget)
             guard !Task.isCancelled else { return }
-            observations.put(seen, budget: budget, from: start, at: key)
+            board.put(seen, budget: budget, from: start, at: key)
             // Other inspections of the cluster show a new verdict at once, whatever their intervals are.
             let judge = ConsistencyInspector(thresholds: InspectionThresholds())
             if judge.inspect(seen).verdict != earlier.map({ judge.inspect($0).verdict }) ?? .consistent {
@@ -90,18 +102,18 @@ extension ControllerServices {
     func gatherEvidence(
         _ target: ClusterTarget, named key: String, timeout: Duration, for record: RecordID
     ) async -> Bool {
-        await observer.observe(Self.checkup(key), for: record) { [self] in
-            let start = observations.begin(key)
+        await background.observe(Self.checkup(key), for: record) { [self] in
+            let start = board.begin(key)
             let seen = await checkup.observe(target, named: key, timeout: timeout)
             guard !Task.isCancelled else { return }
-            observations.put(seen, from: start, at: key)
+            board.put(seen, from: start, at: key)
         }
     }
 
     /// Removes the observations of a cluster that no longer exists.
-    func forgetObservations(at key: String) {
-        observations.forget(key)
-        observer.forget([Self.health(key), Self.consistency(key), Self.checkup(key)])
+    func forget(_ key: String) {
+        board.forget(key)
+        background.forget([Self.health(key), Self.consistency(key), Self.checkup(key)])
     }
 
     /// Wakes all consistency inspections of a cluster, also those that users have created.
@@ -109,7 +121,7 @@ extension ControllerServices {
         guard let (namespace, cluster) = Self.parts(of: key) else { return }
         // If the store fails, the inspections run when they are due.
         let inspections = try? await store.list(
-            EtcdInspection.self, in: namespace, labels: [Self.clusterLabel: cluster])
+            EtcdInspection.self, in: namespace, labels: [ControllerServices.clusterLabel: cluster])
         for inspection in inspections ?? [] where inspection.spec.type == .consistency {
             wakeups.wake(RecordID(of: inspection))
         }

@@ -1,10 +1,10 @@
 import Inspectors
-import Model
+package import Model
 
 /// Work on a cluster that a user or its spec asked for, and that disturbs the cluster for a time.
-struct DeclaredWork: Sendable, Equatable {
+package struct DeclaredWork: Sendable, Equatable {
     /// What is done, such as "the upgrade to 3.5.26".
-    let name: String
+    package let name: String
     /// How long work explains problems; afterwards they are sent although it continues.
     static let limit = Duration.seconds(3600)
 
@@ -18,14 +18,14 @@ struct DeclaredWork: Sendable, Equatable {
     private var explained = DeclaredWork.disturbed
 
     /// Whether the work explains a problem; it never explains a critical one.
-    func disturbs(_ problem: Problem) -> Bool {
+    package func disturbs(_ problem: Problem) -> Bool {
         problem.finding.severity < .critical && explained.contains(problem.id.code)
     }
 
     /// The present work on a cluster; nil if there is none, or if it has taken too long.
     ///
     /// `migrations` are those of the fleet. A completed one explains without a limit that its source is frozen.
-    init?(on cluster: EtcdCluster, _ migrations: [EtcdMigration], at now: Timestamp) {
+    package init?(on cluster: EtcdCluster, _ migrations: [EtcdMigration], at now: Timestamp) {
         let status = cluster.status
         func isRecent(_ start: Timestamp?) -> Bool { start.map { now - $0 < Self.limit } ?? false }
         let freezes = migrations.filter { migration in
