@@ -3,6 +3,7 @@ public import ControllerRuntime
 import Inspectors
 public import Model
 import Observers
+import Plans
 public import Store
 public import Telemetry
 public import Transport

@@ -143,7 +143,7 @@ struct DrillJudgeTests {
         var backup = Self.backup()
         backup.status.incarnation = "i1"
         backup.status.storage = BackupStorageSpec()
-        #expect(DrillRunner.logged(behind: backup, cluster) == nil)
+        #expect(cluster.loggedRevision(behind: backup) == nil)
         var log = ChangeLogStatus()
         log.revision = 120
         log.incarnation = "i1"
@@ -153,7 +153,7 @@ struct DrillJudgeTests {
             change(&changed)
             cluster.status.backup = ClusterBackupStatus()
             cluster.status.backup?.log = changed
-            return DrillRunner.logged(behind: backup, cluster)
+            return cluster.loggedRevision(behind: backup)
         }
         #expect(logged() == 120)
         #expect(logged { $0.revision = 100 } == nil && logged { $0.revision = nil } == nil)

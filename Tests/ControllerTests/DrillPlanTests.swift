@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// When trial restores are due, and the condition that reports them.
 struct DrillPlanTests {

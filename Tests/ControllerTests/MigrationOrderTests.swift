@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// The actions of a cluster that a migration fills.
 struct MigrationOrderTests {

@@ -5,6 +5,7 @@ import TestSupport
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 struct RestorePlanTests {
     private static let over = RestoreFailure("BackupDamaged", "it is damaged", .over)

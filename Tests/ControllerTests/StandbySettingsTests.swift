@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// The settings that reach the members of a standby.
 struct StandbySettingsTests {

@@ -101,7 +101,7 @@ struct DrillRunner {
             return now + Self.pollInterval
         }
         run.version = version
-        run.revision = Self.logged(behind: newest, cluster)
+        run.revision = cluster.loggedRevision(behind: newest)
         run.message = "restoring \(run.backup) into \(run.cluster)"
         cluster.status.drill?.running = run
         cluster.status.drill?.nextTime = nil
@@ -258,15 +258,6 @@ struct DrillRunner {
         restore.encryption = backup.status.encryption
         copy.spec.restore = restore
         return copy
-    }
-
-    /// The last revision in the change log after a backup; nil if the log does not continue from this backup.
-    static func logged(behind backup: EtcdBackup, _ cluster: EtcdCluster) -> Int64? {
-        guard let log = cluster.status.backup?.log, log.gapTime == nil, log.storage == backup.status.storage,
-            log.incarnation == backup.status.incarnation, let revision = log.revision, let own = backup.status.revision,
-            revision > own
-        else { return nil }
-        return revision
     }
 
     private func newestBackup(of cluster: EtcdCluster) async throws -> EtcdBackup? {

@@ -227,12 +227,6 @@ extension EtcdCluster {
         return nil
     }
 
-    /// The data from which the cluster is being created again; nil if it is not.
-    var recoveredChoice: RecoveryChoice? {
-        guard let recovery = status.recovery, recovery.phase == .recovering else { return nil }
-        return recovery.choices.first { $0.name == recovery.approved }
-    }
-
     /// The spec with which the members are created again: a restore, and the version and settings that they had.
     fileprivate var recoveringSpec: EtcdClusterSpec {
         var restore = ClusterRestore()

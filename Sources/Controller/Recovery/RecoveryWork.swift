@@ -89,7 +89,7 @@ struct RecoveryWork: Sendable {
                     + "\(choice.revision ?? 0) and HashKV \(choice.hashKV ?? 0) were approved",
                 .over)
         }
-        return RestoreResult(replayed: bumped, seed: (snapshot, version))
+        return RestoreResult(seed: DataFigures(snapshot, etcdVersion: version), replayed: DataFigures(bumped))
     }
 
     // MARK: Evidence
@@ -142,7 +142,7 @@ struct RecoveryWork: Sendable {
         guard let good, let revision = good.status.revision else { return nil }
         return RecoveryEvidence.StoredBackup(
             name: good.metadata.name, revision: revision, keys: good.status.keys, hashKV: good.status.hashKV,
-            logged: DrillRunner.logged(behind: good, cluster), time: good.status.completionTime,
+            logged: cluster.loggedRevision(behind: good), time: good.status.completionTime,
             loggedTime: cluster.status.backup?.log?.time, isFormer: good.status.incarnation != incarnations.first)
     }
 }

@@ -1,6 +1,7 @@
 import ControllerRuntime
 import Model
 import Nodes
+import Plans
 import Store
 
 extension ClusterRestorer {

@@ -2,6 +2,7 @@ import Archive
 import ControllerRuntime
 import Model
 import Nodes
+import Plans
 
 /// Restores from a snapshot file that a client sends.
 extension ClusterRestorer {
@@ -33,11 +34,6 @@ extension ClusterRestorer {
     }
 }
 
-extension SentSnapshotSpec {
-    /// The name for messages.
-    var title: String { name.isEmpty ? "the snapshot" : name }
-}
-
 extension RestoreWork {
     /// Verifies the file that the client sent, and reads its figures.
     func takeSnapshot(_ snapshot: SentSnapshotSpec, _ report: @escaping Report) async throws -> RestoreResult {
@@ -58,6 +54,7 @@ extension RestoreWork {
                 .over)
         }
         try requireLogin(staged.users, of: snapshot.title)
-        return RestoreResult(replayed: staged.bumped, seed: staged.figures.map { ($0, version) })
+        return RestoreResult(
+            seed: DataFigures(staged.figures, etcdVersion: version), replayed: DataFigures(staged.bumped))
     }
 }

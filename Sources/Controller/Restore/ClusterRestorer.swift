@@ -135,7 +135,7 @@ struct ClusterRestorer {
         restore.cluster = owner
         restore.backup = source.id.name
         restore.encryption = source.encryption
-        restore.take(manifest)
+        restore.take(RestoreResult(backup: DataFigures(manifest)), bumpedBy: nil)
         restore.fence = restore.fence.isEmpty ? try await services.local.planFence(of: cluster) : restore.fence
         restore.phase = .fetching
         restore.failures = 0
@@ -160,11 +160,7 @@ struct ClusterRestorer {
         _ phase: RestorePhase, _ restore: inout ClusterRestoreStatus, _ cluster: inout EtcdCluster,
         _ result: RestoreResult?, at now: Timestamp
     ) async throws -> Outcome {
-        if let manifest = result?.manifest { restore.take(manifest) }
-        if let seed = result?.seed { restore.take(seed.snapshot, etcdVersion: seed.etcdVersion) }
-        if let replayed = result?.replayed {
-            restore.take(replayed, bumpedBy: result?.revisionBump ?? cluster.spec.restore?.revisionBump)
-        }
+        if let result { restore.take(result, bumpedBy: cluster.spec.restore?.revisionBump) }
         if phase == .restoring, cluster.isRaised(restore) {
             (restore.replacesData, cluster.status.clusterID) = (true, "")
         }

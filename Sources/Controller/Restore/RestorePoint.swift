@@ -2,6 +2,7 @@ import Archive
 import Etcd
 import Model
 import Nodes
+import Plans
 import Store
 
 extension ClusterRestore {
@@ -57,17 +58,6 @@ extension ClusterRestore {
             return "\(backup) was completed at \(done), which is later than \(time); choose an older backup"
         }
         return nil
-    }
-}
-
-extension ClusterRestoreStatus {
-    /// The changes added to the backup, for messages.
-    var replayedText: String {
-        let bump = revisionBump ?? 0
-        let ahead = bump > 0 ? ", \(bump) revisions ahead" : ""
-        guard let backupRevision, let revision, revision - bump > backupRevision else { return ahead }
-        let count = revision - bump - backupRevision
-        return " and \(count) \(count == 1 ? "revision" : "revisions") of its change log\(ahead)"
     }
 }
 

@@ -1,6 +1,7 @@
 import Archive
 import ControllerRuntime
 import Model
+import Plans
 import Store
 
 /// The backup from which a cluster is restored.

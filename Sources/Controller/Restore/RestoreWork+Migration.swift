@@ -4,6 +4,7 @@ import Etcd
 import Model
 import Nodes
 import Observers
+import Plans
 import Store
 
 extension RestoreWork {
@@ -42,7 +43,7 @@ extension RestoreWork {
                 .again)
         }
         warnOfLargeValues(result, migration)
-        return RestoreResult(seed: (result, origin.description.etcdVersion))
+        return RestoreResult(seed: DataFigures(result, etcdVersion: origin.description.etcdVersion))
     }
 
     /// Warns if the source holds a value that the destination would refuse in a request of a client.

@@ -1,5 +1,6 @@
 import Etcd
 import Model
+import Plans
 
 extension RestoreWork {
     /// Rejects a backup whose users could not log in to the new cluster.

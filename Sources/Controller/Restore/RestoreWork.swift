@@ -7,26 +7,6 @@ import Observers
 import Plans
 import Replication
 
-/// The result of a phase's work.
-struct RestoreResult: Sendable {
-    /// The manifest of the backup, after it is fetched and verified.
-    var manifest: BackupManifest?
-    /// The figures after the change log was replayed, if it was.
-    var replayed: SnapshotFigures?
-    /// The snapshot that starts a migration, and the etcd version of its member.
-    var seed: (snapshot: SnapshotFigures, etcdVersion: String)?
-    /// The new cluster's ID, after its members have reported it.
-    var clusterID: UInt64?
-    /// The data that is left of a cluster without quorum, after it was compared.
-    var choices: [RecoveryChoice] = []
-    /// By how much the revision was raised, if the record does not say it.
-    var revisionBump: Int64?
-    /// Whether the members have keys of Kubernetes, after they were asked.
-    var isKubernetes: Bool?
-    /// The members of that cluster that have data, but cannot serve with it.
-    var damagedMembers: [String] = []
-}
-
 /// The work of each phase of a restore; it can be repeated from the start at any time.
 struct RestoreWork: Sendable {
     let services: ControllerServices
@@ -90,7 +70,7 @@ struct RestoreWork: Sendable {
         let revision = replayed?.content.revision ?? manifest.content.revision
         let isKubernetes = replayed.map(\.isKubernetes) ?? staged.isKubernetes
         guard let bump = await defaultBump(of: source, at: revision, isKubernetes: isKubernetes) else {
-            return RestoreResult(manifest: manifest, replayed: replayed)
+            return RestoreResult(backup: DataFigures(manifest), replayed: DataFigures(replayed))
         }
         report(0.9, "raising the revision by \(bump)")
         replayed = try await services.local.replay(
@@ -98,7 +78,7 @@ struct RestoreWork: Sendable {
                 of: id.cluster, in: place, keys: keys, to: .revision(revision), etcdVersion: manifest.etcdVersion,
                 revisionBump: bump), for: cluster
         ) { _ in }
-        return RestoreResult(manifest: manifest, replayed: replayed, revisionBump: bump)
+        return RestoreResult(backup: DataFigures(manifest), replayed: DataFigures(replayed), revisionBump: bump)
     }
 
     /// Creates and verifies the members' data directories.

@@ -1,5 +1,6 @@
 import Archive
 import Model
+import Plans
 import Store
 
 /// The cluster whose data a new cluster receives, as far as its record or its backup describes it.

@@ -96,13 +96,7 @@ struct FailoverRaise {
             for: cluster)
         let raised = try await services.local.raiseStaged(of: cluster, by: bump, etcdVersion: version)
         try await services.local.stop(cluster, grace: Self.grace)
-        return RestoreResult(replayed: raised, seed: own.figures.map { ($0, version) }, revisionBump: bump)
-    }
-}
-
-extension EtcdCluster {
-    /// Whether the cluster is the destination of a migration that has ended with a failover, and its revision is raised.
-    func isRaised(_ restore: ClusterRestoreStatus) -> Bool {
-        spec.restore?.migrationRef != nil && restore.revisionBump != nil
+        return RestoreResult(
+            seed: DataFigures(own.figures, etcdVersion: version), replayed: DataFigures(raised), revisionBump: bump)
     }
 }

@@ -2,6 +2,7 @@ import ControllerRuntime
 import Model
 import Nodes
 import Observers
+import Plans
 import Store
 
 /// Gives a copy the settings, certificates and users of its source, so that the same clients can connect and no others.

@@ -1,7 +1,7 @@
 import Model
 
 /// Chooses the etcd version for a trial restore.
-enum DrillVersion {
+package enum DrillVersion {
     /// The installed version that a person would choose: that of the cluster, else that of the backup's member, else
     /// another patch release of it, else the next newer version.
     ///
@@ -12,7 +12,7 @@ enum DrillVersion {
     ///   - backup: The version of the member from which the backup was taken.
     ///   - installed: The installed versions.
     /// - Returns: One of the installed versions.
-    static func choose(cluster: String?, backup: String, installed: [String]) -> String? {
+    package static func choose(cluster: String?, backup: String, installed: [String]) -> String? {
         let old = EtcdVersion(backup)
         let known = installed.compactMap { text in EtcdVersion(text).map { (text: text, version: $0) } }
         // An etcd with an older minor version cannot read the data of a newer one.

@@ -1,9 +1,7 @@
-import Archive
-import Model
-import Plans
+package import Model
 
 /// Decides when the next trial restore of a cluster is due, and what the earlier ones prove: a pure function.
-struct DrillPlan {
+package struct DrillPlan {
     /// The delay after the first trial restore that was not possible; each further one doubles it.
     static let firstRetry = Duration.seconds(300)
     /// The maximum delay after trial restores that were not possible.
@@ -20,13 +18,13 @@ struct DrillPlan {
     /// The results so far.
     let status: ClusterDrillStatus
 
-    init(_ policy: DrillPolicy?, _ status: ClusterDrillStatus?) {
+    package init(_ policy: DrillPolicy?, _ status: ClusterDrillStatus?) {
         self.policy = policy
         self.status = status ?? ClusterDrillStatus()
     }
 
     /// When the next scheduled trial restore is due; nil if none is scheduled or no backup exists.
-    func due(newest: EtcdBackup?, at now: Timestamp) -> Timestamp? {
+    package func due(newest: EtcdBackup?, at now: Timestamp) -> Timestamp? {
         guard let policy, !policy.suspend, let newest else { return nil }
         guard let last = status.history.first, let end = last.completionTime, !end.isAhead(of: now) else {
             return now
@@ -50,14 +48,14 @@ struct DrillPlan {
     }
 
     /// When the last successful trial restore becomes too old: after two missed ones in a row.
-    var staleTime: Timestamp? {
+    package var staleTime: Timestamp? {
         guard let end = status.lastSuccess?.completionTime else { return nil }
         guard let policy else { return end + Self.trust }
         return next(after: next(after: end, by: policy), by: policy)
     }
 
     /// Whether backups can be restored, by the trial restores so far; nil if none is scheduled and none was made.
-    func condition(at now: Timestamp) -> Condition? {
+    package func condition(at now: Timestamp) -> Condition? {
         guard policy != nil || !status.history.isEmpty else { return nil }
         let latest = status.history.first
         let unable = latest.flatMap { $0.verdict == .unknown ? $0 : nil }

@@ -1,10 +1,10 @@
-import Model
+package import Model
 
 /// The next action of a cluster that a migration fills: a pure function of both records.
 ///
 /// Each record is written by its own reconciler and read by the other one. The migration's phase says what it requires
 /// (fill, refill, open, serve, give up), and the cluster's status reports the progress.
-enum MigrationOrder: Equatable {
+package enum MigrationOrder: Equatable {
     /// Continue with the stored phase.
     case proceed
     /// Wait for the migration.
@@ -31,7 +31,7 @@ enum MigrationOrder: Equatable {
     case giveUp(String)
 
     /// The next action.
-    static func next(_ restore: ClusterRestoreStatus, _ migration: EtcdMigration?) -> MigrationOrder {
+    package static func next(_ restore: ClusterRestoreStatus, _ migration: EtcdMigration?) -> MigrationOrder {
         guard ![.succeeded, .failed].contains(restore.phase) else { return .proceed }
         guard let migration else {
             return restore.phase == .pending

@@ -1,12 +1,11 @@
-import Model
-import Plans
+package import Model
 
 /// How clients reach a restored cluster without a second start of its members.
 extension ClusterRestoreStatus {
     /// Whether the members can serve clients as they run while they are verified.
     ///
     /// With users or compaction by etcd, they need other settings first. A recovered cluster keeps its addresses.
-    func opensInPlace(_ cluster: EtcdCluster) -> Bool {
+    package func opensInPlace(_ cluster: EtcdCluster) -> Bool {
         guard cluster.spec.restore?.migrationRef == nil, cluster.recoveredChoice == nil, !cluster.isDrill, !authEnabled,
             cluster.spec.auth == nil
         else { return false }
@@ -22,7 +21,7 @@ extension ClusterRestoreStatus {
     /// Makes the private addresses of the members those for clients.
     ///
     /// The planned ones, which no client has used, take their place and are released with them.
-    mutating func open(_ cluster: inout EtcdCluster) {
+    package mutating func open(_ cluster: inout EtcdCluster) {
         for index in cluster.status.members.indices {
             let member = cluster.status.members[index]
             guard let address = fence[member.name] else { continue }

@@ -1,12 +1,11 @@
-import Model
-import Plans
+package import Model
 
 /// Decides which settings reach the members of a cluster while it follows the source of a migration.
 ///
 /// Such a cluster has no rollouts. It has no clients either, so all its members can restart together.
-enum StandbySettings {
+package enum StandbySettings {
     /// The members with the quota of the spec and the present authorities; nil if they have both.
-    static func renewed(_ cluster: EtcdCluster) -> [MemberStatus]? {
+    package static func renewed(_ cluster: EtcdCluster) -> [MemberStatus]? {
         var members = cluster.status.members
         for index in members.indices {
             members[index].settings?.quota = cluster.spec.storage.quota

@@ -1,9 +1,9 @@
-import Model
+package import Model
 
 /// Judges a trial restore by the cluster that was restored: a pure function of records and time.
-enum DrillJudge {
+package enum DrillJudge {
     /// The state of a trial restore.
-    enum State: Equatable {
+    package enum State: Equatable {
         /// It is still running.
         case underway
         /// It has ended.
@@ -31,7 +31,7 @@ enum DrillJudge {
     ///   - run: The trial restore.
     ///   - now: The current time.
     /// - Returns: The state.
-    static func judge(_ copy: EtcdCluster, _ backup: EtcdBackup?, _ run: DrillRun, at now: Timestamp) -> State {
+    package static func judge(_ copy: EtcdCluster, _ backup: EtcdBackup?, _ run: DrillRun, at now: Timestamp) -> State {
         let restore = copy.status.restore
         switch restore?.phase {
         case .succeeded: return compare(restore ?? ClusterRestoreStatus(), backup, run)
@@ -52,7 +52,7 @@ enum DrillJudge {
     }
 
     /// Whether an obstacle stops the restore at the moment.
-    static func hasFailed(_ copy: EtcdCluster) -> Bool { copy.status.phase == .failed }
+    package static func hasFailed(_ copy: EtcdCluster) -> Bool { copy.status.phase == .failed }
 
     private static func fail(_ copy: EtcdCluster, _ backup: EtcdBackup?, _ run: DrillRun) -> State {
         let restored = copy.status.conditions[.restored]
@@ -106,7 +106,7 @@ enum DrillJudge {
     }
 
     /// The result of a trial restore that has ended, with its measurements.
-    static func result(
+    package static func result(
         _ verdict: DrillVerdict, _ reason: String, _ message: String, of run: DrillRun, _ copy: EtcdCluster?,
         at now: Timestamp
     ) -> DrillResult {

@@ -1,13 +1,12 @@
-import Archive
-import Model
+package import Model
 
 /// Decides the next action of a restore: a pure function of the stored phase and the state of its work.
 ///
 /// Each phase is stored before its work starts, and its work can be repeated from the start. So after a crash at any
 /// moment, the next controller repeats the stored phase, with the same result.
-enum RestorePlan {
+package enum RestorePlan {
     /// The state of the current phase's work.
-    enum Work: Equatable {
+    package enum Work: Equatable {
         /// The work has not started.
         case none
         /// The work is running, or waits for other restores.
@@ -21,7 +20,7 @@ enum RestorePlan {
     }
 
     /// The next action.
-    enum Action: Equatable {
+    package enum Action: Equatable {
         /// Choose the backup, and store the choice.
         case choose
         /// Start the work of the phase.
@@ -41,7 +40,7 @@ enum RestorePlan {
     /// The next action; a cluster that a migration fills starts to serve when the migration requires it.
     ///
     /// With `opensInPlace`, the verified members continue to run and get clients.
-    static func next(
+    package static func next(
         in phase: RestorePhase, _ work: Work, failures: Int64, isMigration: Bool = false, opensInPlace: Bool = false
     ) -> Action {
         switch (phase, work) {
@@ -70,10 +69,10 @@ enum RestorePlan {
     }
 
     /// The delay doubles after each failure, up to a minute.
-    static func wait(after failures: Int64) -> Duration { .seconds(min(60, 1 << min(max(0, failures), 6))) }
+    package static func wait(after failures: Int64) -> Duration { .seconds(min(60, 1 << min(max(0, failures), 6))) }
 
     /// The progress of the whole restore in percent, from the completed part of a phase.
-    static func percent(_ phase: RestorePhase, _ part: Double) -> Int64 {
+    package static func percent(_ phase: RestorePhase, _ part: Double) -> Int64 {
         let (start, end): (Double, Double) =
             switch phase {
             case .pending: (0, 0)
@@ -85,51 +84,5 @@ enum RestorePlan {
             case .succeeded, .failed: (100, 100)
             }
         return Int64(start + (end - start) * min(1, max(0, part)))
-    }
-}
-
-/// The progress of a phase's work.
-struct RestoreProgress: Sendable, Equatable {
-    /// The completed part of the phase, from 0 to 1.
-    var part: Double
-    /// The current activity.
-    var message: String
-}
-
-extension ClusterRestoreStatus {
-    /// The figures that every restored member must have.
-    var figures: RestoredDatabase.Figures {
-        RestoredDatabase.Figures(
-            revision: revision ?? 0, compactRevision: compactRevision, liveKeys: keys ?? 0, leases: leases ?? 0,
-            authEnabled: authEnabled, hashKV: hashKV ?? 0, etcdVersion: etcdVersion)
-    }
-
-    /// Copies the figures from the backup's manifest.
-    mutating func take(_ manifest: BackupManifest) {
-        take(manifest.content, size: manifest.file.size)
-        (backupRevision, revisionBump) = (nil, nil)
-        etcdVersion = manifest.etcdVersion
-    }
-
-    /// Copies the figures after the change log was replayed.
-    mutating func take(_ replayed: SnapshotFigures, bumpedBy bump: Int64?) {
-        (backupRevision, revisionBump) = (revision, bump == 0 ? nil : bump)
-        take(replayed.content, size: replayed.size)
-    }
-
-    /// Copies the figures of the snapshot that starts a migration.
-    mutating func take(_ seed: SnapshotFigures, etcdVersion version: String) {
-        take(seed.content, size: seed.size)
-        etcdVersion = version
-    }
-
-    private mutating func take(_ content: BackupManifest.Content, size bytes: Int64) {
-        revision = content.revision
-        compactRevision = content.compactRevision
-        keys = content.liveKeys
-        leases = content.leases
-        authEnabled = content.authEnabled
-        hashKV = content.hashKV
-        size = ByteCount(bytes)
     }
 }

@@ -1,33 +1,9 @@
 import Archive
 import Model
 import Nodes
-import Observers
+import Plans
 
-/// Why a restore failed: a condition's reason, a message with the remedy, and whether the restore is retried.
-struct RestoreFailure: Error, Equatable, CustomStringConvertible {
-    /// What follows a failure.
-    enum Course: Equatable {
-        /// The phase is retried; until it succeeds, the cluster's phase is Failed.
-        case again
-        /// The backup is fetched again.
-        case fetchAgain
-        /// The restore ends, and no member is started.
-        case over
-    }
-
-    /// The reason, in one word for programs.
-    var reason: String
-    /// What happened, and what to do about it.
-    var description: String
-    /// What follows the failure.
-    var course: Course
-
-    init(_ reason: String, _ description: String, _ course: Course) {
-        self.reason = reason
-        self.description = description
-        self.course = course
-    }
-
+extension RestoreFailure {
     /// Classifies an error by its code.
     init(_ error: any Error) {
         switch error {

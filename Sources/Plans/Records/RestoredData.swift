@@ -1,0 +1,39 @@
+package import Model
+
+extension EtcdCluster {
+    /// Whether the cluster is the destination of a migration that has ended with a failover, and its revision is raised.
+    package func isRaised(_ restore: ClusterRestoreStatus) -> Bool {
+        spec.restore?.migrationRef != nil && restore.revisionBump != nil
+    }
+
+    /// The data from which the cluster is being created again; nil if it is not.
+    package var recoveredChoice: RecoveryChoice? {
+        guard let recovery = status.recovery, recovery.phase == .recovering else { return nil }
+        return recovery.choices.first { $0.name == recovery.approved }
+    }
+
+    /// The last revision in the change log after a backup; nil if the log does not continue from this backup.
+    package func loggedRevision(behind backup: EtcdBackup) -> Int64? {
+        guard let log = status.backup?.log, log.gapTime == nil, log.storage == backup.status.storage,
+            log.incarnation == backup.status.incarnation, let revision = log.revision, let own = backup.status.revision,
+            revision > own
+        else { return nil }
+        return revision
+    }
+}
+
+extension ClusterRestoreStatus {
+    /// The changes added to the backup, for messages.
+    package var replayedText: String {
+        let bump = revisionBump ?? 0
+        let ahead = bump > 0 ? ", \(bump) revisions ahead" : ""
+        guard let backupRevision, let revision, revision - bump > backupRevision else { return ahead }
+        let count = revision - bump - backupRevision
+        return " and \(count) \(count == 1 ? "revision" : "revisions") of its change log\(ahead)"
+    }
+}
+
+extension SentSnapshotSpec {
+    /// The name for messages.
+    package var title: String { name.isEmpty ? "the snapshot" : name }
+}

@@ -1,0 +1,75 @@
+package import Model
+
+/// The progress of a phase's work.
+package struct RestoreProgress: Sendable, Equatable {
+    /// The completed part of the phase, from 0 to 1.
+    package var part: Double
+    /// The current activity.
+    package var message: String
+
+    package init(part: Double, message: String) { (self.part, self.message) = (part, message) }
+}
+
+/// What was read from a database file.
+package struct DataFigures: Sendable {
+    package var revision: Int64 = 0
+    package var compactRevision: Int64?
+    package var keys: Int64 = 0
+    package var leases: Int64 = 0
+    package var authEnabled: Bool = false
+    package var hashKV: Int64 = 0
+    /// The size of the file in bytes.
+    package var size: Int64 = 0
+    /// The version of the member that wrote the file; nil if it is that of the file from which this one was made.
+    package var etcdVersion: String?
+
+    package init() {}
+}
+
+/// The result of a phase's work.
+package struct RestoreResult: Sendable {
+    /// The figures in the manifest of the backup, after it is fetched and verified.
+    package var backup: DataFigures?
+    /// The figures of a snapshot that is no backup, such as the one that starts a migration.
+    package var seed: DataFigures?
+    /// The figures after the change log was replayed or the revision was raised.
+    package var replayed: DataFigures?
+    /// By how much the revision was raised, if the record does not say it.
+    package var revisionBump: Int64?
+    /// The new cluster's ID, after its members have reported it.
+    package var clusterID: UInt64?
+    /// Whether the members have keys of Kubernetes, after they were asked.
+    package var isKubernetes: Bool?
+    /// The data that is left of a cluster without quorum, after it was compared.
+    package var choices: [RecoveryChoice]
+    /// The members of that cluster that have data, but cannot serve with it.
+    package var damagedMembers: [String]
+
+    package init(
+        backup: DataFigures? = nil, seed: DataFigures? = nil, replayed: DataFigures? = nil, revisionBump: Int64? = nil,
+        clusterID: UInt64? = nil, isKubernetes: Bool? = nil, choices: [RecoveryChoice] = [],
+        damagedMembers: [String] = []
+    ) {
+        (self.backup, self.seed, self.replayed, self.revisionBump) = (backup, seed, replayed, revisionBump)
+        (self.clusterID, self.isKubernetes) = (clusterID, isKubernetes)
+        (self.choices, self.damagedMembers) = (choices, damagedMembers)
+    }
+}
+
+extension ClusterRestoreStatus {
+    /// Copies the figures that the work has found; `wish` is the raise of the revision that the record asks for.
+    package mutating func take(_ result: RestoreResult, bumpedBy wish: Int64?) {
+        if result.backup != nil { (backupRevision, revisionBump) = (nil, nil) }
+        if let figures = result.backup ?? result.seed { take(figures) }
+        guard let replayed = result.replayed else { return }
+        let bump = result.revisionBump ?? wish
+        (backupRevision, revisionBump) = (revision, bump == 0 ? nil : bump)
+        take(replayed)
+    }
+
+    private mutating func take(_ figures: DataFigures) {
+        (revision, compactRevision, hashKV) = (figures.revision, figures.compactRevision, figures.hashKV)
+        (keys, leases, authEnabled) = (figures.keys, figures.leases, figures.authEnabled)
+        (size, etcdVersion) = (ByteCount(figures.size), figures.etcdVersion ?? etcdVersion)
+    }
+}
