@@ -30,7 +30,7 @@ public struct ControllerServices: Sendable {
     let archives: BackupArchives
     let jobs: JobBoard<BackupProgress, BackupManifest>
     let restores: JobBoard<RestoreProgress, RestoreResult>
-    let changes: JobBoard<Never, ClusterActuator.Result>
+    let changes: JobBoard<Never, ChangeResult>
     let presence: JobBoard<Never, BackupPresence.StoredBackup>
     let chores: JobBoard<Never, BackupChore.Result>
     let logs: JobBoard<ChangeLogRecorder.Progress, Int64>

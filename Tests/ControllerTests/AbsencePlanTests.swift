@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// What is done while a member is missing that may never serve again, as a table of situations.
 struct AbsencePlanTests {
@@ -23,7 +24,7 @@ struct AbsencePlanTests {
 
     /// Ends the process of a member.
     private static func lose(_ name: String, _ trouble: MemberTrouble?, in situation: inout ClusterSituation) {
-        situation.processes[name] = LocalProvider.ProcessView(
+        situation.processes[name] = ProcessView(
             phase: .failed, newRestarts: 0, message: "", trouble: trouble)
         Plan.observe(name, in: &situation, serving: false)
     }
@@ -114,7 +115,7 @@ struct AbsencePlanTests {
         #expect(besides { Self.fill(64, in: &$0) } == "Defragment m-1 Space")
         #expect(besides { $0.spec.size = 1 } == "Remove m-2 Size")
         let hanging = besides {
-            $0.processes["m-2"] = LocalProvider.ProcessView(pid: 1, newRestarts: 0, message: "")
+            $0.processes["m-2"] = ProcessView(pid: 1, newRestarts: 0, message: "")
             $0.status.members[2].unhealthyTime = $0.now - .seconds(60)
         }
         #expect(hanging == "Restart m-2 Repair")
@@ -155,7 +156,7 @@ struct AbsencePlanTests {
             }
         }
         func refuse(_ situation: inout ClusterSituation) {
-            situation.processes["m-3"] = LocalProvider.ProcessView(
+            situation.processes["m-3"] = ProcessView(
                 phase: .failed, newRestarts: 0, message: "", trouble: .settingsRefused)
         }
         #expect(joining(refuse) == "stop RepairIsManual")
@@ -186,7 +187,7 @@ struct AbsencePlanTests {
                 $0.spec.repair = repair
                 Self.lose("m-2", .environment, in: &$0)
                 if let time {
-                    $0.processes["m-2"] = LocalProvider.ProcessView(pid: 1, newRestarts: 0, message: "")
+                    $0.processes["m-2"] = ProcessView(pid: 1, newRestarts: 0, message: "")
                     $0.status.members[2].unhealthyTime = $0.now - time
                 }
                 Self.fill(size, in: &$0)
@@ -338,7 +339,7 @@ struct AbsencePlanTests {
             $0.status.members[1].formerSettings = $0.status.members[1].settings
             $0.status.rollout = ClusterRolloutStatus()
             $0.status.rollout?.memberTime = $0.now - .seconds(200)
-            $0.processes["m-1"] = LocalProvider.ProcessView(newRestarts: 0, message: "", isUnknown: true)
+            $0.processes["m-1"] = ProcessView(newRestarts: 0, message: "", isUnknown: true)
             Plan.observe("m-1", in: &$0, serving: false)
         }
         #expect(next == "wait MembersMissing")

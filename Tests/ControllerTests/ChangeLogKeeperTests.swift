@@ -3,6 +3,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 struct ChangeLogKeeperTests {
     private static let now = BackupPlanTests.now

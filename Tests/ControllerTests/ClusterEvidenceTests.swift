@@ -3,6 +3,7 @@ import TestSupport
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// The maximum age of the observation behind a cluster's condition Ready.
 @Suite(.timeLimit(.minutes(10)))
@@ -47,9 +48,9 @@ struct ClusterEvidenceTests {
             member.linearizableRead = .answered(.zero)
             return member
         }
-        var running = LocalProvider.ProcessView(newRestarts: 0, message: "")
+        var running = ProcessView(newRestarts: 0, message: "")
         running.pid = 1
-        let full = LocalProvider.ProcessView(phase: .backingOff, newRestarts: 1, message: "its file system is full")
+        let full = ProcessView(phase: .backingOff, newRestarts: 1, message: "its file system is full")
         let own = ClusterReconciler.own(members, of: cluster, ["a": running, "b": full])
         #expect(own.map(\.isServing) == [true, false])
         #expect(own[1].connection.failure?.message == "its file system is full")

@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 struct ClusterIdentityTests {
     private func cluster(_ provider: Provider, id: String, incarnation: String) -> EtcdCluster {

@@ -3,6 +3,7 @@ import Nodes
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// The plan of a cluster's changes, as a table of situations.
 struct ClusterPlanTests {
@@ -28,7 +29,7 @@ struct ClusterPlanTests {
         (member.phase, member.role) = (.running, number == 0 ? .leader : .follower)
         member.settings = MemberSettings(of: situation.spec)
         situation.status.members.append(member)
-        situation.processes[member.name] = LocalProvider.ProcessView(pid: 1, newRestarts: 0, message: "")
+        situation.processes[member.name] = ProcessView(pid: 1, newRestarts: 0, message: "")
         observe(member.name, in: &situation)
     }
 
@@ -234,7 +235,7 @@ struct ClusterPlanTests {
         #expect(restart.type == .restart && restart.member == "m-1" && restart.cause == .settings)
         #expect(changed { _ in } == .accept("m-1"))
         let refused = changed {
-            $0.processes["m-1"] = LocalProvider.ProcessView(
+            $0.processes["m-1"] = ProcessView(
                 phase: .failed, newRestarts: 0, message: "rejected an argument", trouble: .settingsRefused)
             Self.observe("m-1", in: &$0, serving: false)
         }
@@ -260,7 +261,7 @@ struct ClusterPlanTests {
     func repairs() {
         func troubled(_ trouble: MemberTrouble) -> (inout ClusterSituation) -> Void {
             {
-                $0.processes["m-2"] = LocalProvider.ProcessView(
+                $0.processes["m-2"] = ProcessView(
                     phase: .failed, newRestarts: 0, message: "", trouble: trouble)
                 Self.observe("m-2", in: &$0, serving: false)
             }

@@ -3,6 +3,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 struct ClusterStatusBuilderTests {
     @Test("For a member whose process exited, the status shows the reason of the exit")
@@ -20,7 +21,7 @@ struct ClusterStatusBuilderTests {
         builder.health = observation
         builder.judgement = HealthInspector(thresholds: InspectionThresholds()).inspect(observation)
         builder.processes = [
-            "orders-0": LocalProvider.ProcessView(
+            "orders-0": ProcessView(
                 phase: .backingOff, newRestarts: 1, message: "its file system is full")
         ]
         builder.update(&cluster)
@@ -109,7 +110,7 @@ struct ClusterStatusBuilderTests {
         var health = MemberHealth(name: "orders-0", id: 1, endpoint: "http://127.0.0.1:1", isLearner: false)
         health.connection = .failed(EvidenceFailure(.unreachable, "nothing listens there"))
         var builder = ClusterStatusBuilder(now: now)
-        var process = LocalProvider.ProcessView(newRestarts: 0, message: "")
+        var process = ProcessView(newRestarts: 0, message: "")
         process.pid = 1
         process.startTime = now - .seconds(age)
         builder.processes = ["orders-0": process]

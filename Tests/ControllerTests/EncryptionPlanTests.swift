@@ -31,7 +31,7 @@ struct EncryptionPlanTests {
                 member.settings?.tls = encrypted ? .required : .off
                 member.settings?.trust = encrypted ? "t1" : ""
                 situation.status.members.append(member)
-                situation.processes[member.name] = LocalProvider.ProcessView(pid: 1, newRestarts: 0, message: "")
+                situation.processes[member.name] = ProcessView(pid: 1, newRestarts: 0, message: "")
                 let id = UInt64(number + 1)
                 var seen = MemberHealth(name: member.name, id: id, endpoint: member.endpoint, isLearner: false)
                 seen.linearizableRead = .answered(.milliseconds(1))

@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// How clusters are hibernated and started again, as a table.
 struct HibernationPlanTests {

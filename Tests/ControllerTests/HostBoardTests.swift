@@ -4,6 +4,7 @@ import Testing
 import Transport
 
 @testable import Controller
+@testable import Plans
 
 /// What the controller remembers about machines.
 struct HostBoardTests {

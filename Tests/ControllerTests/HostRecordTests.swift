@@ -3,6 +3,7 @@ import Store
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// The records of machines.
 struct HostRecordTests {

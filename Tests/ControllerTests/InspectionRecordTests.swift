@@ -5,6 +5,7 @@ import TestSupport
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// How an inspection's record changes: suspension, labels and ownership.
 @Suite(.timeLimit(.minutes(10)))

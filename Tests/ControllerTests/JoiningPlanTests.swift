@@ -4,6 +4,7 @@ import Report
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// The decisions about members that have no vote yet, and about those that are starting.
 struct JoiningPlanTests {
@@ -32,7 +33,7 @@ struct JoiningPlanTests {
     }
 
     private static func loseData(_ situation: inout ClusterSituation) {
-        situation.processes["m-1"] = LocalProvider.ProcessView(
+        situation.processes["m-1"] = ProcessView(
             phase: .failed, newRestarts: 0, message: "", trouble: .dataLost)
         ClusterPlanTests.observe("m-1", in: &situation, serving: false)
     }
@@ -92,7 +93,7 @@ struct JoiningPlanTests {
     func silentLearner() {
         func failing(_ trouble: MemberTrouble) -> (inout ClusterSituation) -> Void {
             {
-                $0.processes["m-3"] = LocalProvider.ProcessView(
+                $0.processes["m-3"] = ProcessView(
                     phase: .failed, newRestarts: 0, message: "rejected an argument", trouble: trouble)
             }
         }

@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// The steps of the operations that users request, as a table of situations.
 struct OperationPlanTests {

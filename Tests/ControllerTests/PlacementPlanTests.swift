@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// How a cluster follows its machines, as a table of situations.
 struct PlacementPlanTests {
@@ -36,7 +37,7 @@ struct PlacementPlanTests {
     private static func silence(_ index: Int, for time: Duration, in situation: inout ClusterSituation) {
         situation.placement?.machines[index].silentSince = situation.now - time
         let name = "m-\(index)"
-        situation.processes[name] = LocalProvider.ProcessView(newRestarts: 0, message: "", isUnknown: true)
+        situation.processes[name] = ProcessView(newRestarts: 0, message: "", isUnknown: true)
         ClusterPlanTests.observe(name, in: &situation, serving: false)
     }
 
@@ -129,7 +130,7 @@ struct PlacementPlanTests {
             $0.spec.repair = .manual
             Self.silence(2, for: .seconds(300), in: &$0)
             $0.status.members[1].formerSettings = $0.status.members[1].settings
-            $0.processes["m-1"] = LocalProvider.ProcessView(
+            $0.processes["m-1"] = ProcessView(
                 phase: .failed, newRestarts: 0, message: "", trouble: .settingsRefused)
             ClusterPlanTests.observe("m-1", in: &$0, serving: false)
         }

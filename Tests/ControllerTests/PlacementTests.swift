@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// Where members run, as tables of machines.
 struct PlacementTests {

@@ -3,6 +3,7 @@ import Nodes
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// Which data a lost cluster is created from, as tables.
 struct RecoveryEvidenceTests {

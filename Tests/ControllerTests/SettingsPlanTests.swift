@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// How members get other settings when something else goes wrong at the same time.
 struct SettingsPlanTests {
@@ -39,7 +40,7 @@ struct SettingsPlanTests {
         func crashed(_ times: Int) -> ClusterPlan.Decision {
             Self.changing {
                 $0.status.rollout?.memberTime = $0.now
-                $0.processes["m-1"] = LocalProvider.ProcessView(
+                $0.processes["m-1"] = ProcessView(
                     phase: .failed, newRestarts: Int64(times), message: "it ended", trouble: .crashing(times))
             }
         }

@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// What is done about full databases and by `spec.maintenance`, as a table of situations.
 struct SpacePlanTests {

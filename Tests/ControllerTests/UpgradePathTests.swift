@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// Which versions members get on the way to another one, and what forbids it.
 struct UpgradePathTests {

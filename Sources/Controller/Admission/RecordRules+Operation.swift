@@ -1,4 +1,5 @@
 import Model
+import Plans
 
 /// The rules for requests of operations.
 extension RecordRules {

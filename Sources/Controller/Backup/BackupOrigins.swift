@@ -4,6 +4,7 @@ import Etcd
 import Inspectors
 import Model
 import Observers
+import Plans
 import Store
 
 /// The member from which a backup is taken.

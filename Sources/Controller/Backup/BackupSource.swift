@@ -1,4 +1,5 @@
 import Model
+import Plans
 
 /// Chooses the member to back up: a pure function of the last health observation and the accusations against members.
 enum BackupSource {

@@ -93,7 +93,7 @@ extension ClusterReconciler {
     /// An answer at the address of a Local member counts only while the controller runs its process: the process may
     /// have ended since, or another etcd answers there.
     static func own(
-        _ members: [MemberHealth], of cluster: EtcdCluster, _ processes: [String: LocalProvider.ProcessView]
+        _ members: [MemberHealth], of cluster: EtcdCluster, _ processes: [String: ProcessView]
     ) -> [MemberHealth] {
         guard cluster.spec.provider == .local else { return members }
         guard cluster.status.clusterID.isEmpty else {
@@ -117,7 +117,7 @@ extension ClusterReconciler {
         }
     }
 
-    private static func absent(_ member: MemberHealth, _ process: LocalProvider.ProcessView?) -> MemberHealth {
+    private static func absent(_ member: MemberHealth, _ process: ProcessView?) -> MemberHealth {
         var absent = MemberHealth(
             name: member.name, id: member.id, endpoint: member.endpoint, isLearner: member.isLearner)
         let reason = process.map(\.message).flatMap { $0.isEmpty ? nil : $0 } ?? "its process is not running"

@@ -96,8 +96,6 @@ extension LocalProvider {
 
     /// The ports of members, with those of their private client URLs.
     static func ports(of members: [MemberStatus], _ fence: [String: String]? = nil) -> [Int] {
-        members.flatMap { [$0.endpoint, $0.peerURL, $0.otherPeerURL, fence?[$0.name] ?? ""] }.compactMap { url in
-            url.split(separator: ":").last.flatMap { Int($0) }
-        }
+        members.ports(with: fence)
     }
 }

@@ -8,27 +8,6 @@ import Plans
 /// A `MemberHost` does everything else. It protects the members' data: two processes never use one directory, a
 /// directory never serves another cluster, and a directory that has held data is never started empty.
 public actor LocalProvider {
-    /// The state of a member's process, for the status.
-    struct ProcessView: Equatable, Sendable {
-        /// The phase of the process; nil if the process runs and only a probe can show more.
-        var phase: MemberPhase?
-        var pid: Int64?
-        var startTime: Timestamp?
-        /// How often the process exited since the last call.
-        var newRestarts: Int64
-        /// Why the process ended the last time, if it exited since the last call.
-        var lastExit = ""
-        var message: String
-        /// Why the process does not run; nil if it runs or was stopped.
-        var trouble: MemberTrouble?
-        /// Whether the process runs with other settings than the stored ones.
-        var isOutdated = false
-        /// Whether the machine gives no answer, so that nothing is known about the process.
-        var isUnknown = false
-        /// Whether the process ended a moment ago and starts again within seconds.
-        var isRestarting = false
-    }
-
     /// A younger process that does not serve yet counts as starting, not as unhealthy.
     private static let startGrace = Duration.seconds(30)
     /// How many failures in a row delay the next start by a few seconds at most.

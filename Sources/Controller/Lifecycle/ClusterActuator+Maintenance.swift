@@ -5,9 +5,9 @@ import Plans
 /// What is done to the databases and the leadership of a running cluster.
 extension ClusterActuator {
     /// Rewrites a member's database without its free pages, and proves that the member serves again.
-    func defragment(_ action: ClusterAction) async throws -> Result {
+    func defragment(_ action: ClusterAction) async throws -> ChangeResult {
         let (membership, client) = try await connect(to: action)
-        guard let id = UInt64(action.memberID, radix: 16) else { return Result() }
+        guard let id = UInt64(action.memberID, radix: 16) else { return ChangeResult() }
         // A member answers nothing while it is defragmented.
         try QuorumGuard.checkDefragmentation(of: id, among: membership.voters, isFull: membership.isFull)
         let before = try await withMember(id, at: client) { try await $0.status() }
@@ -30,7 +30,7 @@ extension ClusterActuator {
         }
         let time = ContinuousClock.now - start
         _ = try await client.memberList(linearizable: true)
-        return Result(
+        return ChangeResult(
             message: "defragmented \(action.member) in \(Duration.milliseconds(Int64(time.seconds * 1000)).goText): "
                 + "\(ByteCount(before.databaseSize).rounded) before, \(ByteCount(after.databaseSize).rounded) now")
     }
@@ -39,7 +39,7 @@ extension ClusterActuator {
     private static let spareSpace: Int64 = 64 << 20
 
     /// Removes the revisions before one, and waits until the members have freed their space.
-    func compact(_ action: ClusterAction) async throws -> Result {
+    func compact(_ action: ClusterAction) async throws -> ChangeResult {
         guard let revision = action.revision else {
             throw ChangeRefusal(reason: "NoRevision", description: "the change names no revision")
         }
@@ -56,15 +56,15 @@ extension ClusterActuator {
         for voter in membership.voters where voter.isServing && action.cause == .operation {
             _ = try? await membership.clients[voter.id]?.compact(at: revision, isPhysical: true, timeout: .seconds(600))
         }
-        return Result(message: message)
+        return ChangeResult(message: message)
     }
 
     /// Transfers the leadership to the member that a user named, or to the one with the newest data.
-    func moveLeaderOnRequest(_ action: ClusterAction) async throws -> Result {
+    func moveLeaderOnRequest(_ action: ClusterAction) async throws -> ChangeResult {
         let (membership, leader) = try await connect(to: action)
         guard let name = cluster.status.operation?.members.first else {
             let next = try await handOver(from: UInt64(action.memberID, radix: 16), in: membership)
-            return Result(
+            return ChangeResult(
                 message: next.map { "\($0) leads instead of \(action.member)" } ?? "the leader changed already")
         }
         guard let target = membership.voters.first(where: { $0.name == name }), target.isServing else {
@@ -73,7 +73,7 @@ extension ClusterActuator {
         try await withMember(UInt64(action.memberID, radix: 16) ?? 0, at: leader) {
             try await $0.moveLeader(to: target.id)
         }
-        return Result(message: "\(name) leads instead of \(action.member)")
+        return ChangeResult(message: "\(name) leads instead of \(action.member)")
     }
 
     /// Whether the member was already restarted for this action, before the controller itself was restarted.

@@ -8,16 +8,6 @@ import Plans
 ///
 /// Each change can be repeated: what an interrupted attempt has done already is found by the member's ID or peer URL.
 struct ClusterActuator: Sendable {
-    /// What a change produced.
-    struct Result: Sendable, Equatable {
-        /// The ID that etcd gave a new member, in hexadecimal.
-        var memberID = ""
-        /// What was done, for the event.
-        var message = ""
-        /// The comparison of the members, if that was the work.
-        var check: RolloutCheck?
-    }
-
     let services: ControllerServices
     /// The cluster with the stored change and the stored settings of its members.
     let cluster: EtcdCluster
@@ -25,7 +15,7 @@ struct ClusterActuator: Sendable {
     /// Makes the change.
     ///
     /// - Throws: `ChangeRefusal` if the quorum would be at risk; errors of etcd and of the member's machine.
-    func perform(_ action: ClusterAction) async throws -> Result {
+    func perform(_ action: ClusterAction) async throws -> ChangeResult {
         switch action.type {
         case .join: try await join(action)
         case .promote: try await promote(action)
@@ -44,18 +34,18 @@ struct ClusterActuator: Sendable {
 
     // MARK: Membership
 
-    private func join(_ action: ClusterAction) async throws -> Result {
+    private func join(_ action: ClusterAction) async throws -> ChangeResult {
         let member = try planned(action.member)
         let membership = try await membership()
         if let known = membership.members.first(where: { $0.peerURLs.contains(member.peerURL) }) {
-            return Result(memberID: known.idText, message: "\(member.name) was added already")
+            return ChangeResult(memberID: known.idText, message: "\(member.name) was added already")
         }
         try await requireRightLeader(in: membership)
         let added = try await membership.client.memberAdd(peerURLs: [member.peerURL], isLearner: true)
-        return Result(memberID: added.member.idText, message: "added \(member.name) as a learner")
+        return ChangeResult(memberID: added.member.idText, message: "added \(member.name) as a learner")
     }
 
-    private func promote(_ action: ClusterAction) async throws -> Result {
+    private func promote(_ action: ClusterAction) async throws -> ChangeResult {
         let membership = try await membership()
         guard let member = membership.members.first(where: { $0.idText == action.memberID }) else {
             throw ChangeRefusal(reason: "MemberMissing", description: "\(action.member) is not in the member list")
@@ -67,30 +57,30 @@ struct ClusterActuator: Sendable {
             }
             try await leader.memberPromote(member.id)
         }
-        return Result(message: "\(action.member) has a vote")
+        return ChangeResult(message: "\(action.member) has a vote")
     }
 
-    private func remove(_ action: ClusterAction) async throws -> Result {
+    private func remove(_ action: ClusterAction) async throws -> ChangeResult {
         let membership = try await membership()
         if let member = membership.members.first(where: { $0.idText == action.memberID }) {
             if !member.isLearner { try QuorumGuard.checkRemoval(of: member.id, among: membership.voters) }
             try await membership.client.memberRemove(member.id)
         }
-        return Result(message: "removed \(action.member) from the member list")
+        return ChangeResult(message: "removed \(action.member) from the member list")
     }
 
-    private func moveLeader(_ action: ClusterAction) async throws -> Result {
+    private func moveLeader(_ action: ClusterAction) async throws -> ChangeResult {
         if action.cause == .operation { return try await moveLeaderOnRequest(action) }
         let membership = try await membership()
         guard let target = try await handOver(from: UInt64(action.memberID, radix: 16), in: membership) else {
-            return Result(message: "\(action.member) is not the leader")
+            return ChangeResult(message: "\(action.member) is not the leader")
         }
-        return Result(message: "\(target) leads instead of \(action.member)")
+        return ChangeResult(message: "\(target) leads instead of \(action.member)")
     }
 
     // MARK: Processes
 
-    private func retire(_ action: ClusterAction) async throws -> Result {
+    private func retire(_ action: ClusterAction) async throws -> ChangeResult {
         let member = try planned(action.member)
         let membership = try await membership()
         if member.id.isEmpty {
@@ -103,12 +93,12 @@ struct ClusterActuator: Sendable {
             throw ChangeRefusal(
                 reason: "StillMember", description: "\(member.name) is still in the member list, so its data stays")
         }
-        return Result(
+        return ChangeResult(
             message: try await services.local.retire(member, of: cluster, for: action.cause, reason: action.reason))
     }
 
-    private func restart(_ action: ClusterAction) async throws -> Result {
-        if isRestartRepeated(action) { return Result(message: "restarted \(action.member)") }
+    private func restart(_ action: ClusterAction) async throws -> ChangeResult {
+        if isRestartRepeated(action) { return ChangeResult(message: "restarted \(action.member)") }
         // The only member has no others to ask, and may not serve because of the settings that it loses now.
         if cluster.status.members.count > 1 {
             let membership = try await membership()
@@ -121,15 +111,16 @@ struct ClusterActuator: Sendable {
         let isHanging = action.cause == .repair
         try await services.local.restart(member, of: cluster, capturingStack: isHanging)
         try await confirmBothWays(member)
-        return Result(message: "restarted \(action.member): \(action.reason)")
+        return ChangeResult(message: "restarted \(action.member): \(action.reason)")
     }
 
-    private func disarm(_ action: ClusterAction) async throws -> Result {
-        guard let id = UInt64(action.memberID, radix: 16) else { return Result() }
+    private func disarm(_ action: ClusterAction) async throws -> ChangeResult {
+        guard let id = UInt64(action.memberID, radix: 16) else { return ChangeResult() }
         // A freeze is an alarm of no member.
         let isFreeze = action.member.isEmpty && RaisedAlarm(kind: .corrupt, memberID: id).isFreeze
         try await membership().client.deactivateAlarm(EtcdAlarm(memberID: id, kind: isFreeze ? .corrupt : .noSpace))
-        return Result(message: "\(isFreeze ? "ended the freeze" : "disarmed the alarm NOSPACE"): \(action.reason)")
+        return ChangeResult(
+            message: "\(isFreeze ? "ended the freeze" : "disarmed the alarm NOSPACE"): \(action.reason)")
     }
 
     func planned(_ name: String) throws(ChangeRefusal) -> MemberStatus {

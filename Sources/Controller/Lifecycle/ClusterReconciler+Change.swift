@@ -71,15 +71,17 @@ extension ClusterReconciler {
                 }
         }
         let voters = (builder.health?.members ?? []).filter { !$0.isLearner }
-        return ClusterSituation(
+        var situation = ClusterSituation(
             spec: cluster.spec, generation: cluster.metadata.generation, status: cluster.status,
-            health: builder.health, processes: builder.processes, accused: Set(accused.map(\.name)),
-            isUndecided: voters.count > 1 && voters.allSatisfy(suspicion.accuses),
-            installed: await InstalledEtcd(services).versions(for: cluster),
-            upgrade: try await upgradeEvidence(of: cluster),
-            oldClients: services.oldClients.verdict(on: cluster, at: builder.now),
-            placement: services.local.placement(for: cluster, at: builder.now), metadata: cluster.metadata,
-            now: builder.now)
+            health: builder.health, now: builder.now)
+        (situation.processes, situation.accused) = (builder.processes, Set(accused.map(\.name)))
+        situation.isUndecided = voters.count > 1 && voters.allSatisfy(suspicion.accuses)
+        situation.installed = await InstalledEtcd(services).versions(for: cluster)
+        situation.upgrade = try await upgradeEvidence(of: cluster)
+        situation.oldClients = services.oldClients.verdict(on: cluster, at: builder.now)
+        situation.placement = services.local.placement(for: cluster, at: builder.now)
+        situation.metadata = cluster.metadata
+        return situation
     }
 
     // MARK: The stored change
@@ -137,7 +139,7 @@ extension ClusterReconciler {
 
     /// Stores what a change has done.
     private func settle(
-        _ action: ClusterAction, _ result: ClusterActuator.Result, _ cluster: inout EtcdCluster
+        _ action: ClusterAction, _ result: ChangeResult, _ cluster: inout EtcdCluster
     ) async {
         services.events.normal(cluster, (action.member.isEmpty ? "" : "Member") + action.type.event, result.message)
         continueOperation(action, result.message, &cluster)

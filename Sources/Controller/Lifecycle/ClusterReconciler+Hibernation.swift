@@ -1,5 +1,6 @@
 import ControllerRuntime
 import Model
+import Plans
 import Store
 
 /// How a cluster is hibernated: after a verified backup its members are stopped, until `spec.hibernated` is false.

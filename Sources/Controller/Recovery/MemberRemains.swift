@@ -1,4 +1,5 @@
 import Model
+import Plans
 
 /// What is left of a voting member whose cluster has no quorum.
 struct MemberRemains: Equatable, Sendable {
@@ -28,7 +29,7 @@ struct MemberRemains: Equatable, Sendable {
         guard isInPlace else { return false }
         return switch trouble {
         case .dataLost, .dataDamaged, .removed: false
-        case .crashing(let times): times < ClusterPlan.crashLimit
+        case .crashing(let times): times < MemberLimits.crashes
         default: true
         }
     }

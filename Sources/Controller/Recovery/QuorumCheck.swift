@@ -1,6 +1,7 @@
 import Model
 import Nodes
 import Observers
+import Plans
 
 /// Finds out whether a quorum of a cluster serves or can serve again; it stops no process.
 struct QuorumCheck: Sendable {

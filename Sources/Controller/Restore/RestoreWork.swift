@@ -168,7 +168,7 @@ struct RestoreWork: Sendable {
                 // A member that reads its data accepts connections, but does not answer yet.
                 let areReading =
                     views.allSatisfy { $0.value.pid != nil } && health.members.contains { $0.status.answer == nil }
-                guard areReading, ContinuousClock.now - start < ClusterPlan.startLimit else {
+                guard areReading, ContinuousClock.now - start < MemberLimits.start else {
                     let why = views.compactMap { $0.value.message.isEmpty ? nil : "\($0.key): \($0.value.message)" }
                     throw RestoreFailure(
                         "MembersDoNotServe",

@@ -9,7 +9,7 @@ extension ClusterActuator {
     private static let attempts = 6
 
     /// Makes the other members connect to the second URL of a member, at which it listens already.
-    func changePeerURL(_ action: ClusterAction) async throws -> Result {
+    func changePeerURL(_ action: ClusterAction) async throws -> ChangeResult {
         let planned = try planned(action.member)
         let membership = try await membership()
         guard let member = membership.members.first(where: { $0.idText == action.memberID }) else {
@@ -21,7 +21,7 @@ extension ClusterActuator {
         if member.peerURLs != [planned.otherPeerURL] {
             try await membership.client.memberUpdate(member.id, peerURLs: [planned.otherPeerURL])
         }
-        return Result(message: "the members reach \(action.member) at \(planned.otherPeerURL)")
+        return ChangeResult(message: "the members reach \(action.member) at \(planned.otherPeerURL)")
     }
 
     /// Restarts a member again until it accepts connections with and without TLS.

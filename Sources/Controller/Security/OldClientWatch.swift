@@ -34,7 +34,7 @@ struct OldClientWatch {
                 return await group.reduce(into: [String: Int?]()) { $0.updateValue($1.1, forKey: $1.0) }
             }
             services.oldClients.put(counts, of: cluster, at: .now)
-            return ClusterActuator.Result()
+            return ChangeResult()
         }
     }
 }

@@ -105,7 +105,7 @@ struct UserKeeper {
         await services.changes.start(Self.job, for: cluster) { [services, cluster] _ in
             let (new, message) = try await work.apply(wanted)
             try await new.write(for: cluster, services.store)
-            return ClusterActuator.Result(message: message)
+            return ChangeResult(message: message)
         }
         return false
     }
@@ -127,7 +127,7 @@ struct UserKeeper {
         await services.changes.start(Self.job, for: cluster) { [services, cluster] _ in
             try await work.disable()
             try await OwnedSecrets(store: services.store, cluster: cluster).remove(cluster.usersSecret)
-            return ClusterActuator.Result(
+            return ChangeResult(
                 message: "authentication is disabled; users and roles stay in etcd and have no effect")
         }
     }
@@ -193,7 +193,7 @@ struct UserKeeper {
         }
     }
 
-    private func announce(_ result: ClusterActuator.Result, _ cluster: EtcdCluster) {
+    private func announce(_ result: ChangeResult, _ cluster: EtcdCluster) {
         services.events.normal(cluster, "UsersApplied", result.message)
         // Clients with the former password or without one are replaced.
         services.observations.invalidate(cluster.displayName)

@@ -68,7 +68,7 @@ extension ClusterReconciler {
         let before = rollout?.readMicroseconds
         let versions = before == nil ? [rollout?.next ?? "", cluster.spec.version ?? ""] : []
         await services.changes.start(Self.check, for: cluster) { _ in
-            ClusterActuator.Result(check: await checker.check(before: before, versions: versions))
+            ChangeResult(check: await checker.check(before: before, versions: versions))
         }
         return Self.changeInterval
     }

@@ -1,4 +1,5 @@
 public import Model
+import Plans
 
 /// The rules for changes of the etcd version and of the flags of a running Local cluster.
 extension RecordAdmission {

@@ -1,0 +1,98 @@
+import Etcd
+import Inspectors
+import Model
+import Observers
+import Plans
+
+/// Makes the comparisons of a change.
+struct RolloutChecker: Sendable {
+    private static let reads = 15
+    private static let attempts = 3
+
+    let services: ControllerServices
+    let cluster: EtcdCluster
+
+    /// Compares the members, and measures reads.
+    ///
+    /// - Parameters:
+    ///   - before: The time of reads before the change. Slower ones are measured again, because a busy moment is no
+    ///     regression.
+    ///   - versions: The versions that must accept the flags of the spec.
+    /// - Returns: The result; its verdict is Unknown if the members cannot be compared.
+    func check(before: Int64?, versions: [String]) async -> RolloutCheck {
+        let start = Timestamp.now
+        do {
+            return try await compare(before, versions, at: start)
+        } catch {
+            return RolloutCheck(time: start, verdict: .unknown, message: "\(error)")
+        }
+    }
+
+    private func compare(
+        _ before: Int64?, _ versions: [String], at start: Timestamp
+    ) async throws -> RolloutCheck {
+        let objection = try await objection(of: versions)
+        let target = try await services.access.target(for: cluster)
+        var budget = ComparisonBudget()
+        let observation = await services.consistency.observe(
+            target, named: cluster.displayName, timeout: .seconds(60), budget: &budget)
+        let judgement = ConsistencyInspector(
+            thresholds: cluster.spec.inspections[.consistency].thresholds, cluster: cluster
+        ).inspect(observation)
+        var check = RolloutCheck(
+            time: start, verdict: judgement.verdict, message: judgement.message, objection: objection)
+        for member in observation.members where !member.isLearner {
+            let client = try services.members.client(for: member.endpoint, of: target)
+            check.reads[member.name] = await time(through: client, before)
+        }
+        if let next = versions.first.flatMap({ EtcdVersion($0) }) {
+            check.v2Keys = try await v2Keys(before: next, of: target)
+        }
+        return check
+    }
+
+    /// The keys at the top of the v2 store that stop a version; only members with `--enable-v2` show them.
+    private func v2Keys(before next: EtcdVersion, of target: ClusterTarget) async throws -> [String] {
+        let member = cluster.plannedMembers.first { ($0.settings?.args["enable-v2"] ?? "false") != "false" }
+        // The flag is removed with the first version on the way, and later ones do not show the keys any more.
+        guard let member, let wanted = EtcdVersion(cluster.spec.version ?? ""),
+            max(next, wanted) >= EtcdVersion(3, 6, 0)
+        else { return [] }
+        let endpoint = try services.members.client(for: member.endpoint, of: target).endpoint
+        let client = EtcdV2Client(engine: services.engine, endpoint)
+        defer { client.close() }
+        do {
+            return try await client.get(.root).node.children.map { "\($0.path)".inert }
+        } catch {
+            // The v2 store has users of its own. If it has keys, the first member gets its former version back.
+            guard [.unauthorized, .disabled].contains(error.code) else { throw error }
+            return []
+        }
+    }
+
+    private func objection(of versions: [String]) async throws -> FlagObjection? {
+        for version in versions {
+            if let found = try await InstalledEtcd(services).objection(toFlagsOf: cluster, by: version) { return found }
+        }
+        return nil
+    }
+
+    /// The median time of linearizable reads in microseconds; nil if some fail.
+    private func time(through client: EtcdClient, _ before: Int64?) async -> Int64? {
+        var best: Int64?
+        for attempt in 0..<Self.attempts {
+            if attempt > 0 { try? await Task.sleep(for: .seconds(1)) }
+            var times: [Int64] = []
+            for _ in 0..<Self.reads {
+                let start = ContinuousClock.now
+                guard (try? await client.count(.key("health"), timeout: .seconds(3))) != nil else { break }
+                times.append(Int64((ContinuousClock.now - start) / .microseconds(1)))
+            }
+            guard times.count == Self.reads else { continue }
+            let median = times.sorted()[Self.reads / 2]
+            best = min(best ?? median, median)
+            guard let before, let best, best > RolloutCheck.limit(before: before) else { break }
+        }
+        return best
+    }
+}

@@ -1,0 +1,115 @@
+package import Model
+
+/// What is known about a formed Local cluster when the next change to its members is decided.
+package struct ClusterSituation {
+    /// The desired state.
+    package var spec: EtcdClusterSpec
+    /// The generation of the desired state.
+    package var generation: Int64?
+    /// The stored state: names, addresses and settings of the members, and what is under way.
+    package var status: EtcdClusterStatus
+    /// An observation that began after the last change; nil if there is none.
+    package var health: HealthObservation?
+    /// The processes of the members, by name.
+    package var processes: [String: ProcessView] = [:]
+    /// The names of the members whose data differs from the majority.
+    package var accused: Set<String> = []
+    /// Whether all voting members are accused, so that nothing shows which data is right.
+    package var isUndecided = false
+    /// The etcd versions that are installed on the members' machines.
+    package var installed: MachineVersions
+    /// What is known for a change of the etcd version.
+    package var upgrade = UpgradeEvidence()
+    /// The clients that still connect in the old way while `spec.tls` is being applied.
+    package var oldClients = OldClients.quiet
+    /// What decides where members run; nil if nothing about the machines is known.
+    package var placement: Placement?
+    /// The name and the namespace of the record, for commands in messages.
+    package var metadata: ObjectMeta = ObjectMeta(name: "")
+    /// The current time.
+    package var now: Timestamp
+
+    package init(
+        spec: EtcdClusterSpec, generation: Int64? = nil, status: EtcdClusterStatus, health: HealthObservation? = nil,
+        installed: MachineVersions = MachineVersions(), now: Timestamp
+    ) {
+        self.installed = installed
+        (self.spec, self.generation, self.status, self.health, self.now) = (spec, generation, status, health, now)
+    }
+
+    /// The members that Lodestone planned, by name.
+    package var planned: [MemberStatus] {
+        status.members.filter { !$0.peerURL.isEmpty }.sorted { $0.ordinal < $1.ordinal }
+    }
+
+    /// The wanted number of members.
+    package var size: Int { spec.size ?? 3 }
+
+    /// The voting members of the observation.
+    package var voters: [MemberHealth] { (health?.members ?? []).filter { !$0.isLearner } }
+
+    /// The name of the leader; empty if it is unknown.
+    package var leader: String {
+        let leader = voters.lazy.compactMap { $0.status.answer?.answer.leader }.first { $0 != 0 }
+        return voters.first { $0.id == leader }?.name ?? ""
+    }
+
+    /// Whether every voting member serves.
+    package var allServe: Bool { !voters.isEmpty && voters.allSatisfy(\.isServing) }
+
+    /// Whether a member has been running for longer than a start takes, and does not answer.
+    ///
+    /// A member that copied a snapshot announces itself through the raft log, and etcd accepts that only after the member
+    /// has applied another entry. If no client writes and the first attempt is lost, it waits forever.
+    package var needsProposal: Bool {
+        planned.contains { member in
+            guard let process = processes[member.name], process.pid != nil, let start = process.startTime else {
+                return false
+            }
+            let answer = health?.members.first { $0.name == member.name }?.status.answer
+            return answer == nil && now - start > .seconds(8)
+        }
+    }
+
+    /// Names in the order in which members are disturbed: followers first, the leader last.
+    package func leaderLast(_ names: [String]) -> [String] {
+        let leader = leader
+        return names.filter { $0 != leader } + names.filter { $0 == leader }
+    }
+
+    /// Whether a member that does not serve stays away for longer than a restart takes.
+    package func isAway(_ name: String) -> Bool {
+        guard let process = processes[name] else { return true }
+        let member = planned.first { $0.name == name }
+        var since = member?.unhealthyTime
+        if process.isUnknown {
+            // A machine without a record is gone.
+            guard let member, let machine = placement?.machine(of: member) else { return true }
+            since = machine.silentSince
+        } else if process.pid == nil {
+            return !process.isRestarting
+        }
+        return since.map { now - $0 >= MemberLimits.hang } ?? false
+    }
+
+    /// Whether the machine of a member was removed, or has been silent for as long as the spec allows.
+    package func hasLostMachine(_ member: MemberStatus) -> Bool {
+        guard let placement = placement else { return false }
+        guard let machine = placement.machine(of: member) else { return true }
+        return machine.silentSince.map { now - $0 >= replacementLimit } ?? false
+    }
+
+    /// How long a machine may be silent before its members are replaced.
+    package var replacementLimit: Duration { (spec.placement ?? ClusterPlacement()).replaceAfter }
+
+    /// The voting members, for the guard of the quorum.
+    package var electorate: [QuorumGuard.Voter] {
+        voters.map { QuorumGuard.Voter(id: $0.id ?? 0, name: $0.name, isServing: $0.isServing) }
+    }
+
+    /// The end of a message that names the voting members which do not serve; empty if all do.
+    package var missing: String {
+        let names = voters.filter { !$0.isServing }.map(\.name)
+        return names.isEmpty ? "" : "; missing: \(names.joined(separator: ", "))"
+    }
+}

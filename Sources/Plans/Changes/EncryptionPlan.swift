@@ -1,0 +1,70 @@
+import Model
+
+/// How a cluster changes between connections with and without TLS.
+///
+/// All members first accept both ways. Then clients and members connect to each of them in the new way, and at last the
+/// members reject the old one.
+extension ClusterSituation {
+    /// Which connections all members accept next, and which authorities they trust.
+    var encryption: (tls: MemberTLS, trust: String) {
+        let stage = nextStage
+        guard stage != .off else { return (.off, "") }
+        guard let trust = status.tls?.trust, !trust.isEmpty else {
+            // Without certificates nothing changes; the status shows the reason.
+            return (planned.first?.settings?.tls ?? .off, planned.first?.settings?.trust ?? "")
+        }
+        return (stage, trust)
+    }
+
+    private var nextStage: MemberTLS {
+        let (start, end): (MemberTLS, MemberTLS) = spec.tls != nil ? (.off, .required) : (.required, .off)
+        let stages = Set(planned.compactMap { $0.settings?.tls })
+        if stages == [end] { return end }
+        guard !stages.contains(start), planned.allSatisfy({ $0.isMoved(toTLS: spec.tls != nil) }) else {
+            return .optional
+        }
+        // Once a member rejects the old way, the others follow.
+        return stages.contains(end) || oldClients == .gone ? end : .optional
+    }
+}
+
+/// The steps of a change of `spec.tls` that are no restarts.
+struct EncryptionPlan {
+    typealias Decision = ClusterPlan.Decision
+
+    let situation: ClusterSituation
+
+    /// Moves the connections of members and clients to the new way, and waits for clients that still use the old one.
+    var next: Decision? {
+        let isEncrypted = situation.spec.tls != nil
+        let status = situation.status.tls
+        if isEncrypted, status?.trust.isEmpty ?? true || status?.message.isEmpty == false {
+            return .hold(reason: "CertificatesMissing", status?.message ?? "the certificates are being created")
+        }
+        guard situation.planned.contains(where: { $0.settings?.tls == .optional }) else { return nil }
+        if let member = situation.planned.first(where: { !$0.isMoved(toTLS: isEncrypted) }) {
+            guard situation.allServe else {
+                return .wait(reason: "MembersMissing", "\(member.name) gets its new address when all members serve")
+            }
+            return .act(
+                ClusterAction(
+                    .changePeerURL, member.name, id: member.id, for: .certificates,
+                    because: "the members connect to \(member.name) \(isEncrypted ? "with" : "without") TLS"))
+        }
+        let way = isEncrypted ? "without TLS" : "with TLS"
+        let remedy =
+            "Members accept both until no such client is left for a minute. To disconnect these clients now, set the "
+            + "annotation \(EtcdCluster.dropOldClients) to true"
+        switch situation.oldClients {
+        case .gone: return nil
+        case .quiet: return .wait(reason: "WaitingForClients", "no client connects \(way) any more; this is confirmed")
+        case .connected(let counts):
+            let text = counts.sorted { $0.key < $1.key }.map { "\($0.value) to \($0.key)" }.joined(separator: ", ")
+            return .hold(reason: "WaitingForClients", "connections \(way): \(text). \(remedy)")
+        case .unknown(let problem):
+            return .hold(
+                reason: "WaitingForClients", "it is unknown whether clients still connect \(way): \(problem). \(remedy)"
+            )
+        }
+    }
+}

@@ -1,0 +1,80 @@
+import Model
+
+/// How damaged and hanging members are repaired.
+struct RepairPlan {
+    typealias Decision = ClusterPlan.Decision
+
+    let situation: ClusterSituation
+
+    /// Replaces a member that lost its data or whose data is wrong, and restarts one that hangs.
+    var next: Decision? {
+        let members = situation.planned.filter { !$0.isJoining }
+        let serving = situation.health?.servingMembers ?? []
+        var delay: Decision?
+        // The quorum may need a member with wrong data until one that does not serve has left.
+        for member in members.filter({ !serving.contains($0.name) }) + members.filter({ serving.contains($0.name) }) {
+            guard let loss = loss(of: member) else { continue }
+            guard situation.spec.repair == .automatic else {
+                return .stop(reason: "RepairIsManual", "\(loss); it is not replaced because spec.repair is Manual")
+            }
+            guard members.count > 1 else { return nil }
+            // It stays until the others serve, so one of them that hangs is restarted below.
+            guard canLeave(member.name) else {
+                delay = .wait(
+                    reason: "MembersMissing", "\(loss); it is replaced when the others serve\(situation.missing)")
+                continue
+            }
+            return .act(ClusterAction(.remove, member.name, id: member.id, for: .repair, because: loss))
+        }
+        // A cluster that has to lose a member loses the one that hangs.
+        guard situation.spec.repair == .automatic, members.count > 1, members.count <= situation.size else {
+            return delay
+        }
+        for member in members {
+            guard let since = member.unhealthyTime, let process = situation.processes[member.name], process.pid != nil
+            else { continue }
+            // A member that has not served since its start may still be reading its data.
+            let hasServed =
+                member.servingTime != nil || process.startTime.map { since - $0 > MemberLimits.hang / 2 } ?? true
+            let limit = hasServed ? MemberLimits.hang : MemberLimits.start
+            guard situation.now - since >= limit else { continue }
+            return .act(
+                ClusterAction(
+                    .restart, member.name, id: member.id, for: .repair,
+                    because: "\(member.name) runs but has not served for \(limit.goText)"))
+        }
+        return delay
+    }
+
+    /// What comes before a member joins or gets a vote: with a copy of wrong data, the majority would be wrong.
+    var correction: Decision? { situation.accused.isEmpty ? doubt : next }
+
+    /// Says that members neither join nor leave, because chance would decide which data is right.
+    var doubt: Decision? {
+        guard situation.isUndecided else { return nil }
+        return .stop(
+            reason: "MembersDiffer",
+            "no member joins or leaves, because the members hold different data and it is unknown which is right")
+    }
+
+    /// Whether the others have a quorum without a member.
+    private func canLeave(_ name: String) -> Bool {
+        let voters = situation.electorate
+        guard let id = voters.first(where: { $0.name == name })?.id else { return true }
+        return (try? QuorumGuard.checkRemoval(of: id, among: voters)) != nil
+    }
+
+    /// Why a member cannot continue with its data; nil if it can.
+    func loss(of member: MemberStatus) -> String? {
+        if situation.accused.contains(member.name) {
+            return "the data of \(member.name) differs from the majority"
+        }
+        switch situation.processes[member.name]?.trouble {
+        case .dataLost: return "\(member.name) lost its data"
+        case .dataDamaged: return "the data of \(member.name) is damaged"
+        case .crashing(let times) where times >= MemberLimits.crashes:
+            return "\(member.name) ended \(times) times in a row"
+        default: return nil
+        }
+    }
+}

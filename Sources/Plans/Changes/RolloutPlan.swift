@@ -1,0 +1,135 @@
+import Model
+
+/// How members get other settings, one after the other.
+struct RolloutPlan {
+    typealias Decision = ClusterPlan.Decision
+
+    let situation: ClusterSituation
+
+    private var repair: Decision? { RepairPlan(situation: situation).next }
+    private var upgrade: UpgradePlan { UpgradePlan(situation: situation) }
+
+    /// How long a member with new settings may take to serve before it gets its former settings back.
+    static let settingsLimit = Duration.seconds(90)
+
+    /// Restarts a member that does not run with its stored settings, and undoes settings with which it does not serve.
+    var restart: Decision? {
+        let outdated = situation.planned.filter { situation.processes[$0.name]?.isOutdated ?? false }.map(\.name)
+        if let name = situation.leaderLast(outdated).first,
+            let member = situation.planned.first(where: { $0.name == name })
+        {
+            let serves = situation.voters.first { $0.name == name }?.isServing ?? false
+            guard situation.allServe || !serves else {
+                return repair
+                    ?? .wait(
+                        reason: "MembersMissing", "\(name) is restarted when all members serve\(situation.missing)")
+            }
+            return .act(
+                ClusterAction(
+                    .restart, name, id: member.id, for: member.cause,
+                    because: "\(name) gets new settings"))
+        }
+        guard let changed = situation.planned.first(where: { $0.formerSettings != nil }) else { return nil }
+        let process = situation.processes[changed.name]
+        switch process?.trouble {
+        case .settingsRefused: return upgrade.undo(changed, reason: "SettingsRefused", process?.message ?? "")
+        // A single end can have another cause than the settings; a new version must not have any.
+        case .crashing(let times) where times > 1 || changed.cause == .version:
+            return upgrade.undo(changed, reason: "MemberEnded", process?.message ?? "")
+        default: break
+        }
+        if changed.cause == .version, let process, process.newRestarts > 0 {
+            return upgrade.undo(
+                changed, reason: "MemberEnded",
+                "\(changed.name) ended unexpectedly with etcd \(changed.settings?.version ?? "")")
+        }
+        let seen = situation.voters.first { $0.name == changed.name }
+        if seen?.isServing ?? false {
+            return changed.cause == .version ? upgrade.watch(changed) : .accept(changed.name)
+        }
+        // The settings are not the reason if the whole machine is silent.
+        if process?.isUnknown ?? false {
+            return repair
+                ?? .wait(
+                    reason: "MembersMissing", "\(changed.name) has new settings, and its machine does not answer")
+        }
+        // The restart may have had to wait until the other members served.
+        let began =
+            [situation.status.rollout?.memberTime, process?.pid == nil ? nil : process?.startTime]
+            .compactMap(\.self).max() ?? situation.now
+        // While a member reads its data, it accepts connections and does not answer.
+        let isReading = process?.pid != nil && seen?.connection.answer != nil
+        let limit = isReading ? MemberLimits.start : Self.settingsLimit
+        guard situation.now - began > limit else {
+            return .wait(reason: "Configuring", "\(changed.name) is starting with its new settings")
+        }
+        return upgrade.undo(
+            changed, reason: "MemberDoesNotServe",
+            "\(changed.name) did not serve within \(limit.goText) with its new settings")
+    }
+
+    /// What is done about new settings while no quorum serves; nil if they cannot be the reason.
+    ///
+    /// Without its former settings, the only member of a cluster would never serve again.
+    var undoing: Decision? {
+        let decision = restart
+        guard situation.status.members.count > 1 else {
+            // A member that reports a freeze runs, and only its reads are slow.
+            return situation.health?.freezes.isEmpty ?? true ? decision : nil
+        }
+        guard case .revert(_, reason: "SettingsRefused", _)? = decision else { return nil }
+        return decision
+    }
+
+    /// Gives the next member the settings of the spec.
+    var next: Decision? {
+        var target = MemberSettings(of: situation.spec)
+        (target.tls, target.trust) = situation.encryption
+        let pending = situation.planned.filter { $0.settings != target }
+        guard !pending.isEmpty else { return nil }
+        if let rollout = situation.status.rollout, rollout.generation == situation.generation,
+            rollout.completionTime == nil, !rollout.stopReason.isEmpty
+        {
+            return renewal(after: rollout) ?? .stop(reason: rollout.stopReason, rollout.message)
+        }
+        do throws(ChangeRefusal) {
+            target.version = try upgrade.nextVersion()
+        } catch {
+            return .stop(reason: error.reason, error.description)
+        }
+        let names = pending.filter { $0.settings != target }.map(\.name)
+        guard let name = situation.leaderLast(names).first, let member = pending.first(where: { $0.name == name })
+        else { return nil }
+        guard situation.allServe, !situation.planned.contains(where: { $0.formerSettings != nil }) else {
+            return .wait(
+                reason: "MembersMissing", "\(name) gets its new settings when all members serve\(situation.missing)")
+        }
+        return upgrade.preparation(for: target.version) ?? upgrade.raftSnapshot(of: member, before: target.version)
+            ?? .configure(name, target, for: target.cause(of: member.settings))
+    }
+
+    /// Gives the next member new certificates while the change of its other settings is stopped, because the old ones end.
+    private func renewal(after rollout: ClusterRolloutStatus) -> Decision? {
+        let (tls, trust) = situation.encryption
+        let pending = situation.planned.filter { ($0.settings?.tls, $0.settings?.trust) != (tls, trust) }
+        guard situation.allServe, rollout.failedTrust != trust,
+            let name = situation.leaderLast(pending.map(\.name)).first,
+            var settings = pending.first(where: { $0.name == name })?.settings
+        else { return nil }
+        (settings.tls, settings.trust) = (tls, trust)
+        return .configure(name, settings, for: .certificates)
+    }
+
+    /// Stops a change of the quota after which the cluster would reject all writes.
+    ///
+    /// Admission refuses such a change too, but the database may have grown since it was last recorded.
+    var unfitQuota: Decision? {
+        let quota = situation.spec.storage.quota ?? .gibibytes(2)
+        guard situation.planned.contains(where: { ($0.settings?.quota ?? .gibibytes(2)) > quota }) else { return nil }
+        let sizes = (situation.health?.members ?? []).compactMap { $0.status.answer?.answer.dbSize }
+        guard let largest = sizes.max(), largest >= quota.bytes else { return nil }
+        return .stop(
+            reason: "QuotaTooSmall",
+            "spec.storage.quota is \(quota), but the database has \(ByteCount(largest).rounded); raise it")
+    }
+}

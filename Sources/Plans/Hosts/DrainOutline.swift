@@ -1,0 +1,36 @@
+package import Model
+
+/// The moves that empty a machine: a pure function of the records.
+package struct DrainOutline {
+    /// How many moves are listed; HTTP headers carry them.
+    private static let limit = 40
+
+    /// The moves as short lines, in the order of the clusters' names.
+    package private(set) var lines: [String] = []
+
+    /// Plans the moves.
+    ///
+    /// - Parameters:
+    ///   - name: The name of the machine that is drained.
+    ///   - clusters: All clusters.
+    ///   - machines: All machines, this one as drained.
+    package init(of name: String, _ clusters: [EtcdCluster], on machines: [Machine]) {
+        for cluster in clusters where cluster.spec.provider == .local {
+            let placement = Placement(for: cluster, on: machines)
+            var members = cluster.plannedMembers
+            while let leaving = members.firstIndex(where: { $0.machine == name }) {
+                let member = "\(members[leaving].name) of \(cluster.displayName)"
+                do throws(ChangeRefusal) {
+                    let target = try placement.next(besides: placement.staying(members)).name
+                    members[leaving].host = target
+                    lines.append("\(member) moves to \(target)")
+                } catch {
+                    members.remove(at: leaving)
+                    lines.append("\(member) stays: \(error.description)")
+                }
+            }
+        }
+        guard lines.count > Self.limit else { return }
+        lines = lines.prefix(Self.limit) + ["\(lines.count - Self.limit) more members"]
+    }
+}

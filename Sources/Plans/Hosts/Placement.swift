@@ -1,0 +1,170 @@
+import Model
+
+/// Chooses machines for the members of one cluster: a pure function of what is known about the machines.
+///
+/// Each member gets a machine of its own where there are enough, in the zones with the fewest members. Then a machine
+/// that the cluster has used before is best, and then the one with the most free disk and memory. If there are too few
+/// machines, the members share them evenly.
+package struct Placement: Equatable, Sendable {
+    /// The machines, the controller's own first.
+    package var machines: [Machine] = []
+    /// The labels that a machine must have.
+    package var selector: [String: String] = [:]
+    /// The etcd version that must be installed.
+    package var version = ""
+    /// The size of the cluster's database, for which a machine needs room.
+    package var dataSize: Int64 = 0
+    /// Whether the members stay on the controller's machine.
+    package var isHomebound = false
+    /// A member that listens on a loopback address although its machine has another one now; nil if there is none.
+    package var hiddenMember: String?
+    /// Whether the members that have the data are on machines with a loopback address; nil for a new cluster.
+    ///
+    /// A new member must reach them, even if all of them leave.
+    package var isOnLoopback: Bool?
+    /// The ports at which clients know the members.
+    package var clientPorts: ClientPorts = ClientPorts()
+
+    /// The machine on which a new member runs best.
+    ///
+    /// - Parameter taken: The machines of the other members; a machine with two members is in the list twice.
+    /// - Returns: The machine.
+    /// - Throws: `ChangeRefusal` that names the rule which each machine fails.
+    package func next(besides taken: [String]) throws(ChangeRefusal) -> Machine {
+        let group = reachable(from: taken)
+        let fitting = group.filter { objection(to: $0) == nil }
+        guard let best = fitting.min(by: { order($0, taken) < order($1, taken) }) else { throw refusal(taken) }
+        return best
+    }
+
+    /// The machines for all members of a new cluster.
+    ///
+    /// - Throws: `ChangeRefusal` that names the rule which each machine fails.
+    package func spread(_ count: Int) throws(ChangeRefusal) -> [Machine] {
+        // Members cannot reach each other if only some of their machines listen on a loopback address.
+        let groups = [true, false].map { isLoopback in
+            machines.filter { $0.isLoopback == isLoopback && objection(to: $0) == nil }
+        }
+        let own = machines.first?.isLoopback ?? true
+        let best = groups.max { first, second in
+            let (left, right) = (min(first.count, count), min(second.count, count))
+            return left == right ? second.first?.isLoopback == own : left < right
+        }
+        guard let start = best?.first else {
+            try expectMachines(or: "no machine can run the members yet")
+            throw refusal([])
+        }
+        var placement = self
+        placement.isOnLoopback = nil
+        placement.machines = machines.filter { $0.isLoopback == start.isLoopback }
+        var chosen: [Machine] = []
+        for _ in 0..<count { chosen.append(try placement.next(besides: chosen.map(\.name))) }
+        if Set(chosen.map(\.name)).count < count { try expectMachines(or: "the members would share a machine") }
+        return chosen
+    }
+
+    /// The disk space that a member needs beside its database, as its host counts it (`FileSystemSpace`).
+    package static let memberOverhead: Int64 = 130 << 20
+
+    /// The reason of a refusal that ends by itself.
+    package static let waiting = "MachinesExpected"
+
+    /// Checks that no machine that fits may answer soon.
+    private func expectMachines(or consequence: String) throws(ChangeRefusal) {
+        let expected = machines.filter(isExpected).map(\.name)
+        guard !expected.isEmpty else { return }
+        throw ChangeRefusal(
+            reason: Self.waiting, description: "\(consequence), and \(expected.joined(separator: ", ")) may answer soon"
+        )
+    }
+
+    /// Whether a machine would fit if it answered, which it may do soon.
+    private func isExpected(_ machine: Machine) -> Bool {
+        guard machine.isExpected else { return false }
+        var machine = machine
+        (machine.silentSince, machine.versions) = (nil, [version])
+        return objection(to: machine) == nil
+    }
+
+    /// Whether the move of a member to another machine spreads the cluster better.
+    ///
+    /// - Parameters:
+    ///   - target: The machine to which it would move.
+    ///   - source: The machine of the member.
+    ///   - taken: The machines of all members.
+    /// - Returns: Whether fewer members would share a machine, or else a zone.
+    package func isBetter(_ target: Machine, than source: String, for taken: [String]) -> Bool {
+        let (from, to) = (taken.count { $0 == source }, taken.count { $0 == target.name })
+        if to + 1 != from { return to + 1 < from }
+        let zones = zones(of: taken)
+        guard let zone = machines.first(where: { $0.name == source })?.zone, zone != target.zone else { return false }
+        return zones.count { $0 == target.zone } + 1 < zones.count { $0 == zone }
+    }
+
+    /// Why a machine gets no member; nil if it may.
+    package func objection(to machine: Machine) -> String? {
+        if isHomebound, !machine.isOwn { return "is not the controller's machine, where this cluster runs" }
+        if let hiddenMember, !machine.isOwn {
+            return "cannot reach \(hiddenMember), which listens on a loopback address"
+        }
+        if machine.isDrained { return "is drained" }
+        if machine.isTemporary, !isHomebound {
+            return "is one of several controllers; let machines with `lodestone host` run the members"
+        }
+        if machine.isCordoned { return "is cordoned" }
+        if let label = selector.sorted(by: { $0.key < $1.key }).first(where: { machine.labels[$0.key] != $0.value }) {
+            return "does not have the label \(label.key)=\(label.value)"
+        }
+        // A cluster on the only machine is checked when its members start.
+        guard machines.count > 1 else { return nil }
+        if machine.silentSince != nil { return "does not answer" }
+        if !version.isEmpty, !machine.versions.contains(where: { EtcdVersion($0) == EtcdVersion(version) }) {
+            return "has no etcd \(version)"
+        }
+        let needed = dataSize * 2 + Self.memberOverhead
+        if let free = machine.freeDisk, free < needed {
+            let space = ByteCount(max(0, free)).rounded
+            return "has \(space) of free disk space, and \(ByteCount(needed).rounded) are needed"
+        }
+        return nil
+    }
+
+    // MARK: Rules
+
+    /// Machines whose members can connect to the members on the given ones.
+    package func reachable(from taken: [String]) -> [Machine] {
+        guard let isLoopback = machines.first(where: { taken.contains($0.name) })?.isLoopback ?? isOnLoopback else {
+            return machines
+        }
+        return machines.filter { $0.isLoopback == isLoopback }
+    }
+
+    private func zones(of taken: [String]) -> [String] {
+        taken.compactMap { name in machines.first { $0.name == name }?.zone }
+    }
+
+    /// The order of preference: lower values come first.
+    private func order(_ machine: Machine, _ taken: [String]) -> (Int, Int, Int, Int, Int, String) {
+        (
+            taken.count { $0 == machine.name }, zones(of: taken).count { $0 == machine.zone },
+            clientPorts.vacant(on: machine.name).isEmpty ? 1 : 0, -machine.freeTenths,
+            machine.members, machine.name
+        )
+    }
+
+    private func refusal(_ taken: [String]) -> ChangeRefusal {
+        let group = reachable(from: taken).map(\.name)
+        let reasons = machines.map { machine in
+            let reason =
+                objection(to: machine)
+                ?? (group.contains(machine.name)
+                    ? "fits"
+                    : "cannot reach the other members, because only one side listens on a loopback address; start the "
+                        + "controller with --member-address and an address that the other machines reach")
+            return "\(machine.name) \(reason)"
+        }
+        return ChangeRefusal(
+            reason: "NoMachineFits",
+            description: "no machine can run the member: \(reasons.joined(separator: "; "))")
+    }
+}

@@ -1,0 +1,50 @@
+package import Model
+
+extension MemberStatus {
+    /// The number at the end of the name, by which members are ordered: `orders-10` comes after `orders-9`.
+    package var ordinal: Int { name.split(separator: "-").last.flatMap { Int($0) } ?? .max }
+
+    /// Whether the process may run: a member that the cluster does not know yet must not be started.
+    package var mayRun: Bool { !isJoining || !id.isEmpty }
+
+    /// The member as it was planned, without anything that was observed.
+    package func joining(for cause: ClusterAction.Cause) -> MemberStatus {
+        var fresh = MemberStatus()
+        (fresh.name, fresh.host) = (name, host)
+        (fresh.endpoint, fresh.peerURL, fresh.otherPeerURL) = (endpoint, peerURL, otherPeerURL)
+        fresh.settings = settings
+        fresh.joiningFor = cause
+        return fresh
+    }
+}
+
+extension MemberSettings {
+    /// The settings that a spec asks for.
+    package init(of spec: EtcdClusterSpec) {
+        self.init()
+        version = spec.version ?? ""
+        quota = spec.storage.quota
+        args = spec.args
+    }
+
+    /// What a change from other settings to these is made for.
+    package func cause(of former: MemberSettings?) -> ClusterAction.Cause {
+        guard let former else { return .settings }
+        if former.version != version { return .version }
+        return former.tls != tls || former.trust != trust ? .certificates : .settings
+    }
+}
+
+extension MemberStatus {
+    /// What the last change of the settings was made for.
+    package var cause: ClusterAction.Cause { (settings ?? MemberSettings()).cause(of: formerSettings) }
+}
+
+extension [MemberStatus] {
+    /// The ports of the members, with those of their private client URLs.
+    package func ports(with fence: [String: String]? = nil) -> [Int] {
+        flatMap { [$0.endpoint, $0.peerURL, $0.otherPeerURL, fence?[$0.name] ?? ""] }.compactMap { url in
+            url.split(separator: ":").last.flatMap { Int($0) }
+        }
+    }
+}

@@ -1,0 +1,32 @@
+package import Model
+
+/// The accusations against a cluster's members, from all its consistency inspections.
+///
+/// A suspended inspection still accuses members, until a later inspection finds that all members agree.
+package struct Suspicion {
+    /// The evidence against single members.
+    package var culprits: [MemberEvidence] = []
+    /// Why the members' data may be wrong, if they differ without a majority.
+    package var doubt: String?
+
+    /// Creates a value without accusations.
+    package init() {}
+
+    /// Collects the accusations of inspections.
+    package init(of inspections: [EtcdInspection]) {
+        let refuted = inspections.filter { $0.status.verdict == .consistent }.compactMap(\.status.lastRunTime).max()
+        for inspection in inspections where inspection.status.verdict == .diverged {
+            if let refuted, let run = inspection.status.lastRunTime, run < refuted { continue }
+            culprits += inspection.status.evidence.filter { $0.verdict == .diverged }
+            // A majority that agrees clears its members; without a majority no member is cleared.
+            let isDecided = inspection.status.evidence.contains { $0.verdict == .consistent }
+            if !isDecided { doubt = doubt ?? inspection.status.message }
+        }
+    }
+
+    /// Whether a member is accused.
+    package func accuses(_ member: MemberHealth) -> Bool {
+        let id = member.id.map { String($0, radix: 16) } ?? ""
+        return culprits.contains { $0.isAbout(id: id, name: member.name, endpoint: member.endpoint) }
+    }
+}

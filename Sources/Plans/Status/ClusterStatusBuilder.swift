@@ -1,0 +1,256 @@
+package import Inspectors
+package import Model
+
+/// Writes the observed state of a cluster into its status: a pure function of evidence and time.
+package struct ClusterStatusBuilder {
+    /// The health observation; nil if the members were not probed.
+    package var health: HealthObservation?
+    /// Whether the last observation is so old that the members' state is unknown.
+    package var isEvidenceTooOld = false
+    /// The judgement of the health observation.
+    package var judgement: Judgement?
+    /// The state of the members' processes, by name; empty if Lodestone does not run them.
+    package var processes: [String: ProcessView] = [:]
+    /// The inspections of the cluster.
+    package var inspections: [EtcdInspection] = []
+    /// What a person must change before the controller can continue, if anything.
+    package var obstacle: Obstacle?
+    /// The current time.
+    package var now: Timestamp
+
+    /// An obstacle, in the form of a condition.
+    package struct Obstacle: Equatable {
+        var reason: String
+        var message: String
+
+        package init(reason: String, message: String) { (self.reason, self.message) = (reason, message) }
+    }
+
+    package init(now: Timestamp) { self.now = now }
+
+    package mutating func update(_ cluster: inout EtcdCluster) {
+        let generation = cluster.metadata.generation
+        updateMembers(&cluster.status)
+        for (name, process) in processes.sorted(by: { $0.key < $1.key }) where !process.lastExit.isEmpty {
+            // A member that is restarted within a second would otherwise leave no trace in the status.
+            cluster.status.lastErrors.record(
+                RecordedError(code: "MemberExited", description: "\(name): \(process.lastExit)", at: now))
+        }
+        if cluster.isStarting(at: now) { judgement = judgement?.whileStarting }
+        updateInspections(&cluster.status)
+        let quorum = voters(cluster) / 2 + 1
+        cluster.status.phase = phase(cluster)
+        cluster.status.conditions.set(ready(cluster), at: now, generation: generation)
+        cluster.status.conditions.set(available(cluster, quorum: quorum), at: now, generation: generation)
+        cluster.status.conditions.set(consistent(cluster), at: now, generation: generation)
+        if cluster.spec.paused {
+            cluster.status.conditions.set(paused(cluster), at: now, generation: generation)
+        } else {
+            cluster.status.conditions.removeAll { $0.type == .paused }
+        }
+        // The members of a formed Local cluster follow the spec one after the other; the last step sets the generation.
+        if obstacle == nil, health != nil, cluster.spec.provider == .imported || cluster.status.clusterID.isEmpty {
+            cluster.status.observedGeneration = generation
+        }
+    }
+
+    private func updateMembers(_ status: inout EtcdClusterStatus) {
+        let planned = status.members
+        guard let health else {
+            for index in status.members.indices {
+                apply(processes[status.members[index].name], to: &status.members[index])
+                status.members[index].role = .unknown
+            }
+            status.readyMembers = 0
+            return
+        }
+        var seen: [MemberStatus] = []
+        for member in health.members {
+            var entry =
+                planned.first { $0.name == member.name } ?? planned.first { $0.endpoint == member.endpoint }
+                ?? MemberStatus()
+            entry.update(from: member)
+            if !member.isLearner, member.isServing { entry.joiningFor = nil }
+            if health.isForeign(member), let id = member.status.answer?.answer.clusterID {
+                entry.phase = .unhealthy
+                entry.role = .unknown
+                entry.message = "belongs to cluster \(String(id, radix: 16))"
+            }
+            apply(processes[entry.name], to: &entry)
+            seen.append(entry)
+        }
+        // Planned members that are not in the member list stay in the status.
+        seen += planned.filter { old in !seen.contains { $0.name == old.name } && processes[old.name] != nil }.map {
+            var entry = $0
+            apply(processes[entry.name], to: &entry)
+            guard health.removedMembers.contains(entry.name) else { return entry }
+            entry.phase = .stopped
+            entry.role = .unknown
+            entry.message = "was removed from the cluster"
+            return entry
+        }
+        status.members = seen.sorted { $0.name < $1.name }
+        status.readyMembers = health.members.count {
+            !$0.isLearner && $0.linearizableRead.answer != nil && !health.isForeign($0)
+        }
+        status.leader = status.members.first { $0.role == .leader }?.name ?? ""
+        let samples = health.members.filter { !health.isForeign($0) }.compactMap { $0.status.answer?.answer }
+        status.revision = samples.map(\.revision).max() ?? status.revision
+        status.version = samples.compactMap { EtcdVersion($0.version) }.min()?.description ?? status.version
+        status.alarms = health.alarms
+        status.observedTime = health.takenAt.wholeSeconds
+    }
+
+    /// Adds the state of the process to that of the probes: it can show why a member does not serve.
+    private func apply(_ process: ProcessView?, to entry: inout MemberStatus) {
+        guard let process else { return }
+        guard !process.isUnknown else {
+            // A member on a machine that gives no answer may still serve.
+            guard entry.phase != .running else { return }
+            (entry.phase, entry.message) = (.unreachable, process.message)
+            entry.role = entry.role == .learner ? .learner : .unknown
+            return
+        }
+        if entry.pid != process.pid { entry.servingTime = nil }
+        // An observation from before the start is about the former process.
+        if entry.phase == .running, let start = process.startTime, let seen = health?.takenAt, seen > start {
+            entry.servingTime = entry.servingTime ?? seen.wholeSeconds
+        }
+        entry.pid = process.pid
+        entry.startTime = process.startTime
+        entry.restarts += process.newRestarts
+        entry.unhealthyTime =
+            entry.phase == .running || process.pid == nil ? nil : entry.unhealthyTime ?? now.wholeSeconds
+        guard entry.phase != .running || process.pid == nil, let phase = process.phase else { return }
+        entry.phase = phase
+        entry.role = entry.role == .learner ? .learner : .unknown
+        if !process.message.isEmpty { entry.message = process.message }
+    }
+
+    private func updateInspections(_ status: inout EtcdClusterStatus) {
+        status.inspections = inspections.sorted { $0.metadata.name < $1.metadata.name }.map { inspection in
+            var summary = InspectionSummary()
+            summary.name = inspection.metadata.name
+            summary.type = inspection.spec.type
+            summary.verdict = inspection.status.verdict
+            summary.time = inspection.status.lastRunTime?.wholeSeconds
+            summary.message = inspection.status.message
+            return summary
+        }
+    }
+
+    private func phase(_ cluster: EtcdCluster) -> ClusterPhase {
+        if cluster.metadata.deletionTimestamp != nil { return .deleting }
+        let wasFormed = !cluster.status.clusterID.isEmpty
+        switch judgement?.verdict {
+        case .healthy: return .running
+        case .degraded:
+            // A slow probe or a nearly full quota only has a finding. An alarm or a foreign cluster makes the cluster
+            // degraded.
+            let isGrave =
+                judgement?.findings.contains { $0.severity == .critical && $0.code != .quotaNearlyUsed } ?? false
+            return cluster.status.readyMembers == voters(cluster) && !isGrave ? .running : .degraded
+        case .quorumLost: return wasFormed ? .quorumLost : obstacle == nil ? .creating : .failed
+        default:
+            if obstacle != nil { return .failed }
+            // Restored members that require an unknown user have started, although they do not show their cluster.
+            let isRefused = health?.members.contains { $0.linearizableRead.failure?.failureClass == .refused } ?? false
+            if isRefused, cluster.status.restore?.phase == .succeeded { return .unknown }
+            if cluster.spec.provider == .local, !wasFormed || cluster.isStarting(at: now) {
+                return cluster.status.members.isEmpty ? .pending : .creating
+            }
+            // The controller sees the processes itself, so missing answers are not a network problem.
+            return !processes.isEmpty && processes.values.allSatisfy { $0.pid == nil && !$0.isUnknown }
+                ? .quorumLost : .unknown
+        }
+    }
+
+    /// The number of voting members, without removed ones.
+    private func voters(_ cluster: EtcdCluster) -> Int {
+        let removed = health?.removedMembers ?? []
+        return cluster.status.members.count { $0.isVoter && !removed.contains($0.name) }
+    }
+
+    private func ready(_ cluster: EtcdCluster) -> Condition {
+        if let obstacle { return Condition(.ready, .false, reason: obstacle.reason, message: obstacle.message) }
+        let message = processTrouble(cluster) ?? judgement?.message ?? unseen
+        switch cluster.status.phase {
+        case .running:
+            // The process of a member that has left the cluster does not matter.
+            return Condition(.ready, .true, reason: "AllMembersServe", message: judgement?.message ?? message)
+        case .pending where cluster.spec.paused, .creating where cluster.spec.paused:
+            return Condition(
+                .ready, .false, reason: "Paused", message: "members are not started while spec.paused is true")
+        case .pending, .creating, .restoring, .standby:
+            return Condition(
+                .ready, .false, reason: "Creating", message: processTrouble(cluster) ?? Judgement.startingMessage)
+        case .unknown: return Condition(.ready, .unknown, reason: unknownReason, message: message)
+        case .degraded:
+            return Condition(
+                .ready, .false,
+                reason: cluster.status.readyMembers < voters(cluster) ? "MembersMissing" : "FindingsOpen",
+                message: message)
+        case .quorumLost: return Condition(.ready, .false, reason: "QuorumLost", message: message)
+        case .hibernated:
+            return Condition(
+                .ready, .false, reason: "Hibernated", message: "the members are stopped because spec.hibernated is true"
+            )
+        case .failed: return Condition(.ready, .false, reason: "Failed", message: message)
+        case .deleting: return Condition(.ready, .false, reason: "Deleting", message: "the record is being deleted")
+        }
+    }
+
+    /// The condition of a paused cluster, with the members that are down.
+    private func paused(_ cluster: EtcdCluster) -> Condition {
+        let down = processes.filter { $0.value.pid == nil && !$0.value.isUnknown }.keys.sorted()
+        let members = down.isEmpty ? "" : "; down and not restarted: \(down.joined(separator: ", "))"
+        return Condition(
+            .paused, .true, reason: down.isEmpty ? "SpecPaused" : "MembersStayDown",
+            message: "the controller starts, stops, backs up and removes nothing because spec.paused is true\(members)")
+    }
+
+    private var unknownReason: String { isEvidenceTooOld ? "EvidenceOld" : "NotObserved" }
+
+    private var unseen: String {
+        isEvidenceTooOld
+            ? "the members were last observed more than \(EtcdCluster.evidenceLimit.goText) ago; a new observation is "
+                + "running"
+            : "the members have not been probed yet"
+    }
+
+    /// Why a member's process does not run, which is more precise than a failed connection to it.
+    private func processTrouble(_ cluster: EtcdCluster) -> String? {
+        guard judgement?.verdict != .healthy else { return nil }
+        return cluster.status.members.lazy.compactMap { member in
+            guard let process = processes[member.name], process.pid == nil, !process.message.isEmpty else { return nil }
+            return "\(member.name): \(process.message)"
+        }.first
+    }
+
+    private func available(_ cluster: EtcdCluster, quorum: Int) -> Condition {
+        guard let judgement, judgement.verdict != .unknown else {
+            return Condition(
+                .available, .unknown, reason: unknownReason, message: judgement?.message ?? unseen)
+        }
+        let serving = cluster.status.readyMembers
+        return serving > 0
+            ? Condition(
+                .available, .true, reason: "QuorumServes",
+                message: "\(serving) of \(voters(cluster)) voting members serve; \(quorum) make a quorum")
+            : Condition(.available, .false, reason: "QuorumLost", message: judgement.message)
+    }
+
+    private func consistent(_ cluster: EtcdCluster) -> Condition {
+        guard let summary = cluster.status.inspections.first(where: { $0.type == .consistency }) else {
+            return Condition(
+                .consistent, .unknown, reason: "NotInspected", message: "no consistency inspection is enabled")
+        }
+        let status: ConditionStatus =
+            switch summary.verdict {
+            case .consistent: .true
+            case .diverged: .false
+            default: .unknown
+            }
+        return Condition(.consistent, status, reason: summary.verdict.rawValue, message: summary.message)
+    }
+}

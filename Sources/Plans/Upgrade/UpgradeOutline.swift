@@ -1,0 +1,79 @@
+import Inspectors
+package import Model
+
+/// What a change of the version, the flags or the quota does to a running Local cluster: a pure function of its record.
+package struct UpgradeOutline {
+    /// Why the change is not possible; nil if it is.
+    package private(set) var refusal: ChangeRefusal?
+    /// The versions that the members get; empty if the version stays.
+    package private(set) var path: UpgradePath
+    /// What users should know before the change.
+    package private(set) var warnings: [String] = []
+    /// The cluster with its new spec and its present status.
+    private let cluster: EtcdCluster
+    private let present: EtcdVersion
+
+    /// Compares a new record with the stored one.
+    ///
+    /// - Returns: nil if no member must be restarted.
+    package init?(_ new: EtcdCluster, replacing old: EtcdCluster, installed: MachineVersions) {
+        guard new.spec.provider == .local, !old.status.clusterID.isEmpty, let target = new.spec.version,
+            let version = EtcdVersion(target), let present = old.memberVersions.min()
+        else { return nil }
+        let isNewVersion = old.memberVersions.contains { $0 != version }
+        guard
+            isNewVersion || new.spec.args != old.spec.args || new.spec.storage.quota != old.spec.storage.quota
+        else { return nil }
+        var cluster = old
+        cluster.spec = new.spec
+        (self.cluster, self.present) = (cluster, present)
+        path = UpgradePath(steps: [])
+        if isNewVersion {
+            do throws(ChangeRefusal) {
+                path = try installed.path(from: old.memberVersions, to: version)
+                let review = UpgradeReview(of: path, from: present, for: new.spec)
+                (refusal, warnings) = (review.refusal, review.warnings)
+            } catch {
+                refusal = error
+            }
+        }
+        if cluster.plannedMembers.count == 1 {
+            warnings.append("the cluster does not serve while its only member restarts, which takes some seconds")
+        }
+    }
+
+    /// The plan in short lines, for clients of a dry run; HTTP headers carry them.
+    package func plan(watch: Duration) -> [String] {
+        let names = cluster.plannedMembers.sorted { $0.ordinal < $1.ordinal }.map(\.name)
+        let leader = names.contains(cluster.status.leader) ? cluster.status.leader : ""
+        let others = names.filter { $0 != leader }
+        let order = others + (leader.isEmpty ? [] : [others.isEmpty ? leader : "\(leader) (leader)"])
+        let serving = cluster.status.readyMembers
+        let comparison = cluster.status.conditions[.consistent]?.message ?? ""
+        let state =
+            "now: \(serving) of \(names.count) members serve; "
+            + (comparison.isEmpty ? "they were not compared yet" : comparison)
+        guard let last = path.steps.last else {
+            return ["plan: restart \(order.joined(separator: ", then ")) with the new settings", state]
+        }
+        var lines = [
+            "plan: etcd \(([present] + path.steps).map(\.description).joined(separator: " -> ")), one member after the "
+                + "other: \(order.joined(separator: ", "))"
+        ]
+        guard !cluster.memberVersions.contains(last) else { return lines + [state] }
+        lines.append("plan: first compare all members and make a backup; continue only if both are good")
+        if zip([present] + path.steps, path.steps).contains(where: { $0.needsRaftSnapshot(before: $1) }) {
+            lines.append("plan: before etcd 3.6, restart each member once more, so that it writes a raft snapshot")
+        }
+        if let canary = others.first {
+            lines.append(
+                "plan: watch \(canary) for \(watch.goText); compare data and reads after each member; stop if worse")
+        }
+        if let step = path.steps.first(where: { $0.line != present.line }) {
+            lines.append(
+                "plan: etcd \(present.line) can return until \(leader.isEmpty ? "the last member" : leader) has \(step); "
+                    + "after that, only from the backup")
+        }
+        return lines + [state]
+    }
+}
