@@ -1,6 +1,7 @@
 public import ControllerRuntime
 import Model
 import Nodes
+import Plans
 import Store
 public import Telemetry
 

@@ -5,6 +5,7 @@ import Observers
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// Which members a new record takes over.
 struct AdoptionTests {
@@ -12,7 +13,7 @@ struct AdoptionTests {
     private static func candidate(
         _ index: Int, of incarnation: String = "a", pid: Int32? = nil, data: Bool = true, owner: String? = nil,
         cluster: UInt64 = 0xc1, addresses: Bool = true, list: [EtcdMember]? = nil, at raft: UInt64 = 1
-    ) throws -> FoundMember {
+    ) throws -> FoundHome {
         let name = "orders-\(index)"
         let own = MemberAddresses(client: "http://127.0.0.1:\(10 + index)", peer: "http://127.0.0.1:\(20 + index)")
         var stored = StoredMembers()
@@ -25,7 +26,8 @@ struct AdoptionTests {
                     cluster: owner ?? "default/orders", clusterUID: "old", incarnation: incarnation, member: name),
                 pid: pid, clientURL: pid == nil ? "" : own.client, peerURL: pid == nil ? "" : own.peer, holdsData: data),
             identity: data ? RaftIdentity(member: UInt64(index + 1), cluster: cluster) : nil,
-            addresses: addresses ? own : nil, stored: data ? stored : nil)
+            addresses: addresses ? own : nil, stored: data ? stored : nil
+        ).facts
     }
 
     private static func member(_ index: Int, client: Bool = true) -> EtcdMember {
@@ -134,7 +136,7 @@ struct AdoptionTests {
     }
 
     private static func expectRefusal(
-        of candidates: [FoundMember], _ wish: String, _ words: String, for cluster: EtcdCluster = cluster(),
+        of candidates: [FoundHome], _ wish: String, _ words: String, for cluster: EtcdCluster = cluster(),
         location: SourceLocation = #_sourceLocation
     ) {
         let problem = #expect(throws: AccessProblem.self, sourceLocation: location) {

@@ -1,5 +1,4 @@
 import Model
-import Nodes
 import Testing
 
 @testable import Controller

@@ -24,7 +24,7 @@ struct UnrecordedMembersTests {
     private static func home(
         _ number: Int, list: [Int], at index: UInt64, runs: Bool = true, of incarnation: String = "a",
         owner: String = "u"
-    ) -> FoundMember {
+    ) -> FoundHome {
         let name = "orders-\(number)"
         var stored = StoredMembers()
         stored.index = index
@@ -40,7 +40,7 @@ struct UnrecordedMembersTests {
             identity: RaftIdentity(member: UInt64(number + 1), cluster: 0xc1),
             addresses: MemberAddresses(client: "http://h\(number):1", peer: "http://h\(number):2"), stored: stored)
         found.machine = "h\(number)"
-        return found
+        return found.facts
     }
 
     @Test(
@@ -58,8 +58,8 @@ struct UnrecordedMembersTests {
             ([home(0, list: [0], at: 5, of: "b")], nil, [], true),
             ([home(1, list: [1], at: 90, owner: "other")], nil, [], true),
             ([home(0, list: [0], at: 90)], nil, [], false),
-        ] as [([FoundMember], Set<UInt64>?, [String], Bool)])
-    func decision(found: [FoundMember], listed: Set<UInt64>?, missing: [String], isRefused: Bool) {
+        ] as [([FoundHome], Set<UInt64>?, [String], Bool)])
+    func decision(found: [FoundHome], listed: Set<UInt64>?, missing: [String], isRefused: Bool) {
         let unrecorded = UnrecordedMembers(of: Self.cluster, among: found)
         #expect(unrecorded.missing(listed: listed).map(\.name) == missing)
         #expect(((try? unrecorded.requireNoneServes()) == nil) == isRefused)

@@ -34,14 +34,14 @@ extension LocalProvider {
     }
 
     /// The homes and processes with the name of a cluster, on all machines that answer.
-    func foundMembers(of cluster: EtcdCluster) async throws -> [FoundMember] {
-        var found: [FoundMember] = []
+    func foundMembers(of cluster: EtcdCluster) async throws -> [FoundHome] {
+        var found: [FoundHome] = []
         for host in machines {
             let here = try await reach(host.name) { try await $0.examine(cluster.displayName) } ?? []
             found += here.map { member in
                 var member = member
                 member.machine = host.name
-                return member
+                return member.facts
             }
         }
         return found

@@ -208,11 +208,6 @@ struct ClusterRecovery {
     }
 }
 
-extension ClusterRecoveryStatus {
-    /// Whether the former members were given up, and the cluster does not serve again yet.
-    var isBegun: Bool { startTime != nil && phase != .succeeded }
-}
-
 extension ClusterRestoreStatus {
     fileprivate var isUnderway: Bool { ![.succeeded, .failed].contains(phase) }
 }

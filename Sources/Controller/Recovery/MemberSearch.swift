@@ -50,7 +50,7 @@ struct MemberSearch {
         services.events.warning(
             cluster, "MembersFound",
             "the record was older than the cluster; it now has "
-                + missing.map { "\($0.name) on machine \($0.machine)" }.joined(separator: ", "))
+                + missing.map { "\($0.name) on machine \($0.host)" }.joined(separator: ", "))
         return true
     }
 }

@@ -55,8 +55,8 @@ struct RecoveryWork: Sendable {
             let found = try await services.local.foundMembers(of: cluster)
             evidence.unrecorded = UnrecordedMembers(of: cluster, among: found).all.map { member in
                 RecoveryEvidence.Loss(
-                    name: "\(member.machine)/\(member.name)",
-                    reason: "the record does not know this member; its data was not compared: \(member.home.path)")
+                    name: "\(member.host)/\(member.name)",
+                    reason: "the record does not know this member; its data was not compared: \(member.path)")
             }
         }
         if let best = evidence.fullest, let member = cluster.plannedMembers.first(where: { $0.name == best.name }) {
@@ -140,9 +140,11 @@ struct RecoveryWork: Sendable {
             BackupSchedulePlan(backups, incarnation: incarnation, at: .now).good.first
         }.first
         guard let good, let revision = good.status.revision else { return nil }
-        return RecoveryEvidence.StoredBackup(
+        var backup = RecoveryEvidence.StoredBackup(
             name: good.metadata.name, revision: revision, keys: good.status.keys, hashKV: good.status.hashKV,
-            logged: cluster.loggedRevision(behind: good), time: good.status.completionTime,
-            loggedTime: cluster.status.backup?.log?.time, isFormer: good.status.incarnation != incarnations.first)
+            logged: cluster.loggedRevision(behind: good))
+        (backup.time, backup.loggedTime) = (good.status.completionTime, cluster.status.backup?.log?.time)
+        backup.isFormer = good.status.incarnation != incarnations.first
+        return backup
     }
 }

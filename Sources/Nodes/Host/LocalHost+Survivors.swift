@@ -1,5 +1,6 @@
 public import Archive
 internal import Etcd
+public import Model
 internal import Transport
 
 /// What is left of a cluster without quorum is read from copies, which are kept like a staged snapshot.

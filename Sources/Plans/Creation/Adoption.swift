@@ -1,22 +1,18 @@
-import Etcd
-import Model
-import Nodes
-import Observers
-import Plans
+package import Model
 
 /// Decides which existing members a new record takes over: a pure function of what was found in the data directory.
 ///
 /// This restores a cluster whose record was lost. A wrong choice would show other data to the cluster's clients, so
 /// everything unclear is rejected.
-struct Adoption: Equatable {
+package struct Adoption: Equatable, Sendable {
     /// The incarnation, which names the data directories and the backups.
-    var incarnation: String
+    package var incarnation: String
     /// The ID of the etcd cluster in hexadecimal.
-    var clusterID: String
+    package var clusterID: String
     /// The members with their URLs; a client URL is empty if it is unknown.
-    var members: [MemberStatus]
+    package var members: [MemberStatus]
     /// The names of the members without data.
-    var missing: [String]
+    package var missing: [String]
 
     /// Chooses the members.
     ///
@@ -25,7 +21,7 @@ struct Adoption: Equatable {
     ///   - wish: The value of the annotation.
     ///   - cluster: The new record.
     /// - Throws: `AccessProblem` with the reason `AdoptionRefused` and the remedy.
-    init(of candidates: [FoundMember], _ wish: String, for cluster: EtcdCluster) throws(AccessProblem) {
+    package init(of candidates: [FoundHome], _ wish: String, for cluster: EtcdCluster) throws(AccessProblem) {
         let metadata = cluster.metadata
         func refuse(_ problem: String) -> AccessProblem {
             AccessProblem(reason: "AdoptionRefused", description: "no members were adopted: \(problem)")
@@ -55,20 +51,20 @@ struct Adoption: Equatable {
         }
         let own = used.filter { $0.incarnation == incarnation }
         if let foreign = own.first(where: { !$0.isOwned(by: cluster) }) {
-            throw refuse("\(foreign.home.path) belongs to \(foreign.home.owner?.description ?? "another cluster")")
+            throw refuse("\(foreign.path) belongs to \(foreign.owner?.description ?? "another cluster")")
         }
         let clusters = Set(own.compactMap(\.identity?.cluster))
         guard let clusterID = clusters.first, clusters.count == 1 else {
             throw refuse(
                 clusters.isEmpty
-                    ? "no write-ahead log can be read in \(own.map(\.home.path).joined(separator: ", "))"
+                    ? "no write-ahead log can be read in \(own.map(\.path).joined(separator: ", "))"
                     : "the members of \(incarnation) belong to different etcd clusters: "
                         + clusters.map { String($0, radix: 16) }.sorted().joined(separator: ", "))
         }
         self.incarnation = incarnation
         self.clusterID = String(clusterID, radix: 16)
         members = Self.members(own, of: metadata.name)
-        missing = members.map(\.name).filter { name in !own.contains { $0.name == name && $0.home.holdsData } }
+        missing = members.map(\.name).filter { name in !own.contains { $0.name == name && $0.holdsData } }
         guard !members.isEmpty else {
             throw refuse("the members of \(incarnation) were removed from their cluster")
         }
@@ -78,31 +74,31 @@ struct Adoption: Equatable {
     ///
     /// The new record may name another version, to which they then change like the members of any cluster. A stopped
     /// member gets the newest of these versions, because an older etcd may not be able to read its data.
-    mutating func note(_ versions: [String: String]) {
+    package mutating func note(_ versions: [String: String]) {
         let newest = versions.values.compactMap { EtcdVersion($0) }.max()?.description ?? ""
         for index in members.indices { members[index].version = versions[members[index].name] ?? newest }
     }
 
-    private static let oldest = Timestamp(secondsSinceEpoch: 0)
+    private static let oldest: Timestamp = Timestamp(secondsSinceEpoch: 0)
 
     /// The members of the cluster, from the newest member list.
-    private static func members(_ own: [FoundMember], of cluster: String) -> [MemberStatus] {
-        let lists = own.compactMap { one in one.stored.map { (stored: $0, time: one.home.lastWrite ?? oldest) } }
+    private static func members(_ own: [FoundHome], of cluster: String) -> [MemberStatus] {
+        let lists = own.compactMap { one in one.stored.map { (stored: $0, time: one.lastWrite ?? oldest) } }
         let list = lists.max { ($0.stored.index, $0.time) < ($1.stored.index, $1.time) }?.stored.members ?? []
         var found = own.compactMap { candidate -> MemberStatus? in
             let entry = list.first { $0.id == candidate.identity?.member }
             // A member that was removed from the cluster keeps its home, but cannot run any more.
             guard entry != nil || list.isEmpty || candidate.identity == nil else { return nil }
             var member = status(
-                candidate.name, client: candidate.addresses?.client ?? entry?.clientURLs.first,
-                peer: candidate.addresses?.peer ?? entry?.peerURLs.first)
-            member?.host = candidate.machine
+                candidate.name, client: candidate.clientURL ?? entry?.clientURL,
+                peer: candidate.peerURL ?? entry?.peerURL)
+            member?.host = candidate.host
             return member
         }
         // A planned member without data is reported as such. Members that a person added elsewhere are not planned.
         for entry in list where !own.contains(where: { $0.identity?.member == entry.id || $0.name == entry.name }) {
             guard entry.name.hasPrefix("\(cluster)-"), Int(entry.name.dropFirst(cluster.count + 1)) != nil,
-                let lost = status(entry.name, client: entry.clientURLs.first, peer: entry.peerURLs.first)
+                let lost = status(entry.name, client: entry.clientURL, peer: entry.peerURL)
             else { continue }
             found.append(lost)
         }
@@ -119,27 +115,10 @@ struct Adoption: Equatable {
     }
 
     /// An incarnation for the choice of a person.
-    static func describe(_ incarnation: String, _ candidates: [FoundMember]) -> String {
+    package static func describe(_ incarnation: String, _ candidates: [FoundHome]) -> String {
         let own = candidates.filter { $0.incarnation == incarnation }
-        let running = own.count { $0.home.pid != nil }
-        let last = own.compactMap(\.home.lastWrite).max().map { ", last write \($0.wholeSeconds)" } ?? ""
+        let running = own.count { $0.isRunning }
+        let last = own.compactMap(\.lastWrite).max().map { ", last write \($0.wholeSeconds)" } ?? ""
         return "\(incarnation) (\(own.count) \(own.count == 1 ? "member" : "members"), \(running) running\(last))"
-    }
-}
-
-extension FoundMember {
-    /// The incarnation in the path of its home.
-    var incarnation: String { home.place.dropFirst(2).first ?? "" }
-    /// The name in the path of its home.
-    var name: String { home.place.last ?? "" }
-    /// Whether the home or the process is worth keeping.
-    fileprivate var isUsed: Bool { home.pid != nil || home.holdsData }
-
-    /// Whether the marker of the home names the cluster, the incarnation and the member of its path.
-    ///
-    /// A home without a marker belongs to the cluster of its path.
-    fileprivate func isOwned(by cluster: EtcdCluster) -> Bool {
-        guard let owner = home.owner else { return true }
-        return owner.cluster == cluster.displayName && owner.incarnation == incarnation && owner.member == name
     }
 }

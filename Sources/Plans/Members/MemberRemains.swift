@@ -1,30 +1,33 @@
-import Model
-import Plans
+package import Model
 
 /// What is left of a voting member whose cluster has no quorum.
-struct MemberRemains: Equatable, Sendable {
+package struct MemberRemains: Equatable, Sendable {
     /// The name of the member.
-    var name: String
+    package var name: String
     /// Whether its home contains a write-ahead log and a database.
-    var isInPlace = false
+    package var isInPlace: Bool = false
     /// Whether a process uses its home.
-    var isRunning: Bool = false
+    package var isRunning: Bool = false
     /// When its newest data was moved to quarantine; nil if it was not.
-    var quarantineTime: Timestamp?
+    package var quarantineTime: Timestamp?
     /// Why its process does not run; nil if it runs or was stopped.
-    var trouble: MemberTrouble?
+    package var trouble: MemberTrouble?
     /// The reason in words.
-    var message = ""
+    package var message: String = ""
     /// When its database was last written.
-    var lastWrite: Timestamp?
+    package var lastWrite: Timestamp?
     /// Its machine, if it does not answer; the member may have its data there.
-    var silentMachine: String?
+    package var silentMachine: String?
+
+    package init(name: String, isInPlace: Bool = false, trouble: MemberTrouble? = nil) {
+        (self.name, self.isInPlace, self.trouble) = (name, isInPlace, trouble)
+    }
 
     /// Whether there is any data of the member.
-    var hasData: Bool { isInPlace || lastWrite != nil }
+    package var hasData: Bool { isInPlace || lastWrite != nil }
 
     /// Whether the member can serve again with the data in its home.
-    var canReturn: Bool {
+    package var canReturn: Bool {
         if silentMachine != nil { return true }
         guard isInPlace else { return false }
         return switch trouble {
@@ -38,7 +41,7 @@ struct MemberRemains: Equatable, Sendable {
     /// machine that does not answer.
     ///
     /// - Throws: `ChangeRefusal` with the machines.
-    static func requireNoSuccessor(of members: [MemberRemains], on silent: [String]) throws(ChangeRefusal) {
+    package static func requireNoSuccessor(of members: [MemberRemains], on silent: [String]) throws(ChangeRefusal) {
         let retired = members.filter { $0.quarantineTime != nil }.map(\.name)
         guard !retired.isEmpty, let first = silent.first else { return }
         throw ChangeRefusal(
@@ -51,7 +54,7 @@ struct MemberRemains: Equatable, Sendable {
     /// Rejects a recovery while enough members can serve again, which loses nothing.
     ///
     /// - Throws: `ChangeRefusal` with the figures and the reasons why these members do not run.
-    static func requireLostQuorum(
+    package static func requireLostQuorum(
         _ members: [MemberRemains], of cluster: ObjectMeta
     ) throws(ChangeRefusal) {
         let hopeful = members.filter(\.canReturn)

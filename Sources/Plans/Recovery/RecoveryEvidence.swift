@@ -1,65 +1,76 @@
-import Model
-import Nodes
+package import Model
 
 /// What is left of a cluster without quorum.
-struct RecoveryEvidence: Equatable {
+package struct RecoveryEvidence: Equatable, Sendable {
     /// A member whose data can be used.
-    struct Survivor: Equatable {
-        var name: String
-        var data: SurvivingData
+    package struct Survivor: Equatable, Sendable {
+        package var name: String
+        package var data: SurvivingData
         /// When its database was last written.
-        var time: Timestamp?
+        package var time: Timestamp?
         /// When the data was moved to quarantine; nil if it is in the member's home.
-        var quarantineTime: Timestamp?
+        package var quarantineTime: Timestamp?
+
+        package init(name: String, data: SurvivingData, time: Timestamp? = nil, quarantineTime: Timestamp? = nil) {
+            (self.name, self.data, self.time, self.quarantineTime) = (name, data, time, quarantineTime)
+        }
     }
 
     /// A member without usable data.
-    struct Loss: Equatable {
-        var name: String
-        var reason: String
+    package struct Loss: Equatable, Sendable {
+        package var name: String
+        package var reason: String
+
+        package init(name: String, reason: String) { (self.name, self.reason) = (name, reason) }
     }
 
     /// The newest good backup, with the change log after it.
-    struct StoredBackup: Equatable {
-        var name: String
-        var revision: Int64
-        var keys: Int64?
-        var hashKV: Int64?
+    package struct StoredBackup: Equatable, Sendable {
+        package var name: String
+        package var revision: Int64
+        package var keys: Int64?
+        package var hashKV: Int64?
         /// The last revision in the change log; nil if none continues the backup.
-        var logged: Int64?
-        var time: Timestamp?
+        package var logged: Int64?
+        package var time: Timestamp?
         /// When the change log was last known to be complete.
-        var loggedTime: Timestamp?
+        package var loggedTime: Timestamp?
         /// Whether it is from before the last recovery, so that its revisions cannot be compared.
-        var isFormer = false
+        package var isFormer: Bool = false
+
+        package init(name: String, revision: Int64, keys: Int64?, hashKV: Int64?, logged: Int64?) {
+            (self.name, self.revision, self.keys, self.hashKV, self.logged) = (name, revision, keys, hashKV, logged)
+        }
 
         /// The newest revision that can be restored.
         var reach: Int64 { max(revision, logged ?? revision) }
     }
 
-    var survivors: [Survivor] = []
-    var losses: [Loss] = []
-    var backup: StoredBackup?
+    package var survivors: [Survivor] = []
+    package var losses: [Loss] = []
+    package var backup: StoredBackup?
     /// The homes on the machines that the record does not know.
-    var unrecorded: [Loss] = []
+    package var unrecorded: [Loss] = []
     /// The machines that could not be asked.
-    var silentMachines: [String] = []
+    package var silentMachines: [String] = []
     /// The number of voting members.
-    var voters: Int = 3
+    package var voters: Int = 3
     /// The newest revision that the controller has seen in the cluster.
-    var seenRevision: Int64?
+    package var seenRevision: Int64?
     /// When the cluster last had that revision.
-    var seenTime: Timestamp?
+    package var seenTime: Timestamp?
     /// How many keys of the best survivor were changed after a revision.
-    var changedKeys: [Int64: Int64] = [:]
+    package var changedKeys: [Int64: Int64] = [:]
+
+    package init() {}
 
     /// The survivors, the one with the newest log first: the order in which raft would elect them.
-    var ranked: [Survivor] {
+    package var ranked: [Survivor] {
         survivors.sorted { ($1.data.term, $1.data.index, $0.name) < ($0.data.term, $0.data.index, $1.name) }
     }
 
     /// Takes the newest revision from the record of the cluster.
-    mutating func see(_ cluster: EtcdCluster) {
+    package mutating func see(_ cluster: EtcdCluster) {
         // A recovery that failed has given up the cluster ID, but its history is still the last one.
         let history = cluster.status.clusterID.isEmpty ? cluster.status.history : cluster.history
         (seenRevision, seenTime) = (history?.highestRevision, history?.seenTime)
@@ -68,13 +79,13 @@ struct RecoveryEvidence: Equatable {
     }
 
     /// The survivor with the most changes: the one that raft would elect, or a database that is ahead of it.
-    var fullest: Survivor? {
+    package var fullest: Survivor? {
         let elected = ranked.first { !$0.data.isLogDamaged }
         return ranked.filter { $0 == elected || $0.data.isLogDamaged }.max { $0.data.revision < $1.data.revision }
     }
 
     /// The newest revision that is known to have existed.
-    var newestRevision: Int64 { sightings.map(\.revision).max() ?? 0 }
+    package var newestRevision: Int64 { sightings.map(\.revision).max() ?? 0 }
 
     /// The revisions that the cluster had, and when.
     private var sightings: [(revision: Int64, time: Timestamp?)] {
@@ -95,14 +106,14 @@ struct RecoveryEvidence: Equatable {
     }
 
     /// The revisions at which `changedKeys` is needed.
-    var comparedRevisions: Set<Int64> {
+    package var comparedRevisions: Set<Int64> {
         guard let best = fullest else { return [] }
         let all = survivors.map(\.data.revision) + (backup.map { [$0.reach] } ?? [])
         return Set(all.filter { $0 < best.data.revision })
     }
 
     /// The choices, the one with the least loss first, and then the members whose data cannot be used.
-    var choices: [RecoveryChoice] {
+    package var choices: [RecoveryChoice] {
         let members = ranked.map(choice)
         let usable = members + (backup.map { [choice($0)] } ?? [])
         // The sort is stable, so equal choices stay in the order of raft, and members come before the backup.

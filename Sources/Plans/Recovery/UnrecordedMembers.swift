@@ -1,32 +1,29 @@
-import Etcd
-import Model
-import Nodes
-import Plans
+package import Model
 
-/// The members of a Local cluster that exist on the machines, but not in its record: a pure function of their files.
+/// The members of a Local cluster that exist on the hosts, but not in its record: a pure function of their files.
 ///
-/// After records were restored from a backup, they lack the members that joined since. A machine that returns has the
+/// After records were restored from a backup, they lack the members that joined since. A host that returns has the
 /// opposite: members that were replaced while it was away.
-struct UnrecordedMembers {
+package struct UnrecordedMembers {
     private let cluster: EtcdCluster
-    private let found: [FoundMember]
+    private let found: [FoundHome]
 
-    /// Compares a record with the homes of its name on all machines.
-    init(of cluster: EtcdCluster, among found: [FoundMember]) {
+    /// Compares a record with the homes of its name on all hosts.
+    package init(of cluster: EtcdCluster, among found: [FoundHome]) {
         self.cluster = cluster
-        self.found = found.filter { $0.home.pid != nil || $0.home.holdsData }
+        self.found = found.filter(\.isUsed)
     }
 
     /// All of them.
-    var all: [FoundMember] { found.filter { !isRecorded($0) } }
+    package var all: [FoundHome] { found.filter { !isRecorded($0) } }
 
     /// Those that the record has to take over.
     ///
     /// - Parameter listed: The member IDs that a serving quorum lists; nil if none serves.
     /// - Returns: The members that belong to the cluster now.
-    func missing(listed: Set<UInt64>?) -> [FoundMember] {
+    package func missing(listed: Set<UInt64>?) -> [FoundHome] {
         let own = found.filter { member in
-            member.home.owner?.clusterUID == cluster.metadata.uid && member.incarnation == cluster.status.incarnation
+            member.owner?.clusterUID == cluster.metadata.uid && member.incarnation == cluster.status.incarnation
                 && member.identity.map { String($0.cluster, radix: 16) } == cluster.status.clusterID
         }
         let recorded = cluster.status.members.compactMap(\.raftAppliedIndex).max() ?? 0
@@ -38,7 +35,7 @@ struct UnrecordedMembers {
         let usesTLS = cluster.plannedMembers.contains(where: \.usesTLS)
         return own.filter { member in
             !isRecorded(member) && member.identity.map { present.contains($0.member) } ?? false
-                && member.addresses?.peer.hasPrefix("https://") == usesTLS
+                && member.peerURL?.hasPrefix("https://") == usesTLS
         }
     }
 
@@ -48,10 +45,10 @@ struct UnrecordedMembers {
     ///   - adopted: The members by the newest member list in the files.
     ///   - listed: The member IDs that a serving quorum lists; nil if none serves.
     /// - Returns: The members, by name.
-    func members(taking adopted: [MemberStatus], listed: Set<UInt64>?) -> [MemberStatus] {
+    package func members(taking adopted: [MemberStatus], listed: Set<UInt64>?) -> [MemberStatus] {
         let (missing, planned) = (missing(listed: listed), cluster.plannedMembers)
         let new = adopted.compactMap { member -> MemberStatus? in
-            let home = missing.first { $0.name == member.name && $0.machine == member.machine }
+            let home = missing.first { $0.name == member.name && $0.host == member.machine }
             // Without a quorum, the members that lost their data count too.
             guard home != nil || listed == nil && !planned.contains(where: { $0.name == member.name }) else {
                 return nil
@@ -60,7 +57,7 @@ struct UnrecordedMembers {
             member.id = home?.identity.map { String($0.member, radix: 16) } ?? ""
             member.settings = planned.first?.settings
             if !member.version.isEmpty { member.settings?.version = member.version }
-            let isLearner = home?.stored?.members.contains { $0.idText == member.id && $0.isLearner } ?? false
+            let isLearner = home?.stored?.members.contains { $0.id == home?.identity?.member && $0.isLearner } ?? false
             member.joiningFor = isLearner ? .size : nil
             return member
         }
@@ -75,13 +72,13 @@ struct UnrecordedMembers {
 
     /// Rejects a recovery while members that the record does not know may serve.
     ///
-    /// - Throws: `ChangeRefusal` with the members and their machines.
-    func requireNoneServes() throws(ChangeRefusal) {
+    /// - Throws: `ChangeRefusal` with the members and their hosts.
+    package func requireNoneServes() throws(ChangeRefusal) {
         let running = all.filter { member in
-            member.home.pid != nil && Self.mayServe(found.filter { $0.incarnation == member.incarnation })
+            member.isRunning && Self.mayServe(found.filter { $0.incarnation == member.incarnation })
         }
         guard let first = running.first else { return }
-        let (metadata, places) = (cluster.metadata, running.map { "\($0.name) on machine \($0.machine)" })
+        let (metadata, places) = (cluster.metadata, running.map { "\($0.name) on machine \($0.host)" })
         let adoption = metadata.command("adopt \(metadata.name) --incarnation \(first.incarnation)")
         // Deleting the record also takes the data of its own members away.
         let way =
@@ -93,18 +90,18 @@ struct UnrecordedMembers {
                 + "clients, so nothing is stopped. Restore newer records\(way)")
     }
 
-    private func isRecorded(_ member: FoundMember) -> Bool {
+    private func isRecorded(_ member: FoundHome) -> Bool {
         member.incarnation == cluster.status.incarnation
-            && cluster.plannedMembers.contains { $0.name == member.name && $0.machine == member.machine }
+            && cluster.plannedMembers.contains { $0.name == member.name && $0.machine == member.host }
     }
 
-    private static func newestList(_ members: [FoundMember]) -> StoredMembers? {
+    private static func newestList(_ members: [FoundHome]) -> FoundHome.MemberList? {
         members.compactMap(\.stored).filter { !$0.members.isEmpty }.max { $0.index < $1.index }
     }
 
     /// Whether the processes of one incarnation make a quorum; true if their files do not show it.
-    private static func mayServe(_ members: [FoundMember]) -> Bool {
-        let running = members.filter { $0.home.pid != nil }
+    private static func mayServe(_ members: [FoundHome]) -> Bool {
+        let running = members.filter { $0.isRunning }
         guard let voters = newestList(members)?.members.filter({ !$0.isLearner }).map(\.id) else {
             return !running.isEmpty
         }
