@@ -84,10 +84,16 @@ let package = Package(
 
         // Layer 5: reconciling etcd, and the face to the outside.
         library(
+            "Members",
+            [
+                "Model", "Threads", "Telemetry", "Transport", "Crypto", "Etcd", "Archive", "Nodes", "Observers",
+                "ControllerRuntime", "Plans",
+            ], quick),
+        library(
             "Controller",
             [
                 "Model", "Threads", "Telemetry", "Transport", "Crypto", "Store", "Etcd", "Archive", "Replication",
-                "Nodes", "Inspectors", "Observers", "Report", "ControllerRuntime", "Plans",
+                "Nodes", "Inspectors", "Observers", "Report", "ControllerRuntime", "Plans", "Members",
             ], quick),
         library(
             "API",
@@ -108,7 +114,8 @@ let package = Package(
             name: "lodestone",
             dependencies: [
                 "Model", "Telemetry", "Transport", "Crypto", "Manifests", "Store", "Etcd", "EtcdStore", "Archive",
-                "Nodes", "Inspectors", "ControllerRuntime", "Controller", "API", "Client", "Build", "CPlatform",
+                "Nodes", "Inspectors", "ControllerRuntime", "Members", "Controller", "API", "Client", "Build",
+                "CPlatform",
             ], swiftSettings: quick),
 
         // Programs that compare with stock tools; scripts/bench runs them.
@@ -149,7 +156,7 @@ let package = Package(
             of: "Controller",
             [
                 "TestSupport", "Model", "Threads", "Store", "ControllerRuntime", "Nodes", "Observers", "Inspectors",
-                "Telemetry", "Transport", "Etcd", "Archive", "Crypto", "Report", "Plans",
+                "Telemetry", "Transport", "Etcd", "Archive", "Crypto", "Report", "Plans", "Members",
             ]),
         .testTarget(
             name: "EndToEndTests",

@@ -1,4 +1,5 @@
 public import ControllerRuntime
+import Members
 import Model
 import Nodes
 import Plans
@@ -148,7 +149,9 @@ struct QuarantineKeeper: Component {
         while !Task.isCancelled {
             do {
                 let clusters = try await store.list(EtcdCluster.self)
-                for entry in try await local.purgeQuarantine(olderThan: Self.limit(age, sparing: clusters, at: .now)) {
+                for entry in try await local.hosts.purgeQuarantine(
+                    olderThan: Self.limit(age, sparing: clusters, at: .now))
+                {
                     logger.info("Deleted from quarantine", ["entry": .text(entry)])
                 }
             } catch {

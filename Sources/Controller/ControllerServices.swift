@@ -1,6 +1,7 @@
 import Archive
 public import ControllerRuntime
 import Inspectors
+public import Members
 public import Model
 import Observers
 import Plans

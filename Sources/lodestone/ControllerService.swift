@@ -7,6 +7,7 @@ import ControllerRuntime
 import Crypto
 import EtcdStore
 import Glibc
+import Members
 import Model
 import Nodes
 import Store

@@ -5,6 +5,7 @@ import Observers
 import Testing
 
 @testable import Controller
+@testable import Members
 @testable import Plans
 
 /// Which members a new record takes over.

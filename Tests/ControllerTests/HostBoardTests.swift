@@ -4,6 +4,7 @@ import Testing
 import Transport
 
 @testable import Controller
+@testable import Members
 @testable import Plans
 
 /// What the controller remembers about machines.
@@ -41,7 +42,7 @@ struct HostBoardTests {
             Condition(.ready, .unknown, reason: "NoAnswer", message: ""), at: now - .seconds(900), generation: nil)
         _ = try board.connect(record)
         board.put(record, silence: "no answer")
-        let since = try #require(board.machines(at: now).last?.silentSince)
+        let since = try #require(board.views(at: now).last?.silentSince)
         #expect(now - since < .seconds(300))
     }
 

@@ -1,3 +1,4 @@
+import Members
 import Model
 import Store
 import Testing
@@ -66,7 +67,7 @@ struct HostRecordTests {
             #expect(record.status.conditions[.ready]?.reason == "NoAnswer")
             let finding = try #require(parts.services.findings.first)
             #expect(finding.code == .hostSilent && finding.members == ["orders-1 of default/orders"])
-            let processes = try await parts.services.local.processes(
+            let processes = try await parts.services.local.processes.views(
                 of: parts.store.get(EtcdCluster.self, named: "orders", in: "default"))
             #expect(processes["orders-1"]?.isUnknown ?? false && processes["orders-0"]?.isUnknown == false)
             let objection = await RecordAdmission(store: parts.store).objection(

@@ -1,5 +1,6 @@
 import ControllerRuntime
 import Glibc
+import Members
 import Model
 import Store
 import TestSupport

@@ -1,4 +1,5 @@
 import Glibc
+import Members
 import Model
 import Nodes
 import Observers
@@ -37,7 +38,9 @@ struct MachineFailureTests {
         try await ControllerParts.run(machines: ["b"]) { parts in
             try connect("b", in: parts)
             let cluster = Self.cluster
-            await #expect(throws: AccessProblem.self) { try await parts.services.local.run(cluster) }
+            await #expect(throws: AccessProblem.self) {
+                try await parts.services.local.executor.perform(.run(), for: cluster)
+            }
             #expect(parts.machines["b"]?.calls == ["orders-0", "orders-1"])
         }
     }
@@ -50,7 +53,7 @@ struct MachineFailureTests {
             _ = try await damaged.facts()  // Creates the directory.
             #expect(symlink("quarantine", "\(damaged.path)/quarantine") == 0)
             await #expect(throws: NodeError.self) {
-                try await parts.services.local.purgeQuarantine(olderThan: .seconds(60))
+                try await parts.services.local.hosts.purgeQuarantine(olderThan: .seconds(60))
             }
             #expect(parts.machines["c"]?.calls == ["purge"])
         }
@@ -64,9 +67,11 @@ struct MachineFailureTests {
             let (local, cluster) = (parts.services.local, Self.cluster)
             let member = try #require(cluster.plannedMembers.first)
             await #expect(throws: ChangeRefusal.self) {
-                try await local.retire(member, of: cluster, for: .repair, reason: "it lost its data")
+                try await local.executor.perform(
+                    .retire(member, for: .repair, reason: "it lost its data"), for: cluster)
             }
-            let message = try await local.retire(member, of: cluster, for: .placement, reason: "its machine is away")
+            let message = try await local.executor.outcome(
+                of: .retire(member, for: .placement, reason: "its machine is away"), for: cluster)
             #expect(message.contains("when machine b answers again"))
         }
         let repair = ClusterAction(.retire, "orders-0", id: "1", for: .repair, because: "")

@@ -1,3 +1,4 @@
+import Members
 import Model
 import Store
 import Telemetry

@@ -1,5 +1,6 @@
 import ControllerRuntime
 import Etcd
+import Members
 import Model
 import Observers
 import Store
@@ -80,7 +81,7 @@ struct TestFleet {
         try await parts.store.delete(former)
         let deleted = try await eventually("the deleted cluster is listed", timeout: .seconds(30)) {
             let isGone = try await parts.store.find(EtcdCluster.self, named: name, in: "default") == nil
-            return isGone ? await parts.services.local.deletedClusters().first : nil
+            return isGone ? await parts.services.local.remains.deletedClusters().first : nil
         }
         #expect(deleted.members.count == 3 && deleted.size.bytes > 0)
         var cluster = EtcdCluster()

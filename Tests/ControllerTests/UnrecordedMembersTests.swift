@@ -5,6 +5,7 @@ import Nodes
 import Testing
 
 @testable import Controller
+@testable import Members
 @testable import Plans
 
 /// Members on the machines that their record lacks; the record has `orders-0`, last seen at raft index 50.

@@ -1,3 +1,4 @@
+import Members
 import Model
 import Observers
 import Store
@@ -48,7 +49,7 @@ struct ClusterAccess: Sendable {
     ///   a Local cluster; `StoreError` if a Secret cannot be read.
     func target(for cluster: EtcdCluster) async throws -> ClusterTarget {
         let barred = try await reach.require(cluster)
-        try await local.requireOwnAddresses(of: cluster)
+        try await local.hosts.requireOwnAddresses(of: cluster)
         var secrets: [String: Secret] = [:]
         for name in ClusterTarget.secretNames(of: cluster) {
             // For a missing Secret, the initialiser of the target reports the field.

@@ -1,6 +1,8 @@
 import ControllerRuntime
+import Members
 import Model
 import Observers
+import Plans
 
 /// How a new record takes over the members of an earlier one with its name.
 ///
@@ -12,7 +14,7 @@ extension ClusterReconciler {
     /// - Throws: `AccessProblem` if the members cannot be adopted.
     func planAdoption(_ cluster: inout EtcdCluster, at now: Timestamp) async throws -> Bool {
         guard let wish = cluster.metadata.annotations[EtcdCluster.adoptionKey] else { return false }
-        let adoption = try await services.local.adoption(wish, for: cluster)
+        let adoption = try await services.local.planner.adoption(wish, for: cluster)
         cluster.status.incarnation = adoption.incarnation
         cluster.status.members = adoption.members
         cluster.status.clusterID = adoption.clusterID
@@ -41,7 +43,7 @@ extension ClusterReconciler {
     /// Makes the record the owner of its members' homes, if an adoption was planned.
     func finishAdoption(_ cluster: inout EtcdCluster) async throws {
         guard cluster.metadata.annotations[EtcdCluster.adoptionKey] != nil else { return }
-        try await services.local.handOver(cluster)
+        try await services.local.executor.perform(.handOver, for: cluster)
         cluster.metadata.annotations[EtcdCluster.adoptionKey] = nil
     }
 }

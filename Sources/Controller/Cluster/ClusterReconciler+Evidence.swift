@@ -57,7 +57,7 @@ extension ClusterReconciler {
     }
 
     /// The members with which a new one is started; empty if none joins, or if they are unknown.
-    func peers(of cluster: EtcdCluster) async -> [MemberSpec.Peer] {
+    func peers(of cluster: EtcdCluster) async -> [MemberPeer] {
         guard cluster.plannedMembers.contains(where: { $0.isJoining && $0.mayRun }),
             let target = try? await services.access.target(for: cluster)
         else { return [] }
@@ -148,7 +148,7 @@ extension EtcdCluster {
     /// etcd rejects a new member that knows more or fewer members than there are, and others may have added or removed
     /// some. Their names do not matter to etcd, and a member that has never started has none, so they are named by their
     /// ID.
-    func peers(in list: [(id: UInt64?, peerURLs: [String])]) -> [MemberSpec.Peer] {
+    func peers(in list: [(id: UInt64?, peerURLs: [String])]) -> [MemberPeer] {
         let list = list.compactMap { entry in
             entry.id.map { (id: String($0, radix: 16), peerURLs: entry.peerURLs) }
         }
@@ -158,12 +158,12 @@ extension EtcdCluster {
             member.mayRun
                 && (member.isJoining || list.contains { $0.id == member.id || $0.peerURLs.contains(member.peerURL) })
         }
-        let others = list.compactMap { entry -> MemberSpec.Peer? in
+        let others = list.compactMap { entry -> MemberPeer? in
             guard let url = entry.peerURLs.first,
                 !plannedMembers.contains(where: { $0.id == entry.id || entry.peerURLs.contains($0.peerURL) })
             else { return nil }
-            return MemberSpec.Peer(name: entry.id, url: url)
+            return MemberPeer(name: entry.id, url: url)
         }
-        return present.map { MemberSpec.Peer(name: $0.name, url: $0.peerURL) } + others
+        return present.map { MemberPeer(name: $0.name, url: $0.peerURL) } + others
     }
 }

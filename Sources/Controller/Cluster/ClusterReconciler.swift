@@ -1,4 +1,5 @@
 public import ControllerRuntime
+import Members
 public import Model
 import Observers
 import Plans
@@ -100,7 +101,7 @@ public struct ClusterReconciler: Reconciler {
                 if let outcome = try await Succession(services: services).prepare(&cluster, at: builder.now) {
                     return outcome
                 }
-                let plan = try await services.local.plan(cluster)
+                let plan = try await services.local.planner.plan(cluster)
                 cluster.status.incarnation = plan.incarnation
                 cluster.status.members = plan.members
             } catch let problem as AccessProblem {
@@ -128,8 +129,8 @@ public struct ClusterReconciler: Reconciler {
         do {
             try await finishAdoption(&cluster)
             if cluster.spec.paused {
-                try await services.local.leaveAlone(cluster)
-            } else if let plan = try await services.local.replan(cluster) {
+                try await services.local.executor.perform(.leaveAlone, for: cluster)
+            } else if let plan = try await services.local.planner.replan(cluster) {
                 let old = plan.taken.map { String($0) }.joined(separator: ", ")
                 cluster.status.members = plan.members
                 services.events.warning(
@@ -137,7 +138,7 @@ public struct ClusterReconciler: Reconciler {
                     "another process listens on \(old); the cluster has not formed yet, so its members get other ports")
                 return .again(after: .zero, because: "the plan is stored before members start")
             } else {
-                try await services.local.run(cluster, joining: peers(of: cluster))
+                try await services.local.executor.perform(.run(joining: peers(of: cluster)), for: cluster)
             }
         } catch let problem as AccessProblem {
             builder.obstacle = .init(reason: problem.reason, message: problem.description)
@@ -146,7 +147,7 @@ public struct ClusterReconciler: Reconciler {
     }
 
     private func observeProcesses(_ cluster: EtcdCluster, _ builder: inout ClusterStatusBuilder) async throws {
-        builder.processes = try await services.local.processes(of: cluster)
+        builder.processes = try await services.local.processes.views(of: cluster)
         let failed = builder.processes.sorted { $0.key < $1.key }.filter { $0.value.phase == .failed }
         // If one member fails while others serve, the cluster is degraded. Before the cluster has formed, the failure
         // is an obstacle.
@@ -214,10 +215,10 @@ public struct ClusterReconciler: Reconciler {
         // Without its members the recording would fail.
         await ChangeLogKeeper(services: services).end(cluster)
         do {
-            try await services.local.stop(cluster)
-            try await services.local.removeStaging(of: cluster)
-            try await services.local.disposeOfData(of: cluster)
-            await services.local.use([:], for: cluster)
+            try await services.local.executor.perform(.stop(), for: cluster)
+            try await services.local.executor.perform(.removeStaging, for: cluster)
+            try await services.local.executor.perform(.disposeOfData, for: cluster)
+            services.local.processes.use([:], for: cluster)
         } catch  where !(error is CancellationError) {
             // The status of a record that cannot be deleted yet must show the reason.
             let message = "EtcdCluster \(cluster.displayName) cannot be deleted: \(error)"

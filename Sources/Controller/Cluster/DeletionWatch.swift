@@ -1,4 +1,5 @@
 import ControllerRuntime
+import Members
 import Model
 import Observers
 import Store
@@ -32,7 +33,7 @@ struct DeletionWatch: Component {
     private func forget(_ record: Record) async {
         if let uid = record.document[path: "metadata", "uid"]?.string {
             // Ports that cannot be released now stay reserved until the next start.
-            try? await services.local.forgetPlan(ofClusterWith: uid)
+            try? await services.local.planner.forgetPlan(ofClusterWith: uid)
             await services.logs.forget(recordWith: uid)
             services.drillTurns.release(uid)
         }

@@ -1,4 +1,5 @@
 public import ControllerRuntime
+import Members
 import Model
 import Nodes
 import Observers
@@ -44,7 +45,7 @@ public struct MemberWatch: Component {
         let cluster = try? await services.store.get(EtcdCluster.self, named: parts[1], in: parts[0])
         // The end of a process that the controller removes or restarts is no failure.
         let isIntended = cluster?.status.action?.member == change.identity.member && !change.state.isRunning
-        if !(isIntended && change.state.hasLeftCluster) { await services.local.noteExit(change) }
+        if !(isIntended && change.state.hasLeftCluster) { services.local.processes.noteExit(change) }
         services.observations.invalidate(change.identity.cluster)
         // A process also ends when its member is removed from the cluster; it must not count as down then.
         services.members.refresh(change.identity.cluster)

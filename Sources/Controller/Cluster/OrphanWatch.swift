@@ -1,4 +1,5 @@
 import ControllerRuntime
+import Members
 import Model
 import Nodes
 import Plans
@@ -130,7 +131,7 @@ struct OrphanWatch: Component {
     /// quarantined before its record is deleted, so the result is checked again.
     private func find() async throws -> [OrphanBoard.Search] {
         var searches: [OrphanBoard.Search] = []
-        for host in services.local.machines {
+        for host in services.local.hosts.all {
             searches.append(OrphanBoard.Search(machine: host.name, homes: await homes(on: host.name)))
         }
         guard searches.contains(where: { !($0.homes ?? []).isEmpty }) else { return searches }
@@ -152,7 +153,7 @@ struct OrphanWatch: Component {
     /// The homes on a machine; nil if it does not answer, or cannot read them.
     private func homes(on machine: String) async -> [MemberHome]? {
         do {
-            return try await services.local.homes(on: machine)
+            return try await services.local.hosts.homes(on: machine)
         } catch {
             logger.warning(
                 "The search for members without a record failed",

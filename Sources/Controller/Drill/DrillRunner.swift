@@ -1,5 +1,6 @@
 import Archive
 import ControllerRuntime
+import Members
 import Model
 import Nodes
 import Plans
@@ -86,7 +87,7 @@ struct DrillRunner {
         let stamp = now.description.filter { $0.isNumber }
         run.cluster = "\(cluster.metadata.name.prefix(220))-drill-\(stamp)"
         run.backup = newest.metadata.name
-        let installed = await services.local.installedVersions()
+        let installed = await services.local.hosts.installedVersions()
         guard
             let version = DrillVersion.choose(
                 cluster: cluster.spec.version, backup: newest.status.etcdVersion, installed: installed)

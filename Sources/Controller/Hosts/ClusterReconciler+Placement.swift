@@ -1,3 +1,4 @@
+import Members
 import Model
 import Plans
 
@@ -6,7 +7,7 @@ extension ClusterReconciler {
     func notePlacement(_ cluster: inout EtcdCluster, at now: Timestamp) {
         guard cluster.spec.provider == .local, !cluster.status.clusterID.isEmpty else { return }
         let limit = (cluster.spec.placement ?? ClusterPlacement()).replaceAfter
-        let placement = services.local.placement(for: cluster, at: now)
+        let placement = services.local.hosts.placement(for: cluster, at: now)
         guard let verdict = placement.verdict(on: cluster.plannedMembers, replaceAfter: limit) else {
             return cluster.status.conditions.removeAll { $0.type == .placed }
         }

@@ -1,3 +1,4 @@
+import Members
 public import Model
 import Nodes
 import Plans
@@ -5,7 +6,9 @@ import Store
 
 extension ControllerServices {
     /// Reserves the ports that a cluster's record names, so that no other cluster gets them.
-    public func reserve(_ cluster: EtcdCluster) async throws { try await local.reserve(cluster) }
+    public func reserve(_ cluster: EtcdCluster) async throws {
+        try await local.executor.perform(.reserve, for: cluster)
+    }
 
     /// Connects with all machines that have a record; a failure is shown by the loop of the leading controller.
     public func connectHosts() async {

@@ -1,5 +1,6 @@
 import ControllerRuntime
 import Etcd
+import Members
 import Model
 import Nodes
 import Plans
@@ -43,7 +44,7 @@ struct FormerMembers {
     }
 
     private func retire(_ owners: Set<MemberIdentity>, of cluster: EtcdCluster) async throws {
-        let membership = try await ClusterActuator(services: services, cluster: cluster).membership()
+        let membership = try await services.membership.membership(of: cluster)
         let present = Set(membership.members.map(\.id))
         for found in try await host.examine(cluster.displayName) {
             guard let owner = found.home.owner, owners.contains(owner), let identity = found.identity else { continue }
@@ -51,13 +52,11 @@ struct FormerMembers {
             guard isOwn ? !present.contains(identity.member) : owner.incarnation != cluster.status.incarnation else {
                 continue
             }
-            try await host.stop(owner, grace: LocalProvider.stopGrace)
-            let reason = "\(owner.member) was replaced while machine \(host.name) was away"
-            let entry = try await host.quarantine(owner, reason: reason, copy: nil, record: nil)
-            try? await host.retirePorts(found.addresses?.ports ?? [])
-            services.events.normal(
-                cluster, "MemberRetired",
-                "\(reason)" + (entry.map { "; its data is in quarantine there: \($0.path)" } ?? ""))
+            let member = FormerMember(
+                name: owner.member, incarnation: owner.incarnation, host: host.name, ports: found.addresses?.ports ?? []
+            )
+            let message = try await services.local.executor.outcome(of: .retireFormer(member), for: cluster)
+            services.events.normal(cluster, "MemberRetired", message)
         }
     }
 }

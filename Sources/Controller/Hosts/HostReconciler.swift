@@ -1,4 +1,5 @@
 public import ControllerRuntime
+import Members
 public import Model
 import Nodes
 import Plans
@@ -48,7 +49,7 @@ public struct HostReconciler: Reconciler {
         }
         record.status.observedGeneration = record.metadata.generation
         report(record, since: before)
-        if hosts.hosts.count > 1, isNews(record, since: before) { try await wakeClusters() }
+        if hosts.all.count > 1, isNews(record, since: before) { try await wakeClusters() }
         if hosts.beginSearch(on: record.metadata.name, every: Self.searchInterval),
             let host = hosts[record.metadata.name]
         {

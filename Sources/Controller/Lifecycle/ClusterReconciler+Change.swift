@@ -1,5 +1,6 @@
 import ControllerRuntime
 import Etcd
+import Members
 import Model
 import Observers
 import Plans
@@ -10,7 +11,7 @@ import Store
 /// A change is decided from an observation, stored, and made by a job in a later pass. A change that was stored but not
 /// made is decided again, so a restarted controller repeats nothing.
 extension ClusterReconciler {
-    private static let job = "change"
+    private static let job: String = ClusterActuator.name
     static let changeInterval = Duration.seconds(1)
 
     /// Gives members of earlier versions of Lodestone the settings with which they run.
@@ -53,7 +54,7 @@ extension ClusterReconciler {
         if let wait = await followAction(&cluster, at: builder.now) { return wait }
         let situation = try await situation(of: cluster, builder)
         cluster.status.maintenance?.sizeAtAlarm = situation.sizeAtAlarm
-        if situation.needsProposal { await ClusterActuator(services: services, cluster: cluster).proposeNothing() }
+        if situation.needsProposal { await services.membership.proposeNothing(in: cluster) }
         return try await carryOut(ClusterPlan(situation: situation).next(), &cluster, at: builder.now)
     }
 
@@ -79,7 +80,7 @@ extension ClusterReconciler {
         situation.installed = await InstalledEtcd(services).versions(for: cluster)
         situation.upgrade = try await upgradeEvidence(of: cluster)
         situation.oldClients = services.oldClients.verdict(on: cluster, at: builder.now)
-        situation.placement = services.local.placement(for: cluster, at: builder.now)
+        situation.placement = services.local.hosts.placement(for: cluster, at: builder.now)
         situation.metadata = cluster.metadata
         return situation
     }
@@ -151,7 +152,7 @@ extension ClusterReconciler {
         case .promote: cluster.status.members[index].joiningFor = nil
         case .retire where action.cause == .size || action.cause == .placement:
             cluster.status.members.remove(at: index)
-            try? await services.local.retirePorts(of: member)  // They stay reserved until the next start.
+            try? await services.local.executor.perform(.retirePorts(member), for: cluster)
         // A replacement has the name and the addresses of the member, so clients keep their endpoints.
         case .retire:
             cluster.status.members[index] = member.joining(for: .repair)
@@ -190,7 +191,7 @@ extension ClusterReconciler {
             note("Error", message, &cluster, at: now)
             return nil
         case .extend(let reason):
-            var member = try await services.local.planMember(
+            var member = try await services.local.planner.planMember(
                 of: cluster, for: .size, among: try await services.store.readable(EtcdCluster.self).objects)
             member.settings = cluster.settingsOfNewMember(member.settings)
             cluster.status.members.append(member)
@@ -233,8 +234,7 @@ extension ClusterReconciler {
             progress(&cluster, stored.cause.rawValue, "\(stored.reason); \(stored.message)", at: now)
             return min(retry - now, Self.changeInterval * 5)
         }
-        let actuator = ClusterActuator(services: services, cluster: cluster)
-        await services.changes.start(Self.job, for: cluster) { _ in try await actuator.perform(stored) }
+        await services.changes.start(services.actuator(for: cluster, stored), for: cluster)
         return Self.changeInterval
     }
 

@@ -1,4 +1,5 @@
 import ControllerRuntime
+import Members
 import Model
 import Plans
 import Store
@@ -12,13 +13,13 @@ extension ClusterReconciler {
     func rest(_ cluster: inout EtcdCluster, at now: Timestamp) async throws -> Outcome? {
         switch HibernationPlan(cluster: cluster).early {
         case .rest:
-            try await services.local.reserve(cluster)
+            try await services.local.executor.perform(.reserve, for: cluster)
             await ChangeLogKeeper(services: services).end(cluster)
             let isNews = cluster.status.phase != .hibernated
             cluster.status.showHibernation(at: now, generation: cluster.metadata.generation)
             // The inspections are suspended first, so that they do not report the missing members.
             _ = try await ownInspections(of: cluster)
-            try await services.local.stop(cluster)
+            try await services.local.executor.perform(.stop(), for: cluster)
             if isNews {
                 services.events.normal(
                     cluster, "Hibernated", cluster.status.conditions[.ready]?.message ?? "the members are stopped")

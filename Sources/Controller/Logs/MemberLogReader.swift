@@ -1,3 +1,4 @@
+import Members
 public import Model
 import Nodes
 import Plans
@@ -91,7 +92,7 @@ public final class MemberLogReader: Sendable {
 
     private func read(_ feed: inout Feed, of cluster: EtcdCluster) async throws -> [LogLines.Line] {
         let limit = feed.end == nil ? Self.limit : 1 << 20
-        var part = try await services.local.log(of: feed.member, in: cluster, from: feed.end, limit: limit)
+        var part = try await services.local.hosts.log(of: feed.member, in: cluster, from: feed.end, limit: limit)
         // The first line of a part from the middle of a log is not whole.
         if feed.end == nil, part.bytes.count == limit, let end = part.bytes.firstIndex(of: UInt8(ascii: "\n")) {
             part.bytes.removeSubrange(...end)

@@ -1,6 +1,7 @@
 import Etcd
 import Model
 import Observers
+import Plans
 import Store
 import Transport
 
@@ -26,7 +27,7 @@ struct MigrationEnd: Sendable {
     /// A replayed revision contains conditions in addition to the changes, and the members accept larger requests while
     /// the migration fills them.
     func largeRequestEndpoints(
-        _ engine: HTTPEngine, byteCount: Int = LocalProvider.fencedRequestSize
+        _ engine: HTTPEngine, byteCount: Int = MemberLaunch.fencedRequestSize
     ) -> EtcdEndpoints {
         let clients = members.map { member in
             EtcdClient(

@@ -1,5 +1,6 @@
 import ControllerRuntime
 import Etcd
+import Members
 import Model
 import Nodes
 import Observers
@@ -213,11 +214,11 @@ struct MigrationPreflight {
 
     /// Requires that a machine has the version, so that members can run there.
     private func requireInstalled(_ version: String) async throws {
-        let machines = services.local.machines
+        let machines = services.local.hosts.all
         var missing: AccessProblem?
         for machine in machines {
             do {
-                _ = try await services.local.version(version, on: machine)
+                _ = try await services.local.hosts.version(version, on: machine)
                 return
             } catch let problem as AccessProblem {
                 missing = missing ?? problem
@@ -257,7 +258,7 @@ struct MigrationPreflight {
     func requireRoom(_ size: Int64, in destination: EtcdCluster) async throws {
         var cluster = destination
         if cluster.plannedMembers.isEmpty {
-            var placement = services.local.placement(for: cluster)
+            var placement = services.local.hosts.placement(for: cluster)
             placement.dataSize = size
             var machines: [Machine] = []
             do throws(ChangeRefusal) {
@@ -273,12 +274,12 @@ struct MigrationPreflight {
             }
         }
         do {
-            try await services.local.requireRoom(for: cluster, backupSize: Int(size), isReplayed: false)
+            try await services.local.staging.requireRoom(for: cluster, backupSize: Int(size), isReplayed: false)
             // The source's changes are recorded on this machine, also if no member runs here.
-            cluster.status.members.removeAll { $0.machine != services.local.home.name }
-            try await services.local.requireRoom(for: cluster, backupSize: Int(size), isReplayed: true)
+            cluster.status.members.removeAll { $0.machine != services.local.hosts.own.name }
+            try await services.local.staging.requireRoom(for: cluster, backupSize: Int(size), isReplayed: true)
             guard cluster.plannedMembers.isEmpty, migration.spec.method == .exact else { return }
-            let space = try await services.local.home.space()
+            let space = try await services.local.hosts.own.space()
             guard space.available >= Int(size) else {
                 throw NodeError.insufficientSpace(
                     directory: space.directory, available: space.available, needed: Int(size))

@@ -1,4 +1,5 @@
 public import ControllerRuntime
+import Members
 import Model
 import Nodes
 import Plans

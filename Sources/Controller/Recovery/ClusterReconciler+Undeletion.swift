@@ -1,4 +1,5 @@
 import ControllerRuntime
+import Members
 import Model
 import Observers
 import Plans
@@ -15,7 +16,7 @@ extension ClusterReconciler {
         guard let uid = cluster.metadata.annotations[EtcdCluster.undeletionKey] else { return false }
         let own = cluster.metadata.uid
         let others = try await services.store.list(EtcdCluster.self).filter { $0.metadata.uid != own }
-        let former = try await services.local.deletedCluster(uid, besides: others)
+        let former = try await services.local.remains.deletedCluster(uid, besides: others)
         cluster.takeOver(former)
         cluster.status.phase = .creating
         let count = cluster.status.members.count
@@ -29,7 +30,7 @@ extension ClusterReconciler {
     /// Gives the members their data back, if an undeletion was planned.
     func finishUndeletion(_ cluster: inout EtcdCluster) async throws {
         guard let uid = cluster.metadata.annotations[EtcdCluster.undeletionKey] else { return }
-        try await services.local.takeBack(cluster, from: uid)
+        try await services.local.executor.perform(.takeBack(from: uid), for: cluster)
         cluster.metadata.annotations[EtcdCluster.undeletionKey] = nil
     }
 }

@@ -1,4 +1,5 @@
 import ControllerRuntime
+import Members
 import Model
 import Nodes
 import Observers
@@ -143,17 +144,17 @@ struct ClusterRecovery {
             end(.failed, "\(error)", &cluster, at: now)
             return .again(after: .zero, because: "the refusal is stored")
         }
-        try await services.local.stopReachable(cluster)
+        try await services.local.executor.perform(.stopReachable, for: cluster)
         // Data in quarantine is spared from the first attempt on.
         cluster.status.recovery?.startTime = recovery.startTime ?? now.wholeSeconds
-        cluster.beginAgain(as: LocalProvider.newIncarnation(of: cluster.metadata))
-        try await services.local.replaceSilentMachines(of: &cluster)
+        cluster.beginAgain(as: MemberPlanner.newIncarnation(of: cluster.metadata))
+        try await services.local.planner.replaceSilentHosts(of: &cluster)
         if let choice = cluster.recoveredChoice, !choice.isBackup {
             var restore = ClusterRestoreStatus()
             restore.phase = .fetching
             restore.startTime = now.wholeSeconds
             restore.backup = choice.name
-            restore.fence = try await services.local.planFence(of: cluster)
+            restore.fence = try await services.local.planner.planFence(of: cluster)
             cluster.status.restore = restore
         }
         return .again(after: .zero, because: "the new incarnation is stored before the former data is moved")
@@ -164,7 +165,7 @@ struct ClusterRecovery {
         _ recovery: ClusterRecoveryStatus, _ cluster: inout EtcdCluster, at now: Timestamp
     ) async throws -> Outcome? {
         if [.pending, .fetching].contains(cluster.status.restore?.phase) {
-            try await services.local.quarantineFormerData(of: cluster)
+            try await services.local.executor.perform(.quarantineFormerData, for: cluster)
         }
         try await CertificateKeeper(services: services).advance(&cluster, at: now)
         var restored = cluster
@@ -180,7 +181,8 @@ struct ClusterRecovery {
             cluster.status.recovery?.completionTime = now.wholeSeconds
             end(.succeeded, message, &cluster, at: now)
         case .failed:
-            try await services.local.quarantineData(cluster, reason: "the recovery failed: \(message)", .partial)
+            try await services.local.executor.perform(
+                .quarantineData(reason: "the recovery failed: \(message)", isComplete: false), for: cluster)
             cluster.status.clusterID = ""
             cluster.status.recovery?.phase = .failed
             cluster.status.recovery?.completionTime = now.wholeSeconds

@@ -1,3 +1,4 @@
+import Members
 public import Model
 
 /// The deleted clusters whose data is still in quarantine.
@@ -13,7 +14,8 @@ public struct DeletedClusters: Sendable {
 
     /// The deleted clusters of a namespace, or of all, the newest first.
     public func all(in namespace: String?) async -> [DeletedCluster] {
-        await services.local.deletedClusters().filter { namespace == nil || $0.namespace == namespace }.map { cluster in
+        await services.local.remains.deletedClusters().filter { namespace == nil || $0.namespace == namespace }.map {
+            cluster in
             var cluster = cluster
             cluster.expirationTime = cluster.deletionTime.map { $0 + age }
             return cluster

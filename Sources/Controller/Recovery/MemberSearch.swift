@@ -1,4 +1,5 @@
 import ControllerRuntime
+import Members
 import Model
 import Nodes
 import Observers
@@ -34,13 +35,13 @@ struct MemberSearch {
     /// - Returns: Whether the members of the record have changed.
     func takeOver(_ cluster: inout EtcdCluster, listed: Set<UInt64>?) async -> Bool {
         // After an error the next pass searches again, and a recovery reports it.
-        guard let found = try? await services.local.foundMembers(of: cluster) else { return false }
+        guard let found = try? await services.local.hosts.foundMembers(of: cluster) else { return false }
         let unrecorded = UnrecordedMembers(of: cluster, among: found)
         let missing = unrecorded.missing(listed: listed)
         var plain = cluster
         plain.spec.restore = nil
         guard !missing.isEmpty,
-            let adoption = try? await services.local.adoption(cluster.status.incarnation, for: plain)
+            let adoption = try? await services.local.planner.adoption(cluster.status.incarnation, for: plain)
         else { return false }
         let members = unrecorded.members(taking: adoption.members, listed: listed)
         guard members != cluster.status.members else { return false }

@@ -1,3 +1,4 @@
+import Members
 import Model
 import Nodes
 import Observers
@@ -60,14 +61,14 @@ struct QuorumCheck: Sendable {
                     + "without data are replaced while it does")
         }
         let answering = Set(health.members.filter { $0.status.answer != nil }.map(\.name))
-        var remains = try await services.local.remains(of: cluster)
+        var remains = try await services.local.remains.remains(of: cluster)
         for index in remains.indices where damaged.subtracting(answering).contains(remains[index].name) {
             remains[index].trouble = .dataDamaged
         }
         if !(cluster.status.recovery?.isBegun ?? false) {
-            try UnrecordedMembers(of: cluster, among: try await services.local.foundMembers(of: cluster))
+            try UnrecordedMembers(of: cluster, among: try await services.local.hosts.foundMembers(of: cluster))
                 .requireNoneServes()
-            try MemberRemains.requireNoSuccessor(of: remains, on: await services.local.silentMachines)
+            try MemberRemains.requireNoSuccessor(of: remains, on: services.local.hosts.silentHosts)
         }
         return (remains, answering)
     }

@@ -1,4 +1,5 @@
 import Archive
+import Members
 import Model
 import Nodes
 import Observers
@@ -18,7 +19,7 @@ struct RecoveryWork: Sendable {
         try await QuorumCheck(services: services, cluster: cluster).requireLostQuorum { member in
             // Data that cannot be examined now is not known to be damaged.
             let finding = try? await examine(member)
-            try await services.local.removeStaging(of: cluster)
+            try await services.local.executor.perform(.removeStaging, for: cluster)
             guard case .survivor(let survivor) = finding else { return finding != nil }
             return survivor.data.isLogDamaged
         }
@@ -29,14 +30,14 @@ struct RecoveryWork: Sendable {
         _ = try await requireLostQuorum()
         guard let choice, !choice.isBackup else { return }  // The restore checks the size of a backup.
         let size = cluster.plannedMembers.first { $0.name == choice.name }?.dbSize
-        try await services.local.requireRoom(for: cluster, backupSize: Int(size?.bytes ?? 0), isReplayed: true)
+        try await services.local.staging.requireRoom(for: cluster, backupSize: Int(size?.bytes ?? 0), isReplayed: true)
     }
 
     /// Compares the data that is left; the members are stopped meanwhile.
     func survey() async throws -> RestoreResult {
         let remains = try await requireLostQuorum()
-        try await services.local.stopReachable(cluster)
-        try await services.local.removeStaging(of: cluster)
+        try await services.local.executor.perform(.stopReachable, for: cluster)
+        try await services.local.executor.perform(.removeStaging, for: cluster)
         var evidence = RecoveryEvidence()
         try await withThrowingTaskGroup(of: Finding.self) { group in
             for member in remains { group.addTask { try await examine(member) } }
@@ -48,11 +49,11 @@ struct RecoveryWork: Sendable {
             }
         }
         evidence.voters = remains.count
-        evidence.silentMachines = await services.local.silentMachines
+        evidence.silentMachines = services.local.hosts.silentHosts
         evidence.see(cluster)
         evidence.backup = try await newestBackup()
         if !(cluster.status.recovery?.isBegun ?? false) {
-            let found = try await services.local.foundMembers(of: cluster)
+            let found = try await services.local.hosts.foundMembers(of: cluster)
             evidence.unrecorded = UnrecordedMembers(of: cluster, among: found).all.map { member in
                 RecoveryEvidence.Loss(
                     name: "\(member.host)/\(member.name)",
@@ -61,11 +62,11 @@ struct RecoveryWork: Sendable {
         }
         if let best = evidence.fullest, let member = cluster.plannedMembers.first(where: { $0.name == best.name }) {
             let revisions = evidence.comparedRevisions.sorted()
-            let counts = try await services.local.changedKeys(
+            let counts = try await services.local.remains.changedKeys(
                 of: member, in: cluster, after: revisions, through: best.data.revision)
             evidence.changedKeys = Dictionary(uniqueKeysWithValues: zip(revisions, counts))
         }
-        try await services.local.removeStaging(of: cluster)
+        try await services.local.executor.perform(.removeStaging, for: cluster)
         let damaged = remains.filter { $0.isInPlace && !$0.canReturn }.map(\.name)
         return RestoreResult(choices: evidence.choices, damagedMembers: damaged)
     }
@@ -78,8 +79,8 @@ struct RecoveryWork: Sendable {
             throw RestoreFailure("MemberMissing", "the record has no member \(choice.name)", .over)
         }
         report(0, "applying the write-ahead log to a copy of the data of \(choice.name), and making a snapshot")
-        try await services.local.removeStaging(of: cluster)
-        let (snapshot, bumped, version) = try await services.local.extract(
+        try await services.local.executor.perform(.removeStaging, for: cluster)
+        let (snapshot, bumped, version) = try await services.local.remains.extract(
             member, of: cluster, bumpedBy: cluster.spec.restore?.revisionBump ?? 0)
         let content = snapshot.content
         guard content.revision == choice.revision, content.hashKV == choice.hashKV else {
@@ -105,7 +106,7 @@ struct RecoveryWork: Sendable {
             return loss(remains.silentMachine.map { "its machine \($0) does not answer" } ?? "its data is missing")
         }
         do {
-            let data = try await services.local.survey(member, of: cluster)
+            let data = try await services.local.remains.survey(member, of: cluster)
             return .survivor(
                 RecoveryEvidence.Survivor(
                     name: remains.name, data: data, time: remains.lastWrite, quarantineTime: remains.quarantineTime))
@@ -130,7 +131,7 @@ struct RecoveryWork: Sendable {
     private func newestBackup() async throws -> RecoveryEvidence.StoredBackup? {
         let labels = [ControllerServices.clusterLabel: cluster.metadata.name]
         let backups = try await services.store.list(EtcdBackup.self, in: cluster.metadata.namespace, labels: labels)
-        let served = try await services.local.servedIncarnations(of: cluster)
+        let served = try await services.local.remains.servedIncarnations(of: cluster)
         // The history that was accepted last may have no backup yet.
         let isCurrent = served.first == cluster.status.incarnation && cluster.history != nil
         let incarnations =

@@ -1,4 +1,5 @@
 import ControllerRuntime
+import Members
 import Model
 import Nodes
 import Plans
@@ -12,14 +13,14 @@ extension ClusterRestorer {
     /// - Returns: When the next step is due; nil if this controller reaches the members.
     /// - Throws: `AccessProblem` if no machine fits or no ports are free.
     func beginAgain(_ cluster: inout EtcdCluster) async throws -> Outcome? {
-        let own = services.local.home.name
+        let own = services.local.hosts.own.name
         let machines = cluster.plannedMembers.map(\.machine)
         guard cluster.spec.restore?.migrationRef == nil, cluster.status.restore?.phase != .failed,
             let former = machines.first(where: { HostName.isController($0) && $0 != own })
         else { return nil }
         cluster.status.clusterID = ""
-        cluster.status.incarnation = LocalProvider.newIncarnation(of: cluster.metadata)
-        cluster.status.members = try await services.local.planMembers(of: cluster)
+        cluster.status.incarnation = MemberPlanner.newIncarnation(of: cluster.metadata)
+        cluster.status.members = try await services.local.planner.planMembers(of: cluster)
         var restore = ClusterRestoreStatus()
         restore.startTime = cluster.status.restore?.startTime
         cluster.status.restore = restore

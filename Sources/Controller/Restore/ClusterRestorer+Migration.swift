@@ -1,4 +1,5 @@
 import ControllerRuntime
+import Members
 import Model
 import Nodes
 import Plans
@@ -13,8 +14,8 @@ extension ClusterRestorer {
         let migration = try await migration(named: name, of: cluster)
         if restore.replacesData {
             let why = cluster.isRaised(restore) ? "its revision is raised" : migration?.status.reseedReason ?? ""
-            try await services.local.quarantineData(
-                cluster, reason: "refilled by EtcdMigration \(name): \(why)", .complete)
+            try await services.local.executor.perform(
+                .quarantineData(reason: "refilled by EtcdMigration \(name): \(why)", isComplete: true), for: cluster)
             restore.replacesData = false
             return .again(after: .zero, because: "the data of the former copy is quarantined")
         }
@@ -24,7 +25,7 @@ extension ClusterRestorer {
         }
         var order = MigrationOrder.next(restore, migration)
         // Members that are stopped now could not start at private addresses until all machines answer.
-        if order == .close, try await services.local.processes(of: cluster).values.contains(where: \.isUnknown) {
+        if order == .close, try await services.local.processes.views(of: cluster).values.contains(where: \.isUnknown) {
             order = .stayOpen
         }
         switch order {
@@ -40,10 +41,11 @@ extension ClusterRestorer {
             guard await services.restores.forget(cluster) else {
                 return .again(after: .milliseconds(200), because: "the jobs of the former filling are stopping")
             }
-            try await services.local.quarantineData(
-                cluster, reason: "refilled by EtcdMigration \(name): \(why)",
-                [.following, .opening].contains(restore.phase) ? .complete : .partial)
-            try await services.local.release(fence: restore.fence, of: cluster)
+            try await services.local.executor.perform(
+                .quarantineData(
+                    reason: "refilled by EtcdMigration \(name): \(why)",
+                    isComplete: [.following, .opening].contains(restore.phase)), for: cluster)
+            try await services.local.executor.perform(.releaseFence(restore.fence), for: cluster)
             let former = restore.seeding
             restore = ClusterRestoreStatus()
             restore.seeding = former
@@ -62,16 +64,16 @@ extension ClusterRestorer {
                 return .again(after: .milliseconds(200), because: "the jobs of another filling are stopping")
             }
             if let members = StandbySettings.renewed(cluster),
-                try await !services.local.processes(of: cluster).values.contains(where: \.isUnknown)
+                try await !services.local.processes.views(of: cluster).values.contains(where: \.isUnknown)
             {
-                try await services.local.stop(cluster)
+                try await services.local.executor.perform(.stop(), for: cluster)
                 cluster.status.members = members
                 return .again(after: .zero, because: "the new settings are stored before the members start")
             }
-            try await services.local.runFenced(cluster, restore.fence)
+            try await services.local.executor.perform(.runFenced(restore.fence), for: cluster)
             restore.message = "following \(migration?.spec.sourceRef.name ?? "") at private addresses"
             show(restore, in: &cluster, "Following", restore.message, at: now)
-            let views = try await services.local.processes(of: cluster)
+            let views = try await services.local.processes.views(of: cluster)
             cluster.status.readyMembers = views.values.count { $0.pid != nil && !$0.isUnknown }
             return .again(after: .seconds(5), because: "members that exited are restarted")
         case .open:
@@ -80,15 +82,15 @@ extension ClusterRestorer {
             show(restore, in: &cluster, "Opening", restore.message, at: now)
             return .again(after: .zero, because: "the phase is stored before its work starts")
         case .close:
-            try await services.local.stop(cluster)
-            restore.fence = try await services.local.planFence(of: cluster)
+            try await services.local.executor.perform(.stop(), for: cluster)
+            restore.fence = try await services.local.planner.planFence(of: cluster)
             restore.isOpen = false
             restore.phase = .starting
             restore.message = "restarting the members at private addresses"
             show(restore, in: &cluster, "Starting", restore.message, at: now)
             return .again(after: .zero, because: "the phase is stored before its work starts")
         case .stayOpen:
-            try await services.local.run(cluster)
+            try await services.local.executor.perform(.run(), for: cluster)
             restore.message = "waiting for the cut-over"
             show(restore, in: &cluster, "Opening", restore.message, at: now)
             return .again(after: .seconds(5), because: "members that exited are restarted")
@@ -112,8 +114,10 @@ extension ClusterRestorer {
     ///
     /// A member without its replication would let leases expire.
     private func rest(_ cluster: EtcdCluster) async throws {
-        let views = try await services.local.processes(of: cluster)
-        if views.values.contains(where: { $0.pid != nil }) { try await services.local.stop(cluster) }
+        let views = try await services.local.processes.views(of: cluster)
+        if views.values.contains(where: { $0.pid != nil }) {
+            try await services.local.executor.perform(.stop(), for: cluster)
+        }
     }
 
     /// Fetches the snapshot of the next filling, and only then gives up the present copy.
@@ -140,7 +144,7 @@ extension ClusterRestorer {
         case .finished:
             switch await services.restores.takeResult(of: job, for: cluster) {
             case .success(let result):
-                next.fence = next.fence.isEmpty ? try await services.local.planFence(of: cluster) : next.fence
+                next.fence = next.fence.isEmpty ? try await services.local.planner.planFence(of: cluster) : next.fence
                 next.replacesData = true
                 cluster.status.clusterID = ""
                 restore = next
@@ -164,7 +168,7 @@ extension ClusterRestorer {
         }
         restore.startTime = now.wholeSeconds
         restore.seeding = seeding
-        restore.fence = restore.fence.isEmpty ? try await services.local.planFence(of: cluster) : restore.fence
+        restore.fence = restore.fence.isEmpty ? try await services.local.planner.planFence(of: cluster) : restore.fence
         restore.phase = .fetching
         restore.message = "taking a snapshot of the source"
         services.events.normal(cluster, "RestoreBegun", restore.message)

@@ -1,5 +1,6 @@
 import Archive
 import ControllerRuntime
+import Members
 import Model
 import Nodes
 import Plans
@@ -11,7 +12,7 @@ extension ClusterRestorer {
         _ restore: inout ClusterRestoreStatus, _ cluster: inout EtcdCluster, at now: Timestamp
     ) async throws -> Outcome? {
         guard restore.phase == .pending, let snapshot = cluster.spec.restore?.snapshot else { return nil }
-        let received = try await services.local.receivedBytes(of: cluster)
+        let received = try await services.local.staging.receivedBytes(of: cluster)
         guard received < snapshot.size else { return nil }
         restore.message =
             "received \(ByteCount(received).rounded) of \(ByteCount(snapshot.size).rounded) of \(snapshot.title); if "
@@ -24,9 +25,9 @@ extension ClusterRestorer {
     func choose(
         _ snapshot: SentSnapshotSpec, _ restore: inout ClusterRestoreStatus, _ cluster: EtcdCluster
     ) async throws {
-        try await services.local.requireRestoreTool(for: cluster)
+        try await services.local.staging.requireRestoreTool(for: cluster)
         restore.backup = snapshot.title
-        restore.fence = restore.fence.isEmpty ? try await services.local.planFence(of: cluster) : restore.fence
+        restore.fence = restore.fence.isEmpty ? try await services.local.planner.planFence(of: cluster) : restore.fence
         restore.phase = .fetching
         restore.failures = 0
         restore.message = "verifying \(snapshot.title)"
@@ -38,8 +39,8 @@ extension RestoreWork {
     /// Verifies the file that the client sent, and reads its figures.
     func takeSnapshot(_ snapshot: SentSnapshotSpec, _ report: @escaping Report) async throws -> RestoreResult {
         report(0, "verifying \(snapshot.title)")
-        let version = try await services.local.version(for: cluster)
-        let staged = try await services.local.stage(
+        let version = try await services.local.hosts.version(for: cluster)
+        let staged = try await services.local.staging.stage(
             .sent(
                 SnapshotSource.SentFile(
                     name: snapshot.title, sha256: snapshot.sha256, etcdVersion: version,

@@ -1,5 +1,6 @@
 import Archive
 import ControllerRuntime
+import Members
 import Model
 import Plans
 import Store
@@ -30,7 +31,7 @@ struct ClusterRestorer {
         }
         if let outcome = try await beginAgain(&cluster) { return outcome }
         var restore = cluster.status.restore ?? ClusterRestoreStatus()
-        try await services.local.reserve(cluster)
+        try await services.local.executor.perform(.reserve, for: cluster)
         if let outcome = try await followMigration(&restore, &cluster, at: now) {
             cluster.status.restore = restore
             return outcome
@@ -93,12 +94,12 @@ struct ClusterRestorer {
             fail(restore, in: &cluster, failure, at: now)
             return .again(after: wait, because: "the restore failed and is retried")
         case .giveUp(let failure):
-            try await services.local.stop(cluster)
-            try await services.local.removeStaging(of: cluster)
+            try await services.local.executor.perform(.stop(), for: cluster)
+            try await services.local.executor.perform(.removeStaging, for: cluster)
             restore.phase = .failed
             restore.completionTime = now.wholeSeconds
             restore.message = failure.description
-            try await services.local.release(fence: restore.fence, of: cluster)
+            try await services.local.executor.perform(.releaseFence(restore.fence), for: cluster)
             restore.fence = [:]
             fail(restore, in: &cluster, failure, at: now)
             return .settled
@@ -125,7 +126,7 @@ struct ClusterRestorer {
             let log = try await services.archives.log(of: source, keys, with: services.access.secrets(of: cluster))
             try await source.requireLog(log, point, behind: manifest)
         }
-        try await services.local.requireRoom(
+        try await services.local.staging.requireRoom(
             for: cluster, backupSize: Int(manifest.file.size), isReplayed: cluster.spec.restore?.isRewritten ?? false)
         var owner = BackedUpCluster()
         owner.namespace = source.id.cluster.namespace
@@ -136,7 +137,7 @@ struct ClusterRestorer {
         restore.backup = source.id.name
         restore.encryption = source.encryption
         restore.take(RestoreResult(backup: DataFigures(manifest)), bumpedBy: nil)
-        restore.fence = restore.fence.isEmpty ? try await services.local.planFence(of: cluster) : restore.fence
+        restore.fence = restore.fence.isEmpty ? try await services.local.planner.planFence(of: cluster) : restore.fence
         restore.phase = .fetching
         restore.failures = 0
         restore.message = "fetching \(source.id.name) of \(owner.namespace ?? "")/\(owner.name)"
@@ -166,7 +167,7 @@ struct ClusterRestorer {
         }
         if let id = result?.clusterID { cluster.status.clusterID = String(id, radix: 16) }
         if phase == .opening {
-            try await services.local.release(fence: restore.fence, of: cluster)
+            try await services.local.executor.perform(.releaseFence(restore.fence), for: cluster)
             (restore.fence, restore.isOpen) = ([:], true)
         }
         if restore.phase == .starting, phase == .succeeded { restore.open(&cluster) }
@@ -181,15 +182,15 @@ struct ClusterRestorer {
             case .proving: "verifying the members' files"
             default: restore.message
             }
-        if phase == .restoring, let plan = try await services.local.replan(cluster) {
+        if phase == .restoring, let plan = try await services.local.planner.replan(cluster) {
             cluster.status.members = plan.members
         }
         guard phase == .succeeded else {
             show(restore, in: &cluster, phase.rawValue, restore.message, at: now)
             return .again(after: .zero, because: "the next phase is stored before its work starts")
         }
-        try await services.local.removeStaging(of: cluster)
-        try await services.local.release(fence: restore.fence, of: cluster)
+        try await services.local.executor.perform(.removeStaging, for: cluster)
+        try await services.local.executor.perform(.releaseFence(restore.fence), for: cluster)
         restore.fence = [:]
         restore.completionTime = now.wholeSeconds
         let what =

@@ -1,5 +1,6 @@
 import Archive
 import Etcd
+import Members
 import Model
 import Nodes
 import Plans
@@ -106,7 +107,7 @@ extension RestoreWork {
             point = .revision(own)
         }
         do {
-            return try await services.local.replay(
+            return try await services.local.staging.replay(
                 SnapshotChanges(
                     of: source.id.cluster, in: place, keys: keys, to: point, etcdVersion: manifest.etcdVersion,
                     revisionBump: wish.revisionBump ?? 0, knownThrough: await knownThrough(source)),

@@ -1,6 +1,7 @@
 import Archive
 import ControllerRuntime
 import Etcd
+import Members
 import Model
 import Nodes
 import Observers
@@ -23,7 +24,7 @@ extension RestoreWork {
                 .again)
         }
         let subject = "the snapshot of \(origin.description.memberName) of \(source.displayName)"
-        let staged = try await services.local.stage(
+        let staged = try await services.local.staging.stage(
             .member(
                 origin.client.endpoint, origin.credentials, etcdVersion: origin.description.etcdVersion,
                 subject: subject), for: cluster
@@ -33,7 +34,7 @@ extension RestoreWork {
                 received >= expected ? "verifying the snapshot" : "taking a snapshot of the source")
         }
         guard let result = staged.figures else { return RestoreResult() }
-        try await services.local.requireRoom(for: cluster, backupSize: Int(result.size), isReplayed: false)
+        try await services.local.staging.requireRoom(for: cluster, backupSize: Int(result.size), isReplayed: false)
         // Changes before the start of the recording must be in the snapshot; otherwise they would be missing in both.
         guard let after = migration.status.recordedAfter, result.content.revision >= after else {
             throw RestoreFailure(
@@ -64,20 +65,20 @@ extension RestoreWork {
     func open(_ report: @escaping Report) async throws -> RestoreResult {
         report(0, "restarting the members at their final addresses")
         let isFailover = try await isFailover()
-        let views = try await services.local.processes(of: cluster)
+        let views = try await services.local.processes.views(of: cluster)
         // Until all members serve again, the destination falls behind. What a killed member lacks is replayed.
         if views.values.contains(where: { $0.pid != nil }) {
             if isFailover, views.values.contains(where: \.isUnknown) {
-                try await services.local.stopReachable(cluster)
+                try await services.local.executor.perform(.stopReachable, for: cluster)
             } else {
-                try await services.local.stop(cluster, grace: .milliseconds(200))
+                try await services.local.executor.perform(.stop(grace: .milliseconds(200)), for: cluster)
             }
         }
         let target = try await services.access.target(for: cluster)
         let name = "\(cluster.displayName) (opening)"
         defer { services.members.forget(name) }
         let health = try await waitUntilServing(target, named: name, isFailover: isFailover, report) {
-            try await services.local.run(cluster)
+            try await services.local.executor.perform(.run(), for: cluster)
         }
         return RestoreResult(clusterID: health.members.compactMap { $0.status.answer?.answer.clusterID }.first)
     }

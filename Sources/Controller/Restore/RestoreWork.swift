@@ -1,6 +1,7 @@
 import Archive
 import ControllerRuntime
 import Etcd
+import Members
 import Model
 import Nodes
 import Observers
@@ -52,7 +53,7 @@ struct RestoreWork: Sendable {
             restore.encryption, in: cluster.metadata.namespace)
         let place = try await services.archives.place(storage, with: services.access.secrets(of: cluster))
         let share = cluster.spec.restore?.isRewritten ?? false ? 0.4 : 0.7
-        let staged = try await services.local.stage(.backup(id, in: place, keys: keys), for: cluster) {
+        let staged = try await services.local.staging.stage(.backup(id, in: place, keys: keys), for: cluster) {
             received, expected in
             let isWhole = received >= expected
             report(
@@ -73,7 +74,7 @@ struct RestoreWork: Sendable {
             return RestoreResult(backup: DataFigures(manifest), replayed: DataFigures(replayed))
         }
         report(0.9, "raising the revision by \(bump)")
-        replayed = try await services.local.replay(
+        replayed = try await services.local.staging.replay(
             SnapshotChanges(
                 of: id.cluster, in: place, keys: keys, to: .revision(revision), etcdVersion: manifest.etcdVersion,
                 revisionBump: bump), for: cluster
@@ -85,7 +86,7 @@ struct RestoreWork: Sendable {
     private func makeDirectories(_ report: @escaping Report) async throws -> RestoreResult {
         report(0, "creating the data directories")
         let count = cluster.plannedMembers.count
-        try await services.local.createData(of: cluster, matching: restore.figures) { made in
+        try await services.local.staging.createData(of: cluster, matching: restore.figures) { made in
             report(Double(made) / Double(count), "\(made) of \(count) data directories created and verified")
         }
         return RestoreResult()
@@ -100,7 +101,7 @@ struct RestoreWork: Sendable {
         defer { services.members.forget(name) }
         let isFailover = try await isFailover()
         let health = try await waitUntilServing(target, named: name, isFailover: isFailover, report) {
-            try await services.local.runFenced(cluster, restore.fence)
+            try await services.local.executor.perform(.runFenced(restore.fence), for: cluster)
         }
         return (health, target)
     }
@@ -164,7 +165,7 @@ struct RestoreWork: Sendable {
                 serving.count, of: restore.fence.count, after: ContinuousClock.now - start, isFailover: isFailover)
             if areEnough, health.members.count == restore.fence.count { return health }
             if ContinuousClock.now - start >= Self.patience {
-                let views = try await services.local.processes(of: cluster).sorted { $0.key < $1.key }
+                let views = try await services.local.processes.views(of: cluster).sorted { $0.key < $1.key }
                 // A member that reads its data accepts connections, but does not answer yet.
                 let areReading =
                     views.allSatisfy { $0.value.pid != nil } && health.members.contains { $0.status.answer == nil }
@@ -256,12 +257,12 @@ struct RestoreWork: Sendable {
     private func prove(_ report: @escaping Report) async throws -> RestoreResult {
         report(0, "stopping the members")
         // Clients do not know the members yet, so a handover of the leadership is not necessary.
-        try await services.local.stop(cluster, grace: .milliseconds(200))
+        try await services.local.executor.perform(.stop(grace: .milliseconds(200)), for: cluster)
         guard cluster.status.clusterID.isEmpty || !membersAnswer else { return RestoreResult() }
         let members = cluster.plannedMembers
         for (index, member) in members.enumerated() {
             report(Double(index) / Double(members.count), "verifying the database of \(member.name)")
-            try await services.local.verifyData(of: member, in: cluster, matching: restore.figures)
+            try await services.local.staging.verifyData(of: member, in: cluster, matching: restore.figures)
         }
         return RestoreResult()
     }

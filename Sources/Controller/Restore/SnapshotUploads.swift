@@ -1,4 +1,5 @@
 import Archive
+import Members
 public import Model
 import Store
 
@@ -28,7 +29,7 @@ public struct SnapshotUploads: Sendable {
                 return .refused(
                     "EtcdCluster \"\(name)\" expects no snapshot; set spec.restore.snapshot in a new record")
             }
-            let received = try await services.local.receivedBytes(of: cluster)
+            let received = try await services.local.staging.receivedBytes(of: cluster)
             let end = offset + Int64(bytes.count)
             guard offset >= 0, end <= snapshot.size else {
                 return .refused("the snapshot has \(snapshot.size) bytes, and this piece ends at \(end)")
@@ -41,11 +42,11 @@ public struct SnapshotUploads: Sendable {
                 return .refused("the next piece must begin at \(received), not at \(offset)")
             }
             if offset == 0 {
-                try await services.local.requireRoom(
+                try await services.local.staging.requireRoom(
                     for: cluster, backupSize: Int(snapshot.size),
                     isReplayed: cluster.spec.restore?.isRewritten ?? false)
             }
-            return .received(try await services.local.receive(bytes, at: offset, for: cluster))
+            return .received(try await services.local.staging.receive(bytes, at: offset, for: cluster))
         } catch {
             return .failed("\(error)")
         }

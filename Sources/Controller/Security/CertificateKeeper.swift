@@ -2,6 +2,7 @@ import ControllerRuntime
 import Crypto
 import Etcd
 import Glibc
+import Members
 import Model
 import Nodes
 import Observers
@@ -123,7 +124,7 @@ struct CertificateKeeper {
         for name in users.map(cluster.clientSecret(of:)) + [cluster.clientSecret, cluster.authoritySecret] {
             try await secrets.remove(name)
         }
-        await services.local.use([:], for: cluster)
+        services.local.processes.use([:], for: cluster)
         cluster.status.tls = nil
     }
 
@@ -202,7 +203,7 @@ struct CertificateKeeper {
                 trust: settings.trust,
                 peerName: settings.trust.hasPrefix("own-") ? CertificateIssuer.memberName : nil)
         }
-        await services.local.use(certificates, for: cluster)
+        services.local.processes.use(certificates, for: cluster)
     }
 
     /// Plans the second peer URL of members that will accept both ways.
@@ -211,7 +212,7 @@ struct CertificateKeeper {
             let member = cluster.status.members[index]
             guard !member.peerURL.isEmpty, member.otherPeerURL.isEmpty, !member.isMoved(toTLS: cluster.spec.tls != nil)
             else { continue }
-            cluster.status.members[index].otherPeerURL = try await services.local.planOtherPeerURL(of: member)
+            cluster.status.members[index].otherPeerURL = try await services.local.planner.planOtherPeerURL(of: member)
         }
     }
 
@@ -225,7 +226,7 @@ struct CertificateKeeper {
             guard !member.otherPeerURL.isEmpty, member.formerSettings == nil,
                 member.isMoved(toTLS: cluster.spec.tls != nil), member.settings?.tls != .optional
             else { continue }
-            await services.local.releaseOtherPeerURL(of: member)
+            try? await services.local.executor.perform(.releaseOtherPeerURL(member), for: cluster)
             cluster.status.members[index].otherPeerURL = ""
         }
         let end: MemberTLS = cluster.spec.tls == nil ? .off : .required

@@ -1,5 +1,6 @@
 import ControllerRuntime
 import Etcd
+import Members
 import Model
 import Nodes
 import Observers
@@ -37,12 +38,12 @@ struct FailoverRaise {
         let isKubernetes = (try? result.get().isKubernetes) ?? true
         guard let amount = Self.rule(for: migration, isKubernetes: isKubernetes).amount else { return nil }
         // A member that returned later would bring the former revisions back, and a failover must not wait for it.
-        guard try await !services.local.processes(of: cluster).values.contains(where: \.isUnknown) else {
+        guard try await !services.local.processes.views(of: cluster).values.contains(where: \.isUnknown) else {
             warn(cluster, "a machine of the cluster does not answer")
             return nil
         }
-        try await services.local.stop(cluster, grace: Self.grace)
-        restore.fence = try await services.local.planFence(of: cluster)
+        try await services.local.executor.perform(.stop(grace: Self.grace), for: cluster)
+        restore.fence = try await services.local.planner.planFence(of: cluster)
         (restore.phase, restore.isOpen, restore.revisionBump, restore.failures) = (.fetching, false, amount, 0)
         restore.message = "raising the revision by \(amount), so that clients read everything again"
         services.events.normal(cluster, "RaisingRevision", restore.message)
@@ -56,7 +57,7 @@ struct FailoverRaise {
         guard restore.phase == .fetching, restore.failures >= 2, await services.restores.forget(cluster) else {
             return false
         }
-        try await services.local.stopReachable(cluster)
+        try await services.local.executor.perform(.stopReachable, for: cluster)
         warn(cluster, restore.message)
         (restore.revisionBump, restore.isOpen) = (nil, true)
         return true
@@ -90,12 +91,12 @@ struct FailoverRaise {
         }
         report(0.8, "raising the revision by \(bump)")
         let client = try services.members.client(for: newest.endpoint, of: target)
-        let own = try await services.local.stage(
+        let own = try await services.local.staging.stage(
             .member(
                 client.endpoint, target.credentials, etcdVersion: version, subject: "the snapshot of \(newest.name)"),
             for: cluster)
-        let raised = try await services.local.raiseStaged(of: cluster, by: bump, etcdVersion: version)
-        try await services.local.stop(cluster, grace: Self.grace)
+        let raised = try await services.local.staging.raiseStaged(of: cluster, by: bump, etcdVersion: version)
+        try await services.local.executor.perform(.stop(grace: Self.grace), for: cluster)
         return RestoreResult(
             seed: DataFigures(own.figures, etcdVersion: version), replayed: DataFigures(raised), revisionBump: bump)
     }

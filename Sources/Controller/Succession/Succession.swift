@@ -1,4 +1,5 @@
 import ControllerRuntime
+import Members
 import Model
 import Nodes
 import Observers
@@ -83,7 +84,7 @@ struct Succession {
         }
         let isInherited = (copy.spec.restore == nil || copy.spec.restore?.inherit == true) && !dropped.contains("tls")
         if isInherited, !isLate, copy.spec.tls?.automatic ?? false, certificates.authority == nil,
-            let name = settings.importedSecret, certificates.servesMembers(at: services.local.machines.map(\.address))
+            let name = settings.importedSecret, certificates.servesMembers(at: services.local.hosts.all.map(\.address))
         {
             copy.spec.tls = ClusterTLS()
             copy.spec.tls?.secretRef = LocalReference(name: name)

@@ -1,3 +1,4 @@
+import Members
 import Model
 import Nodes
 import Plans
@@ -24,13 +25,13 @@ public struct InstalledEtcd: Sendable {
     /// The versions that are installed on any machine, the oldest first.
     func versionsOfFleet() async -> [String] {
         let hosts = (try? await services().store.list(EtcdHost.self)) ?? []
-        let all = Set(await local.installedVersions() + hosts.flatMap(\.status.etcdVersions))
+        let all = Set(await local.hosts.installedVersions() + hosts.flatMap(\.status.etcdVersions))
         return all.compactMap { text in EtcdVersion(text).map { ($0, text) } }.sorted { $0.0 < $1.0 }.map(\.1)
     }
 
     private func versions(on machine: String) async -> [String] {
-        guard machine != local.hosts.own.name else { return await local.installedVersions() }
-        if let known = local.hosts.machines(at: .now).first(where: { $0.name == machine }) { return known.versions }
+        guard machine != local.hosts.own.name else { return await local.hosts.installedVersions() }
+        if let known = local.hosts.views(at: .now).first(where: { $0.name == machine }) { return known.versions }
         // A controller that does not lead has only the records of the machines.
         let hosts = (try? await services().store.list(EtcdHost.self)) ?? []
         return hosts.first { $0.metadata.name == machine }?.status.etcdVersions ?? []
@@ -38,10 +39,6 @@ public struct InstalledEtcd: Sendable {
 
     /// Why a version rejects the flags of a cluster; nil if it accepts them, or if no machine of the cluster answers.
     func objection(toFlagsOf cluster: EtcdCluster, by version: String) async throws -> FlagObjection? {
-        for (name, _) in local.byMachine(cluster.plannedMembers) {
-            let answer = try await local.reach(name) { try await $0.objection(to: cluster.spec.args, by: version) }
-            if let answer { return answer.map { FlagObjection($0, of: version) } }
-        }
-        return nil
+        try await local.hosts.objection(toFlagsOf: cluster, by: version).map { FlagObjection($0, of: version) }
     }
 }

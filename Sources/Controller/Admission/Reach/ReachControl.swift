@@ -1,3 +1,4 @@
+import Members
 public import Model
 import Observers
 import Store
@@ -90,7 +91,7 @@ public final class ReachControl: Sendable {
             case .address, .clusterID: needsClusters = true
             case .directory, .flag: needsPrecedents = true
             case .deletedCluster(let uid):
-                let deleted = await local.deletedClusters().first { $0.uid == uid }
+                let deleted = await local.remains.deletedClusters().first { $0.uid == uid }
                 reach.homes[subject] = deleted?.namespace
                 guard let deleted, deleted.namespace == namespace else { continue }
                 for own in Self.reusable(in: deleted.record) { reach.homes[own] = namespace }

@@ -1,50 +1,50 @@
-import Model
-import Nodes
-import Observers
-import Plans
+package import Model
+package import Nodes
+package import Plans
 import Synchronization
-import Telemetry
+package import Telemetry
 
-/// The machines that run members, as the controller last saw them.
+/// The hosts that run members, as the controller last saw them.
 ///
-/// Passes over clusters read the board and never wait for a machine. The loop of the machines' records writes it.
-final class HostBoard: Sendable {
-    /// A machine with its record.
+/// Passes over clusters read the board and never wait for a host. The loop of the hosts' records asks each
+/// host every 10 s and writes it; members on a silent host are unknown.
+package final class HostBoard: Sendable {
+    /// A host with its record.
     private struct Entry {
         var record: EtcdHost
         let host: any MemberHost
         /// Why the last call got no answer; nil if it did.
         var silence: String?
-        /// Since when this controller gets no answer; nil if the machine answers or was not asked yet.
+        /// Since when this controller gets no answer; nil if the host answers or was not asked yet.
         var silentSince: ContinuousClock.Instant?
-        /// Whether this controller has asked the machine since its start.
+        /// Whether this controller has asked the host since its start.
         var isAsked = false
-        /// The members on the machine while it is silent, for findings.
+        /// The members on the host while it is silent, for findings.
         var missing: [String] = []
-        /// When the members that were replaced while the machine was away were last looked for.
+        /// When the members that were replaced while the host was away were last looked for.
         var searched: ContinuousClock.Instant?
-        /// Ends when the machine is removed.
+        /// Ends when the host is removed.
         let life: AsyncStream<Void>.Continuation
 
-        /// Notes why the machine gave no answer, or that it did.
+        /// Notes why the host gave no answer, or that it did.
         mutating func note(_ silence: String?) {
             self.silence = silence
             silentSince = silence == nil ? nil : silentSince ?? ContinuousClock.now
         }
     }
 
-    /// A machine that was added, and a stream that ends when it is removed.
-    struct Arrival: Sendable {
-        let host: any MemberHost
-        let life: AsyncStream<Void>
+    /// A host that was added, and a stream that ends when it is removed.
+    package struct Arrival: Sendable {
+        package let host: any MemberHost
+        package let life: AsyncStream<Void>
     }
 
-    /// The controller's own machine.
-    let own: any MemberHost
-    /// Whether other controllers share the records, but cannot reach the members on this machine.
+    /// The controller's own host.
+    package let own: any MemberHost
+    /// Whether other controllers share the records, but cannot reach the members on this host.
     private let isShared: Bool
-    /// The machines that are added, for one consumer.
-    let arrivals: AsyncStream<Arrival>
+    /// The hosts that are added, for one consumer.
+    package let arrivals: AsyncStream<Arrival>
     private let arrival: AsyncStream<Arrival>.Continuation
     private let connector: (any HostConnector)?
     private let entries = Mutex<[String: Entry]>([:])
@@ -52,10 +52,10 @@ final class HostBoard: Sendable {
     private let unusable = Mutex<Set<String>>([])
     private let ownRecord = Mutex<EtcdHost?>(nil)
     private let ownLife: AsyncStream<Void>.Continuation
-    /// When members were planned, by machine; the last heartbeat does not count the newest ones.
+    /// When members were planned, by host; the last heartbeat does not count the newest ones.
     private let plans = Mutex<[String: [ContinuousClock.Instant]]>([:])
 
-    /// Creates a board with the controller's own machine.
+    /// Creates a board with the controller's own host.
     init(_ own: any MemberHost, connector: (any HostConnector)?, isShared: Bool = false) {
         (self.own, self.connector, self.isShared) = (own, connector, isShared)
         (arrivals, arrival) = AsyncStream.makeStream()
@@ -69,64 +69,64 @@ final class HostBoard: Sendable {
         arrival.finish()
     }
 
-    // MARK: Machines
+    // MARK: Hosts
 
-    /// All machines, the controller's own first.
-    var hosts: [any MemberHost] {
+    /// All hosts, the controller's own first.
+    package var all: [any MemberHost] {
         [own] + entries.withLock { $0.sorted { $0.key < $1.key }.map(\.value.host) }
     }
 
-    /// The machine with a name; nil if it has no record.
-    subscript(name: String) -> (any MemberHost)? {
+    /// The host with a name; nil if it has no record.
+    package subscript(name: String) -> (any MemberHost)? {
         name == own.name ? own : entries.withLock { $0[name]?.host }
     }
 
-    /// Whether a machine has neither answered nor been silent for a while since the controller started.
+    /// Whether a host has neither answered nor been silent for a while since the controller started.
     ///
-    /// New clusters wait for these machines, so that they are not all placed on one.
-    var expectsAnswers: Bool { entries.withLock { $0.values.contains { !$0.isAsked } } }
+    /// New clusters wait for these hosts, so that they are not all placed on one.
+    package var expectsAnswers: Bool { entries.withLock { $0.values.contains { !$0.isAsked } } }
 
-    /// Whether a machine did not answer when it was last asked.
-    func isSilent(_ name: String) -> Bool { entries.withLock { $0[name]?.silence != nil } }
+    /// Whether a host did not answer when it was last asked.
+    package func isSilent(_ name: String) -> Bool { entries.withLock { $0[name]?.silence != nil } }
 
     /// Notes that a call got no answer; the next successful heartbeat ends the silence.
-    func noteSilence(of name: String, _ reason: String) { entries.withLock { $0[name]?.note(reason) } }
+    package func noteSilence(of name: String, _ reason: String) { entries.withLock { $0[name]?.note(reason) } }
 
-    /// What decides where members run, the controller's own machine first.
-    func machines(at now: Timestamp) -> [Machine] {
+    /// What decides where members run, the controller's own host first.
+    package func views(at now: Timestamp) -> [Machine] {
         var local = Machine(name: own.name, isOwn: true)
         if let record = ownRecord.withLock(\.self) { local = Machine(record, isOwn: true, isSilent: false, at: now) }
         (local.address, local.isTemporary) = (own.address, isShared)
-        let machines =
+        let views =
             [local]
             + entries.withLock { $0.sorted { $0.key < $1.key } }.map { _, entry in
-                var machine = Machine(entry.record, isOwn: false, isSilent: entry.silence != nil, at: now)
+                var host = Machine(entry.record, isOwn: false, isSilent: entry.silence != nil, at: now)
                 // The record may have the time of another clock, and the time without a controller does not count.
                 if entry.silence != nil {
-                    machine.silentSince = entry.silentSince.map { now - (ContinuousClock.now - $0) } ?? now
+                    host.silentSince = entry.silentSince.map { now - (ContinuousClock.now - $0) } ?? now
                 }
-                if !entry.isAsked { (machine.silentSince, machine.isExpected) = (now, true) }
-                return machine
+                if !entry.isAsked { (host.silentSince, host.isExpected) = (now, true) }
+                return host
             }
             + unusable.withLock(\.self).filter { !HostName.isController($0) }.sorted().map { name in
-                var machine = Machine(name: name)
-                machine.silentSince = now
-                return machine
+                var host = Machine(name: name)
+                host.silentSince = now
+                return host
             }
         let recent = plans.withLock { $0.mapValues { $0.count { .now - $0 < Self.planLife } } }
-        return machines.map { machine in
-            guard let count = recent[machine.name], count > 0 else { return machine }
-            var machine = machine
-            machine.members += count
-            machine.freeDisk = machine.freeDisk.map { $0 - Int64(count * FileSystemSpace.memberOverhead) }
-            return machine
+        return views.map { host in
+            guard let count = recent[host.name], count > 0 else { return host }
+            var host = host
+            host.members += count
+            host.freeDisk = host.freeDisk.map { $0 - Int64(count * FileSystemSpace.memberOverhead) }
+            return host
         }
     }
 
     /// How long a planned member counts in addition to those of the last heartbeat.
     private static let planLife = Duration.seconds(30)
 
-    /// Notes on which machines members were planned, so that the next ones go elsewhere.
+    /// Notes on which hosts members were planned, so that the next ones go elsewhere.
     func notePlan(on names: [String]) {
         plans.withLock { plans in
             for name in names {
@@ -138,10 +138,10 @@ final class HostBoard: Sendable {
 
     // MARK: Records
 
-    /// Connects with the machine of a record, or returns the existing connection.
+    /// Connects with the host of a record, or returns the existing connection.
     ///
     /// - Throws: `AccessProblem` or `NodeError` if the record cannot be used.
-    func connect(_ record: EtcdHost) throws -> any MemberHost {
+    package func connect(_ record: EtcdHost) throws -> any MemberHost {
         let name = record.metadata.name
         guard name != own.name else { return own }
         let known = entries.withLock { $0[name] }
@@ -160,7 +160,7 @@ final class HostBoard: Sendable {
         _ = unusable.withLock { $0.remove(name) }
         let (life, continuation) = AsyncStream<Void>.makeStream()
         known?.life.finish()
-        // Until it has answered, nothing is known about the machine.
+        // Until it has answered, nothing is known about the host.
         let entry = Entry(record: record, host: host, silence: "it has not answered yet", life: continuation)
         entries.withLock { $0[name] = entry }
         arrival.yield(Arrival(host: host, life: life))
@@ -171,9 +171,9 @@ final class HostBoard: Sendable {
     ///
     /// - Parameters:
     ///   - record: The record with its new status.
-    ///   - silence: Why the machine gave no answer; nil if it did.
-    ///   - missing: The members on a silent machine.
-    func put(_ record: EtcdHost, silence: String?, missing: [String] = []) {
+    ///   - silence: Why the host gave no answer; nil if it did.
+    ///   - missing: The members on a silent host.
+    package func put(_ record: EtcdHost, silence: String?, missing: [String] = []) {
         guard record.metadata.name != own.name else { return ownRecord.withLock { $0 = record } }
         entries.withLock { entries in
             entries[record.metadata.name]?.record = record
@@ -184,8 +184,8 @@ final class HostBoard: Sendable {
         }
     }
 
-    /// Whether former members on a machine are due to be looked for; they are then not due for `interval`.
-    func beginSearch(on name: String, every interval: Duration) -> Bool {
+    /// Whether former members on a host are due to be looked for; they are then not due for `interval`.
+    package func beginSearch(on name: String, every interval: Duration) -> Bool {
         entries.withLock { entries in
             guard let entry = entries[name], entry.silence == nil else { return false }
             if let last = entry.searched, .now - last < interval { return false }
@@ -194,22 +194,22 @@ final class HostBoard: Sendable {
         }
     }
 
-    /// Makes former members on a machine due to be looked for again.
-    func repeatSearch(on name: String) { entries.withLock { $0[name]?.searched = nil } }
+    /// Makes former members on a host due to be looked for again.
+    package func repeatSearch(on name: String) { entries.withLock { $0[name]?.searched = nil } }
 
-    /// The names of all other machines that had a record.
-    var others: Set<String> { entries.withLock { Set($0.keys) }.union(unusable.withLock(\.self)) }
+    /// The names of all other hosts that had a record.
+    package var others: Set<String> { entries.withLock { Set($0.keys) }.union(unusable.withLock(\.self)) }
 
-    /// Removes a machine whose record was deleted.
-    func remove(_ name: String) {
+    /// Removes a host whose record was deleted.
+    package func remove(_ name: String) {
         entries.withLock { $0.removeValue(forKey: name) }?.life.finish()
         _ = unusable.withLock { $0.remove(name) }
     }
 
     // MARK: Reports
 
-    /// A finding for each silent machine.
-    func findings(at now: Timestamp = .now) -> [Finding] {
+    /// A finding for each silent host.
+    package func findings(at now: Timestamp = .now) -> [Finding] {
         let silent = entries.withLock {
             $0.filter { $0.value.silence != nil && $0.value.isAsked }.sorted { $0.key < $1.key }
         }
@@ -230,8 +230,8 @@ final class HostBoard: Sendable {
         }
     }
 
-    /// Metrics of all machines.
-    var metrics: [MetricFamily] {
+    /// Metrics of all hosts.
+    package var metrics: [MetricFamily] {
         let own = ownRecord.withLock(\.self).map { [(record: $0, isUp: true)] } ?? []
         let others = entries.withLock { $0.sorted { $0.key < $1.key } }.map {
             (record: $0.value.record, isUp: $0.value.silence == nil)

@@ -1,21 +1,21 @@
 import Model
 import Telemetry
 
-/// The metrics of the machines that run members.
+/// The metrics of the hosts that run members.
 enum HostMetrics {
-    /// All metrics, from the machines' records.
-    static func families(_ machines: [(record: EtcdHost, isUp: Bool)]) -> [MetricFamily] {
+    /// All metrics, from the hosts' records.
+    static func families(_ hosts: [(record: EtcdHost, isUp: Bool)]) -> [MetricFamily] {
         func family(_ name: String, _ help: String, _ figure: (EtcdHostStatus) -> Double?) -> MetricFamily {
             MetricFamily(
                 name, help,
-                samples: machines.compactMap { machine in
-                    figure(machine.record.status).map { MetricSample($0, ["host": machine.record.metadata.name]) }
+                samples: hosts.compactMap { host in
+                    figure(host.record.status).map { MetricSample($0, ["host": host.record.metadata.name]) }
                 })
         }
         return [
             MetricFamily(
                 "lodestone_host_up", "Whether a machine answers.",
-                samples: machines.map { MetricSample($0.isUp ? 1 : 0, ["host": $0.record.metadata.name]) }),
+                samples: hosts.map { MetricSample($0.isUp ? 1 : 0, ["host": $0.record.metadata.name]) }),
             family("lodestone_host_members", "Members on a machine.") { Double($0.members) },
             family("lodestone_host_disk_available_bytes", "Free disk space for members' data on a machine.") {
                 $0.disk.map { Double($0.available.bytes) }

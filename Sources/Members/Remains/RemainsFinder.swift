@@ -1,0 +1,215 @@
+package import Archive
+package import Model
+import Nodes
+package import Plans
+
+/// Finds and reads what is left of members on all hosts, for recoveries and for deleted clusters that return.
+package struct RemainsFinder: Sendable {
+    let hosts: HostBoard
+    let processes: MemberProcesses
+    let staging: SnapshotStaging
+
+    /// Finds the data of all voting members, at their places and in quarantine.
+    package func remains(of cluster: EtcdCluster) async throws -> [MemberRemains] {
+        let stored = try await storedData(of: cluster)
+        var all: [MemberRemains] = []
+        for (name, members) in cluster.plannedMembers.filter({ !$0.isJoining }).byHost {
+            let specs = members.map { processes.spec(of: $0, in: cluster) }
+            let seen = try await hosts.reach(name) { host in
+                (reports: try await host.observe(specs), homes: try await host.homes())
+            }
+            for (index, member) in members.enumerated() {
+                var remains = MemberRemains(name: member.name)
+                let identity = cluster.identity(of: member)
+                if let seen {
+                    let state = seen.reports[index].state
+                    let home = seen.homes.first { $0.place == identity.place }
+                    (remains.isInPlace, remains.lastWrite) = (home?.holdsData ?? false, home?.lastWrite)
+                    remains.isRunning = state.isRunning
+                    (remains.trouble, remains.message) = (
+                        MemberTrouble(state), processes.view(of: state, restarts: 0).message
+                    )
+                } else if hosts[name] != nil {
+                    remains.silentMachine = name
+                }
+                if !remains.hasData, let entry = stored[member.name]?.entry {
+                    (remains.quarantineTime, remains.lastWrite) = (entry.at, entry.lastWrite)
+                }
+                all.append(remains)
+            }
+        }
+        return all
+    }
+
+    /// Lets etcd apply the log of a member to a copy of its data; see `MemberHost.survey`.
+    package func survey(_ member: MemberStatus, of cluster: EtcdCluster) async throws -> SurvivingData {
+        let data = try await data(of: member, in: cluster)
+        return try await data.host.survey(data.identity, in: data.entry, version: data.version)
+    }
+
+    /// How many keys of surveyed data were changed after each revision; see `MemberHost.changedKeys`.
+    package func changedKeys(
+        of member: MemberStatus, in cluster: EtcdCluster, after revisions: [Int64], through last: Int64
+    ) async throws -> [Int64] {
+        let data = try await data(of: member, in: cluster)
+        return try await data.host.changedKeys(of: data.identity, after: revisions, through: last)
+    }
+
+    /// Makes a snapshot of a member's data on its host, from which the new members are created.
+    ///
+    /// - Returns: The figures of the snapshot, those after its revision was increased by `bump`, and the etcd version of
+    ///   the data.
+    package func extract(
+        _ member: MemberStatus, of cluster: EtcdCluster, bumpedBy bump: Int64
+    ) async throws -> (snapshot: SnapshotFigures, bumped: SnapshotFigures?, etcdVersion: String) {
+        let data = try await data(of: member, in: cluster)
+        let version = try await data.host.installedVersion(for: data.version)
+        let snapshot = try await data.host.extract(data.identity, in: data.entry, version: version)
+        guard bump > 0 else { return (snapshot, nil, version) }
+        return (
+            snapshot, try await staging.raiseStaged(of: cluster, by: bump, etcdVersion: version, on: data.host), version
+        )
+    }
+
+    /// The incarnations under which the cluster has served, the last one first.
+    ///
+    /// After a recovery, revisions of an earlier incarnation belong to another history.
+    package func servedIncarnations(of cluster: EtcdCluster) async throws -> [String] {
+        Self.servedIncarnations(of: cluster, besides: try await storedHomes())
+    }
+
+    private static func servedIncarnations(of cluster: EtcdCluster, besides homes: [StoredHome]) -> [String] {
+        let former = homes.filter { $0.entry.copy == nil }.compactMap(\.entry.owner)
+            .filter { $0.clusterUID == cluster.metadata.uid }.map(\.incarnation)
+        // The homes of a recovery that has not succeeded yet contain only copies.
+        let current = cluster.status.recovery?.isBegun ?? false ? [] : [cluster.status.incarnation]
+        return (current + former).reduce(into: []) { all, one in
+            if !all.contains(one) { all.append(one) }
+        }
+    }
+
+    /// Where the newest data of a member is.
+    private func data(
+        of member: MemberStatus, in cluster: EtcdCluster
+    ) async throws -> (host: any MemberHost, identity: MemberIdentity, entry: String?, version: String) {
+        let (identity, version) = (
+            cluster.identity(of: member), member.settings?.version ?? cluster.spec.version ?? ""
+        )
+        // While the cluster is created again, its homes contain copies.
+        if cluster.status.recovery?.phase != .recovering, let host = hosts[member.machine] {
+            let homes = try await hosts.reach(member.machine) { try await $0.homes() } ?? []
+            if homes.contains(where: { $0.place == identity.place && $0.lastWrite != nil }) {
+                return (host, identity, nil, version)
+            }
+        }
+        guard let stored = try await storedData(of: cluster)[member.name] else {
+            throw NodeError.dataLost(directory: "the quarantine", member: identity)
+        }
+        return (stored.host, identity, stored.entry.name, version)
+    }
+
+    /// The newest homes of the cluster's members in quarantine that contain original data, by member.
+    private func storedData(of cluster: EtcdCluster) async throws -> [String: StoredHome] {
+        let homes = try await storedHomes()
+        let last = Self.servedIncarnations(of: cluster, besides: homes).first
+        var newest: [String: StoredHome] = [:]
+        for (host, entry) in homes {
+            guard let owner = entry.owner, owner.clusterUID == cluster.metadata.uid, owner.incarnation == last,
+                entry.copy == nil, entry.lastWrite != nil, newest[owner.member] == nil
+            else { continue }
+            newest[owner.member] = (host, entry)
+        }
+        return newest
+    }
+
+    /// A home in quarantine, and its host.
+    private typealias StoredHome = (host: any MemberHost, entry: Quarantine.Entry)
+
+    /// The homes in quarantine on all hosts that answer, the newest first.
+    ///
+    /// - Throws: the error of a host that cannot read them: they would seem to be missing.
+    private func storedHomes() async throws -> [StoredHome] {
+        var homes: [StoredHome] = []
+        for host in hosts.all {
+            homes += (try await hosts.reach(host.name) { try await $0.quarantined() } ?? []).map { (host, $0) }
+        }
+        // Homes of one second have numbered names.
+        return homes.sorted { ($0.entry.at, $0.entry.name) > ($1.entry.at, $1.entry.name) }
+    }
+
+    // MARK: Deleted clusters
+
+    /// The deleted clusters whose records are kept with their data, the newest first.
+    package func deletedClusters() async -> [DeletedCluster] {
+        var clusters: [DeletedCluster] = []
+        for entry in await quarantined() {
+            guard let owner = entry.owner, let text = entry.record, let record = try? Value(json: text) else {
+                continue
+            }
+            let place = owner.cluster.split(separator: "/").map(String.init)
+            let index =
+                clusters.firstIndex { $0.uid == owner.clusterUID }
+                ?? {
+                    var cluster = DeletedCluster()
+                    (cluster.namespace, cluster.name) = (place.first ?? "", place.last ?? "")
+                    (cluster.uid, cluster.deletionTime, cluster.record) = (owner.clusterUID, entry.at, record)
+                    clusters.append(cluster)
+                    return clusters.count - 1
+                }()
+            clusters[index].members.append(owner.member)
+            clusters[index].members.sort()
+            clusters[index].size = ByteCount(clusters[index].size.bytes + (entry.size ?? 0))
+        }
+        return clusters
+    }
+
+    /// The homes in quarantine on all hosts that answer, the newest first.
+    private func quarantined() async -> [Quarantine.Entry] {
+        var entries: [Quarantine.Entry] = []
+        await withTaskGroup(of: [Quarantine.Entry].self) { group in
+            // What a host has is unknown if it does not answer.
+            for host in hosts.all { group.addTask { (try? await host.quarantined()) ?? [] } }
+            for await found in group { entries += found }
+        }
+        return entries.sorted { $0.at > $1.at }
+    }
+
+    /// The deleted cluster that a new record takes over.
+    ///
+    /// - Parameters:
+    ///   - uid: The uid of the deleted record.
+    ///   - others: All other clusters.
+    /// - Returns: its record.
+    /// - Throws: `AccessProblem` if its data is gone, or if its peer ports are in use; the error of a host.
+    package func deletedCluster(_ uid: String, besides others: [EtcdCluster]) async throws -> EtcdCluster {
+        func refuse(_ problem: String) -> AccessProblem {
+            AccessProblem(reason: "UndeletionRefused", description: "the deleted cluster was not restored: \(problem)")
+        }
+        guard let found = await deletedClusters().first(where: { $0.uid == uid }) else {
+            throw refuse(
+                "no machine that answers has data of a cluster with uid \(uid); see `lodestone undelete`")
+        }
+        let former = try EtcdCluster(document: found.record)
+        // The members know each other by their peer URLs, so these cannot change. Clients get other ports if necessary.
+        for member in former.plannedMembers {
+            let ports = [member].ports()
+            let planned = others.flatMap { other in
+                other.plannedMembers.filter { $0.machine == member.machine }.ports(with: other.status.restore?.fence)
+            }
+            let used = try await hosts.host(of: member).portsInUse(among: ports) + planned
+            let taken = ports.filter { used.contains($0) }
+            guard taken.isEmpty else {
+                let list = taken.map { "\($0)" }.joined(separator: ", ")
+                throw refuse(
+                    "port \(list) of \(member.name) is in use. Find the process with `ss -ltnp` and stop it, or delete "
+                        + "the cluster that uses the port")
+            }
+        }
+        return former
+    }
+}
+
+extension MemberIdentity {
+    /// The place of the member's home on its host.
+    fileprivate var place: [String] { cluster.split(separator: "/").map(String.init) + [incarnation, member] }
+}
