@@ -56,29 +56,30 @@ let package = Package(
             cSettings: [.define("LODESTONE_COMMIT", to: "\"\(commit)\"")]),
         .target(name: "CDashboard", path: "Sources/Dashboard", exclude: ["pages"]),
 
-        // Layer 1: values, measurements, threads, bytes over a wire, cryptography.
+        // Layer 1: values, files and processes, threads, bytes over a wire, cryptography.
         library("Build", ["CBuild"]),
         library("Model", ["CPlatform"]),
-        library("Telemetry", []),
+        library("System", ["CPlatform"]),
         library("Threads", []),
         library("Crypto", ["COpenSSL"]),
         library("Transport", ["CCurl", "CMicroHTTPD", "CZlib", "CPlatform"]),
 
         // Layer 2: one foreign format or system each.
+        library("Telemetry", ["Model", "System"]),
         library("Manifests", ["Model", "CYAML"]),
-        library("Store", ["Model", "Threads", "Crypto", "CSQLite"]),
-        library("Etcd", ["Model", "Transport", "Crypto", "CPlatform"]),
+        library("Store", ["Model", "System", "Threads", "Crypto", "CSQLite"]),
+        library("Etcd", ["Model", "System", "Transport", "Crypto", "CPlatform"]),
 
         // Layer 3: what is done with clusters.
-        library("Archive", ["Model", "Threads", "Transport", "Etcd", "Crypto", "CPlatform", "CZstd"]),
-        library("Replication", ["Model", "Threads", "Transport", "Etcd", "Crypto", "CPlatform"]),
-        library("EtcdStore", ["Model", "Store", "Transport", "Etcd"]),
+        library("Archive", ["Model", "System", "Threads", "Transport", "Etcd", "Crypto", "CPlatform", "CZstd"]),
+        library("Replication", ["Model", "System", "Threads", "Transport", "Etcd", "Crypto", "CPlatform"]),
+        library("EtcdStore", ["Model", "System", "Store", "Transport", "Etcd"]),
         library("Inspectors", ["Model"]),
         library("Observers", ["Model", "Transport", "Etcd", "Crypto"]),
         library("Report", ["Model"]),
 
         // Layer 4: machines that run members; reconciling in general, which knows nothing of etcd.
-        library("Nodes", ["Model", "Threads", "Crypto", "Transport", "Etcd", "Archive", "CPlatform"], quick),
+        library("Nodes", ["Model", "System", "Threads", "Crypto", "Transport", "Etcd", "Archive", "CPlatform"], quick),
         library("ControllerRuntime", ["Model", "Store", "Telemetry"]),
         library("Plans", ["Model", "Inspectors"], quick),
 
@@ -92,21 +93,21 @@ let package = Package(
         library(
             "Controller",
             [
-                "Model", "Threads", "Telemetry", "Transport", "Crypto", "Store", "Etcd", "Archive", "Replication",
-                "Nodes", "Inspectors", "Observers", "Report", "ControllerRuntime", "Plans", "Members",
+                "Model", "System", "Threads", "Telemetry", "Transport", "Crypto", "Store", "Etcd", "Archive",
+                "Replication", "Nodes", "Inspectors", "Observers", "Report", "ControllerRuntime", "Plans", "Members",
             ], quick),
         library(
             "API",
             [
-                "Model", "Threads", "Manifests", "Telemetry", "Transport", "Crypto", "Store", "Inspectors", "Report",
-                "CDashboard",
+                "Model", "System", "Threads", "Manifests", "Telemetry", "Transport", "Crypto", "Store", "Inspectors",
+                "Report", "CDashboard",
             ]),
 
         library(
             "Client",
             [
-                "Model", "Threads", "Crypto", "Manifests", "Transport", "Etcd", "Archive", "Observers", "Inspectors",
-                "Report", "Build", "CPlatform",
+                "Model", "System", "Threads", "Crypto", "Manifests", "Transport", "Etcd", "Archive", "Observers",
+                "Inspectors", "Report", "Build", "CPlatform",
             ], quick),
 
         // Layer 6: the one executable.
@@ -133,7 +134,8 @@ let package = Package(
             dependencies: ["Model", "Threads", "Crypto", "Transport", "Etcd", "Archive", "Nodes", "CPlatform"],
             path: "Tests/TestSupport", swiftSettings: strict),
         tests(of: "Model", []),
-        tests(of: "Telemetry", []),
+        tests(of: "System", ["TestSupport", "Threads"]),
+        tests(of: "Telemetry", ["Model"]),
         tests(of: "Threads", ["TestSupport"]),
         tests(of: "Crypto", ["TestSupport"]),
         tests(of: "Transport", ["TestSupport", "Crypto"]),
@@ -149,14 +151,14 @@ let package = Package(
         tests(of: "Etcd", ["TestSupport", "Transport", "Model", "Crypto"]),
         tests(of: "Archive", ["TestSupport", "Model", "Etcd", "Crypto", "Transport"]),
         tests(of: "Replication", ["TestSupport", "Model", "Etcd", "Crypto", "Transport"]),
-        tests(of: "Nodes", ["TestSupport", "Model", "Crypto", "Transport", "Etcd", "Archive"]),
+        tests(of: "Nodes", ["TestSupport", "Model", "System", "Crypto", "Transport", "Etcd", "Archive"]),
         tests(of: "Inspectors", ["Model"]),
         tests(of: "Observers", ["TestSupport", "Model", "Inspectors", "Transport", "Etcd", "Crypto"]),
         tests(
             of: "Controller",
             [
-                "TestSupport", "Model", "Threads", "Store", "ControllerRuntime", "Nodes", "Observers", "Inspectors",
-                "Telemetry", "Transport", "Etcd", "Archive", "Crypto", "Report", "Plans", "Members",
+                "TestSupport", "Model", "System", "Threads", "Store", "ControllerRuntime", "Nodes", "Observers",
+                "Inspectors", "Telemetry", "Transport", "Etcd", "Archive", "Crypto", "Report", "Plans", "Members",
             ]),
         .testTarget(
             name: "EndToEndTests",
@@ -169,6 +171,6 @@ let package = Package(
         tests(of: "ControllerRuntime", ["Model", "Store", "Telemetry", "TestSupport"]),
         tests(
             of: "API",
-            ["Model", "Report", "Manifests", "Store", "Telemetry", "Transport", "Crypto", "TestSupport"]),
+            ["Model", "System", "Report", "Manifests", "Store", "Telemetry", "Transport", "Crypto", "TestSupport"]),
     ]
 )

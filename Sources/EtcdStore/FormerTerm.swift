@@ -1,5 +1,6 @@
 import Glibc
 public import Store
+import System
 
 /// The term of a single controller whose records were in etcd before.
 ///
@@ -27,20 +28,12 @@ public struct FormerTerm {
     /// - Throws: `.unavailable` if the file cannot be written.
     public func store(_ term: Int64) throws(StoreError) {
         mkdir("\(data)/api", 0o700)
-        let descriptor = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
-        let bytes = Array("\(term)\n".utf8)
-        let isStored = descriptor >= 0 && write(descriptor, bytes, bytes.count) == bytes.count && fsync(descriptor) == 0
-        let reason = String(cString: strerror(errno))
-        if descriptor >= 0 { close(descriptor) }
-        guard isStored else { throw .unavailable(path: path, reason: reason) }
+        do { try File.overwrite(path, with: Array("\(term)\n".utf8), flags: O_CREAT | O_TRUNC) } catch {
+            throw .unavailable(path: path, reason: error.reason)
+        }
     }
 
     private static func number(in path: String) -> Int64 {
-        let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { return 0 }
-        defer { close(descriptor) }
-        var bytes = [UInt8](repeating: 0, count: 32)
-        let count = read(descriptor, &bytes, bytes.count)
-        return Int64(String(decoding: bytes.prefix(max(0, count)).prefix { $0 >= 0x30 }, as: UTF8.self)) ?? 0
+        Int64(String(decoding: (try? File.read(path, upTo: 32))?.prefix { $0 >= 0x30 } ?? [], as: UTF8.self)) ?? 0
     }
 }

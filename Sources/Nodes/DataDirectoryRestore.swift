@@ -1,3 +1,4 @@
+import System
 internal import Threads
 
 /// Restores a snapshot into the data directory of one member of a new cluster.

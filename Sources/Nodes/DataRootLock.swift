@@ -1,3 +1,5 @@
+import System
+
 /// The lock for all members below a data root.
 ///
 /// Only one controller can hold it, also if a symbolic link leads to the same directory. The kernel releases it if that

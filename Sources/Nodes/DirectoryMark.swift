@@ -1,3 +1,5 @@
+import System
+
 /// A random text in a directory, by which two machines find out whether the same path is the same directory.
 public struct DirectoryMark: Sendable {
     private let path: String

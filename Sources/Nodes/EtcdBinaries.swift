@@ -1,4 +1,5 @@
 import Glibc
+import System
 internal import Threads
 
 /// Finds installed etcd binaries by version.
@@ -72,7 +73,7 @@ public actor EtcdBinaries {
     private func version(of path: String, _ stamp: Stamp) -> String? {
         if let known = versions[stamp] { return known }
         // A program that cannot be run is ignored.
-        guard let output = try? Spawn.output(of: path, ["--version"], timeout: .seconds(10)) else { return nil }
+        guard let output = try? Spawn.run(path, ["--version"], timeout: .seconds(10)).output else { return nil }
         let label = "etcd Version: "
         guard let line = output.split(separator: "\n").first(where: { $0.hasPrefix(label) }) else { return nil }
         let version = String(line.dropFirst(label.count).filter { !$0.isWhitespace })

@@ -2,6 +2,7 @@ internal import CPlatform
 import Glibc
 import Model
 import Synchronization
+import System
 internal import Threads
 
 /// A thread that detects the end of every watched process at once, both for started and for adopted processes.
@@ -32,8 +33,8 @@ final class ExitWatcher: Sendable {
         epoll = epoll_create1(Int32(EPOLL_CLOEXEC))
         wake = eventfd(0, Int32(EFD_CLOEXEC))
         precondition(
-            epoll >= 0 && wake >= 0, "Cannot create descriptors to watch processes: \(SystemCall.text(errno)).")
-        precondition(add(wake), "Cannot watch the wake-up descriptor: \(SystemCall.text(errno)).")
+            epoll >= 0 && wake >= 0, "Cannot create descriptors to watch processes: \(SystemError.text(errno)).")
+        precondition(add(wake), "Cannot watch the wake-up descriptor: \(SystemError.text(errno)).")
         DetachedThread.start { [self] in loop() }
     }
 
@@ -41,7 +42,7 @@ final class ExitWatcher: Sendable {
     func watch(_ handle: ProcessHandle) throws(NodeError) {
         let failure = state.withLock { state -> NodeError? in
             guard add(handle.descriptor) else {
-                return SystemCall.failure("epoll_ctl", "process \(handle.identity.pid)")
+                return NodeError.failed("epoll_ctl", "process \(handle.identity.pid)")
             }
             state.watched[handle.descriptor] = handle
             return nil

@@ -1,4 +1,5 @@
 import Glibc
+import System
 
 /// The size and free space of a file system.
 public struct FileSystemSpace: Sendable, Equatable {
@@ -16,7 +17,7 @@ public struct FileSystemSpace: Sendable, Equatable {
         var figures = statvfs()
         var place = path
         while statvfs(place, &figures) != 0 {
-            guard errno == ENOENT, place != "/" else { throw SystemCall.failure("statvfs", place) }
+            guard errno == ENOENT, place != "/" else { throw NodeError.failed("statvfs", place) }
             place = LocalFiles.parent(place)
         }
         let block = Int(figures.f_frsize)

@@ -1,3 +1,4 @@
+import System
 import Threads
 
 /// Reads the flags of etcd processes on this machine that another system runs, so that a copy of their cluster accepts

@@ -1,4 +1,5 @@
 import Glibc
+import System
 
 extension LocalFiles {
     /// Copies a directory with its content; the copy is not synced to disk.
@@ -27,11 +28,9 @@ extension LocalFiles {
     ///
     /// On file systems that can share blocks (XFS, Btrfs) this takes no time and no space.
     static func copyFile(_ path: String, to copy: String) throws(NodeError) {
-        let source = open(path, O_RDONLY | O_CLOEXEC)
-        guard source >= 0 else { throw SystemCall.failure("open", path) }
+        let source = try open(path, O_RDONLY)
         defer { close(source) }
-        let target = open(copy, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-        guard target >= 0 else { throw SystemCall.failure("open", copy) }
+        let target = try open(copy, O_WRONLY | O_CREAT | O_EXCL)
         defer { close(target) }
         if ioctl(target, clone, source) == 0 { return }
         var piece = [UInt8](repeating: 0, count: 1 << 20)
@@ -39,9 +38,10 @@ extension LocalFiles {
             guard !Task.isCancelled else { throw .system(call: "copy", path: path, code: ECANCELED) }
             let count = Glibc.read(source, &piece, piece.count)
             if count < 0 && errno == EINTR { continue }
-            guard count >= 0 else { throw SystemCall.failure("read", path) }
+            guard count >= 0 else { throw NodeError.failed("read", path) }
             if count == 0 { return }
-            try write(piece[..<count], to: target, copy)
+            let code = piece[..<count].withUnsafeBytes { write($0, to: target) }
+            guard code == 0 else { throw .system(call: "write", path: copy, code: code) }
         }
     }
 }

@@ -1,4 +1,5 @@
 import Glibc
+import System
 internal import Threads
 
 /// Lets etcd apply the write-ahead log of a stopped member to a copy of its data.

@@ -1,3 +1,5 @@
+import System
+
 /// The certificates with which a member encrypts its connections to clients and to other members.
 ///
 /// The private key never appears in a description, a debugger or a log line.

@@ -1,5 +1,6 @@
 import Glibc
 public import Model
+import System
 
 /// The home directory of one member.
 ///

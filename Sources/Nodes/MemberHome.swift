@@ -1,4 +1,5 @@
 public import Model
+import System
 
 /// A home or a process of a member that was found below the data root, with or without a record.
 public struct MemberHome: Sendable, Equatable {

@@ -1,4 +1,5 @@
 import Glibc
+import System
 
 /// Starts the process of a member, or finds the running one.
 ///
@@ -39,7 +40,7 @@ enum MemberLauncher {
         let offset = log.size
         let pid = try Spawn.start(
             spec.binary, arguments, directory: directory.path,
-            variables: spec.processors.map { ["GOMAXPROCS=\($0)"] } ?? [], output: .append(log.path))
+            variables: spec.processors.map { ["GOMAXPROCS=\($0)"] } ?? [], log: log.path)
         // The process is not reaped yet. Even if it has ended already, its ID and start time are still valid.
         guard let identity = ProcessIdentity.started(pid), let handle = try ProcessHandle(child: identity) else {
             throw .system(call: "read of /proc/\(pid)/stat", path: spec.binary, code: ESRCH)

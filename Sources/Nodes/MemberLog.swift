@@ -1,4 +1,5 @@
 import Glibc
+import System
 
 /// The log file of one member.
 ///
@@ -21,7 +22,7 @@ struct MemberLog {
         for number in stride(from: Self.kept - 1, through: 0, by: -1) {
             let old = number == 0 ? path : "\(path).\(number)"
             guard Glibc.rename(old, "\(path).\(number + 1)") == 0 || errno == ENOENT else {
-                throw SystemCall.failure("rename", old)
+                throw NodeError.failed("rename", old)
             }
         }
     }

@@ -1,4 +1,5 @@
 import Glibc
+import System
 
 /// The URLs of a member.
 public struct MemberAddresses: Sendable, Equatable {

@@ -1,4 +1,5 @@
 import Model
+import System
 
 /// An error with a member, its files, its ports or its binary.
 ///
@@ -101,7 +102,7 @@ extension NodeError: CustomStringConvertible {
         case .notInQuarantine(let entry, let quarantine):
             "\(quarantine) has no entry \(entry). It may have been deleted after its time was up."
         case .system(let call, let path, let code):
-            "\(call) of \(path) failed: \(SystemCall.text(code))."
+            "\(call) of \(path) failed: \(SystemError.text(code))."
         }
     }
 

@@ -1,6 +1,7 @@
 import Glibc
 public import Model
 import Synchronization
+import System
 
 /// Allocates TCP ports for members.
 ///

@@ -1,5 +1,6 @@
 internal import CPlatform
 import Glibc
+import System
 
 /// A handle of one process (pidfd).
 ///
@@ -24,7 +25,7 @@ final class ProcessHandle: Sendable {
     init?(child identity: ProcessIdentity) throws(NodeError) {
         let opened = lodestone_pidfd_open(identity.pid)
         if opened < 0 && errno == ESRCH { return nil }
-        guard opened >= 0 else { throw SystemCall.failure("pidfd_open", "process \(identity.pid)") }
+        guard opened >= 0 else { throw NodeError.failed("pidfd_open", "process \(identity.pid)") }
         self.identity = identity
         descriptor = opened
     }

@@ -1,5 +1,6 @@
 import Glibc
 import Model
+import System
 
 /// The ID and start time of a process.
 ///

@@ -1,4 +1,5 @@
 import Glibc
+import System
 
 /// Finds the etcd process of a member in `/proc`, so that no list of processes must be stored.
 enum ProcessTable {

@@ -1,4 +1,5 @@
 import Model
+import System
 
 extension Quarantine {
     /// Moves a home out of quarantine, and makes a member its owner.

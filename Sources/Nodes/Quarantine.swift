@@ -1,6 +1,7 @@
 import Glibc
 public import Model
 import Synchronization
+import System
 
 /// A directory for homes of members that are no longer needed.
 ///

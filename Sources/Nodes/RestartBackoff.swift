@@ -1,3 +1,5 @@
+import Model
+
 /// The delay before a crashed member is restarted.
 ///
 /// It doubles after each failure, up to a limit.
@@ -30,8 +32,7 @@ public struct RestartBackoff: Sendable, Equatable {
     ///
     /// `chance` is a random number between 0 and 1.
     public func delay(failures: Int, chance: Double) -> Duration {
-        let doublings = max(0, min(failures - 1, 30))
-        let wait = min(initial * (1 << doublings), limit)
+        let wait = Backoff(first: initial, cap: limit).delay(afterFailures: failures)
         return wait + wait * (jitter * chance)
     }
 

@@ -1,5 +1,6 @@
 import Glibc
 import Model
+import System
 
 /// The tool of etcd that creates a data directory from a snapshot.
 ///

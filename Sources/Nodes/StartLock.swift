@@ -1,41 +1,27 @@
-internal import CPlatform
 import Glibc
+import System
 
 /// The lock for starting or moving a member.
 ///
 /// Only one process can hold it; the kernel releases it if that process ends.
 final class StartLock: Sendable {
-    private let descriptor: Int32
+    private let lock: FileLock
 
     /// Takes the lock of `directory`, which must exist.
     ///
     /// - Throws: `locked` if another process holds the lock. The call does not wait.
     init(_ directory: MemberDirectory) throws(NodeError) {
         let path = directory.lockPath
-        let opened = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
-        guard opened >= 0 else { throw SystemCall.failure("open", path) }
-        guard flock(opened, LOCK_EX | LOCK_NB) == 0 else {
-            let code = errno
-            close(opened)
-            guard code == EWOULDBLOCK else { throw .system(call: "flock", path: path, code: code) }
-            throw .locked(directory: directory.path)
+        do throws(SystemError) {
+            lock = try FileLock(path)
+        } catch {
+            throw error.code == EWOULDBLOCK ? .locked(directory: directory.path) : NodeError(error)
         }
         // If the home was moved between open and flock, this lock belongs to the moved home.
         var held = stat()
         var named = stat()
-        guard fstat(opened, &held) == 0, stat(path, &named) == 0, held.st_ino == named.st_ino,
+        guard fstat(lock.descriptor, &held) == 0, stat(path, &named) == 0, held.st_ino == named.st_ino,
             held.st_dev == named.st_dev
-        else {
-            close(opened)
-            throw .locked(directory: directory.path)
-        }
-        descriptor = opened
-    }
-
-    deinit {
-        // A process that is being started has a copy of the descriptor until its exec. Closing the descriptor alone
-        // would keep the lock until then, so it is released explicitly.
-        flock(descriptor, LOCK_UN)
-        close(descriptor)
+        else { throw .locked(directory: directory.path) }
     }
 }

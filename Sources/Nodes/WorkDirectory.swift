@@ -1,3 +1,4 @@
+import System
 internal import Threads
 
 /// A directory for files that can be made again.

@@ -1,6 +1,6 @@
 internal import Crypto
-import Glibc
 public import Model
+import System
 
 /// Moves records between the file of one controller and a log that several share.
 ///
@@ -154,8 +154,8 @@ extension RecordStore {
             throw .unavailable(
                 path: old, reason: "another program reads it; end that program and run the command again")
         }
-        guard Glibc.rename(old, new) == 0 else {
-            throw .unavailable(path: old, reason: "it cannot be renamed: \(String(cString: strerror(errno)))")
+        do { try File.move(old, to: new) } catch {
+            throw .unavailable(path: old, reason: "it cannot be renamed: \(error.reason)")
         }
     }
 }

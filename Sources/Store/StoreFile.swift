@@ -1,5 +1,6 @@
 import Glibc
 internal import Model
+import System
 
 /// The store's database file: how it is created and opened.
 ///
@@ -109,16 +110,7 @@ struct StoreFile {
             let connection = try SQLiteConnection(path: draft, mode: .write)
             try connection.execute("PRAGMA synchronous = EXTRA; BEGIN; \(Self.tables); COMMIT")
         }
-        guard rename(draft, path) == 0 else { throw unavailable(errno) }
-        try synchroniseDirectory()
-    }
-
-    private func synchroniseDirectory() throws(StoreError) {
-        let directory = open(
-            String(path.prefix(upTo: path.lastIndex(of: "/") ?? path.startIndex)), O_RDONLY | O_CLOEXEC)
-        guard directory >= 0 else { throw unavailable(errno) }
-        defer { close(directory) }
-        guard fsync(directory) == 0 else { throw unavailable(errno) }
+        do { try File.rename(draft, to: path) } catch { throw unavailable(error.code) }
     }
 
     /// Creates the table of labels, which files of format 1 lack.

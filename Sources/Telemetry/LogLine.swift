@@ -1,6 +1,8 @@
+import Model
+
 /// The content of one log line, before it is formatted as text or JSON.
 struct LogLine: Sendable, Equatable {
-    let time: WallTime
+    let time: Timestamp
     let level: LogLevel
     let label: String
     let message: String
@@ -33,7 +35,7 @@ public enum LogFormat: String, Sendable, CaseIterable {
 
 extension LogLine {
     private func appendText(to bytes: inout [UInt8]) {
-        time.append(to: &bytes)
+        bytes += time.text(fractionDigits: 3).utf8
         bytes.append(UInt8(ascii: " "))
         let name = level.description.uppercased()
         bytes += name.utf8
@@ -78,7 +80,7 @@ extension LogLine {
 
     private func appendJSON(to bytes: inout [UInt8]) {
         bytes += "{\"time\":\"".utf8
-        time.append(to: &bytes)
+        bytes += time.text(fractionDigits: 3).utf8
         bytes += "\",\"level\":\"\(level)\",\"logger\":".utf8
         Self.appendJSON(label, to: &bytes)
         bytes += ",\"message\":".utf8

@@ -1,3 +1,5 @@
+import Model
+
 /// Writes log lines with a label, a minimum level and additional fields.
 ///
 /// A logger is a value: to add fields for one part of the program, copy it. For a line below the level, neither the
@@ -67,7 +69,7 @@ public struct Logger: Sendable {
         guard level >= self.level else { return }
         sink.write(
             LogLine(
-                time: .now(), level: level, label: label, message: message(),
+                time: .now, level: level, label: label, message: message(),
                 fields: self.fields + LogContext.fields + LogField.fields(of: fields())))
     }
 }

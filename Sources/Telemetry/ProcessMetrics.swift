@@ -1,4 +1,5 @@
 import Glibc
+import System
 
 /// Metrics of the process itself, with the standard names of Prometheus clients.
 public enum ProcessMetrics {
@@ -35,12 +36,8 @@ public enum ProcessMetrics {
     }
 
     private static func openDescriptors() -> Int? {
-        guard let directory = opendir("/proc/self/fd") else { return nil }
-        defer { closedir(directory) }
-        var count = 0
-        while readdir(directory) != nil { count += 1 }
-        // The entries `.` and `..`, and the descriptor of this directory, do not count.
-        return max(0, count - 3)
+        // The descriptor of this directory does not count.
+        (try? File.entries(of: "/proc/self/fd")).map { max(0, $0.count - 1) }
     }
 }
 
@@ -71,16 +68,6 @@ struct ProcessUsage {
     }
 
     private static func text(of path: String) -> String? {
-        let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { return nil }
-        defer { close(descriptor) }
-        var bytes: [UInt8] = []
-        var chunk = [UInt8](repeating: 0, count: 4096)
-        while true {
-            let count = chunk.withUnsafeMutableBytes { Glibc.read(descriptor, $0.baseAddress, $0.count) }
-            guard count > 0 else { break }
-            bytes += chunk[..<count]
-        }
-        return String(decoding: bytes, as: UTF8.self)
+        (try? File.read(path)).map { String(decoding: $0, as: UTF8.self) }
     }
 }

@@ -82,7 +82,7 @@ struct ControllerLoopTests {
         let shop = try await Workshop()
         let clock = ManualClock()
         try await shop.store.create(Gadget("a"))
-        let loop = shop.loop(clock, { $0.backoff = Backoff(first: .seconds(1), jitter: Jitter(0)) }) { gadget in
+        let loop = shop.loop(clock, { ($0.backoff.first, $0.retryJitter) = (.seconds(1), Jitter(0)) }) { gadget in
             gadget.status.passes += 1
             gadget.status.phase = "At \(clock.now.offset / .seconds(1))"
             if gadget.status.passes < 4 { throw Fault() }

@@ -1,3 +1,4 @@
+import Model
 import TestSupport
 import Testing
 
@@ -200,9 +201,7 @@ struct WorkQueueStateTests {
         arguments: [(1, 0.5), (2, 1), (3, 2), (8, 64), (9, 120), (1000, 120), (Int.max, 120)]
             as [(Int, Double)])
     func backoff(failures: Int, seconds: Double) {
-        var random = SeededRandom(seed: 1)
-        let backoff = Backoff(jitter: Jitter(0))
-        #expect(backoff.delay(afterFailures: failures, using: &random) == .seconds(seconds))
+        #expect(LoopOptions().backoff.delay(afterFailures: failures) == .seconds(seconds))
     }
 
     @Test("Jitter stays within its share and keeps the mean")

@@ -1,3 +1,4 @@
+import Model
 import Synchronization
 import TestSupport
 import Testing
@@ -38,7 +39,7 @@ struct WorkQueueTests {
     func timers() async throws {
         let clock = ManualClock()
         let queue = WorkQueue<String, ManualClock>(
-            clock: clock, backoff: Backoff(first: .seconds(1), jitter: Jitter(0)))
+            clock: clock, backoff: Backoff(first: .seconds(1), cap: .seconds(120)), jitter: Jitter(0))
         let times = Shared<[String: [Duration]]>([:])
         try await withRunning {
             await queue.run(workers: 2) { key in

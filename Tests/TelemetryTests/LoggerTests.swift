@@ -1,4 +1,5 @@
 import Glibc
+import Model
 import Synchronization
 import Testing
 
@@ -6,7 +7,8 @@ import Testing
 
 struct LoggerTests {
     private static let line = LogLine(
-        time: WallTime(milliseconds: 1_795_237_200_123), level: .warning, label: "store", message: "Disk is slow",
+        time: Timestamp(nanosecondsSinceEpoch: 1_795_237_200_123_456_789), level: .warning, label: "store",
+        message: "Disk is slow",
         fields: LogField.fields(of: ["file": "/var/a b", "took": .duration(.milliseconds(1500)), "n": 3, "ok": false]))
 
     @Test("A text line contains time, level, label, message and fields, in this order")
@@ -29,7 +31,7 @@ struct LoggerTests {
         ["a\nb", "a\r\nb", "\u{1B}[31m", "x\u{0}y", "quote \" backslash \\", "tab\t"])
     func escaping(format: LogFormat, hostile: String) {
         let line = LogLine(
-            time: WallTime(milliseconds: 0), level: .info, label: "x", message: hostile,
+            time: Timestamp(secondsSinceEpoch: 0), level: .info, label: "x", message: hostile,
             fields: LogField.fields(of: ["field": .text(hostile)]))
         let bytes = line.bytes(in: format)
         #expect(bytes.filter { $0 < 0x20 } == [0x0A])
@@ -39,7 +41,7 @@ struct LoggerTests {
     @Test("A field with the name of a standard field gets an underscore in JSON")
     func reservedNames() {
         let line = LogLine(
-            time: WallTime(milliseconds: 0), level: .info, label: "x", message: "m",
+            time: Timestamp(secondsSinceEpoch: 0), level: .info, label: "x", message: "m",
             fields: LogField.fields(of: ["message": "other", "ratio": .number(.infinity)]))
         let text = String(decoding: line.bytes(in: .json), as: UTF8.self)
         #expect(text.contains(#""message":"m","message_":"other","ratio":"inf"}"#))
@@ -114,9 +116,9 @@ struct LoggerTests {
             (-1, "1969-12-31T23:59:59.999Z"), (1_709_164_800_000, "2024-02-29T00:00:00.000Z"),
         ] as [(Int64, String)])
     func calendar(milliseconds: Int64, expected: String) {
-        var bytes: [UInt8] = []
-        WallTime(milliseconds: milliseconds).append(to: &bytes)
-        #expect(String(decoding: bytes, as: UTF8.self) == expected)
+        let time = Timestamp(nanosecondsSinceEpoch: milliseconds * 1_000_000)
+        let line = LogLine(time: time, level: .info, label: "x", message: "m", fields: [])
+        #expect(String(decoding: line.bytes(in: .text), as: UTF8.self).hasPrefix(expected))
     }
 
     @Test("A sensitive value is masked in every kind of output")

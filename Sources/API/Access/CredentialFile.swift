@@ -1,4 +1,5 @@
 import Glibc
+import System
 
 /// A small secret file, written in one step and readable only by its owner.
 struct CredentialFile {
@@ -22,15 +23,8 @@ struct CredentialFile {
         if closing, status.st_mode & 0o077 != 0, fchmod(descriptor, 0o600) != 0 {
             throw .inaccessible(path: path, reason: "other users can access it, and its mode cannot be changed to 0600")
         }
-        var bytes: [UInt8] = []
-        var buffer = [UInt8](repeating: 0, count: 16_384)
-        while true {
-            let count = Glibc.read(descriptor, &buffer, buffer.count)
-            guard count >= 0 else { throw failure() }
-            guard count > 0 else { break }
-            bytes += buffer[..<count]
-            guard bytes.count <= Self.limit else { throw .damaged(path: path, reason: "it is larger than 1 MiB") }
-        }
+        let bytes = try Self.access(path, try File.read(descriptor, path, upTo: Self.limit + 1))
+        guard bytes.count <= Self.limit else { throw .damaged(path: path, reason: "it is larger than 1 MiB") }
         guard let text = String(validating: bytes, as: UTF8.self) else {
             throw .damaged(path: path, reason: "it is not text")
         }
@@ -42,26 +36,8 @@ struct CredentialFile {
         let draft = path + ".new"
         // An existing draft was left by a crash.
         unlink(draft)
-        let descriptor = open(draft, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw failure() }
-        var bytes = Array(text.utf8)[...]
-        while !bytes.isEmpty {
-            let count = bytes.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
-            guard count > 0 else {
-                let reason = failure()
-                close(descriptor)
-                unlink(draft)
-                throw reason
-            }
-            bytes = bytes.dropFirst(count)
-        }
-        let isSafe = fsync(descriptor) == 0
-        guard close(descriptor) == 0, isSafe, rename(draft, path) == 0 else {
-            let reason = failure()
-            unlink(draft)
-            throw reason
-        }
-        try Self.synchronise(directory: directory)
+        try Self.access(path, try File.write(Array(text.utf8), through: draft, to: path, flags: O_EXCL | O_NOFOLLOW))
+        try Self.access(File.parent(path), try File.sync(File.parent(path)))
     }
 
     /// Replaces the file's text if it is different.
@@ -76,20 +52,10 @@ struct CredentialFile {
         throw .inaccessible(path: path, reason: String(cString: strerror(errno)))
     }
 
-    private var directory: String {
-        guard let slash = path.lastIndex(of: "/") else { return "." }
-        return slash == path.startIndex ? "/" : String(path[..<slash])
-    }
-
-    private static func synchronise(directory: String) throws(CredentialsError) {
-        let descriptor = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        guard descriptor >= 0 else {
-            throw .inaccessible(path: directory, reason: String(cString: strerror(errno)))
-        }
-        defer { close(descriptor) }
-        guard fsync(descriptor) == 0 else {
-            throw .inaccessible(path: directory, reason: String(cString: strerror(errno)))
-        }
+    private static func access<Result>(
+        _ path: String, _ call: @autoclosure () throws(SystemError) -> Result
+    ) throws(CredentialsError) -> Result {
+        do { return try call() } catch { throw .inaccessible(path: path, reason: error.reason) }
     }
 
     private func failure() -> CredentialsError {

@@ -1,4 +1,5 @@
 import Synchronization
+import System
 
 /// The limits on requests to the API.
 ///
@@ -36,15 +37,28 @@ final class RequestLimits: Sendable {
     private let open: TokenBuckets
     private let failures: TokenBuckets
     private let current = Mutex(Current())
-    let reads: ReadTurns
+    private let reads: Limiter
 
     init(_ options: RequestLimitOptions) {
         self.options = options
-        reads = ReadTurns(count: options.concurrentReads)
+        reads = Limiter(limit: max(options.concurrentReads, 1))
         users = TokenBuckets(rate: options.requestsPerSecond, burst: options.burst)
         open = TokenBuckets(
             rate: options.publicRequestsPerSecond, burst: options.publicRequestsPerSecond * 10)
         failures = TokenBuckets(rate: options.failuresPerSecond, burst: options.failuresPerSecond * 30)
+    }
+
+    /// Runs a read of records when it is its turn, so that many requests for a long list need little memory.
+    ///
+    /// A read only uses the store and the processor, so more of them at once would not be faster.
+    ///
+    /// - Throws: the errors of `body`; `.serviceUnavailable` if the client left while it waited.
+    func reading<Result>(_ body: () async throws(APIStatus) -> Result) async throws(APIStatus) -> Result {
+        if await reads.wait() {
+            defer { reads.release() }
+            if !Task.isCancelled { return try await body() }
+        }
+        throw APIStatus(.serviceUnavailable, "the client left before the answer")
     }
 
     /// Counts a request of a user.

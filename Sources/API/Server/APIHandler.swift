@@ -166,7 +166,7 @@ package struct APIHandler: Sendable {
         // invalid revision is reported where it matters.
         let revision = (try? request.resourceVersion()) ?? nil
         try await answering { () async throws(StoreError) in try await store.reach(revision) }
-        return try await access.limits.reads.taking { () async throws(APIStatus) in
+        return try await access.limits.reading { () async throws(APIStatus) in
             try await answerAtOnce(request, target, of: requester)
         }
     }

@@ -2,6 +2,7 @@ import Crypto
 import Etcd
 import Glibc
 import Model
+import System
 import Threads
 
 /// A snapshot that a client sends to this machine in pieces, to create a cluster from it.
@@ -33,10 +34,7 @@ public struct SentSnapshot: Sendable {
             let descriptor = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0o600)
             guard descriptor >= 0 else { throw ArchiveError.system("creating a file", path, errno: errno) }
             defer { close(descriptor) }
-            guard lseek(descriptor, off_t(offset), SEEK_SET) >= 0 else {
-                throw ArchiveError.system("writing \(bytes.count) bytes", path, errno: errno)
-            }
-            let code = bytes.withUnsafeBytes { FileTree.write($0, to: descriptor) }
+            let code = bytes.withUnsafeBytes { File.write($0, to: descriptor, at: Int(offset)) }
             guard code == 0 else { throw ArchiveError.system("writing \(bytes.count) bytes", path, errno: code) }
             return offset + Int64(bytes.count)
         }

@@ -2,6 +2,7 @@ import Crypto
 import Etcd
 import Glibc
 import Model
+import System
 import Threads
 
 /// Downloads the snapshot of a member to a temporary file and verifies it, for example to create another cluster from
@@ -43,20 +44,18 @@ public struct SnapshotDownload: Sendable {
             guard descriptor >= 0 else { throw ArchiveError.system("creating a file", draft, errno: errno) }
             defer { close(descriptor) }
             try await SnapshotDigest.receive(pieces, from: subject, patience: patience) { bytes, received, expected in
-                let code = FileTree.write(bytes, to: descriptor)
+                let code = File.write(bytes, to: descriptor)
                 guard code == 0 else { throw ArchiveError.system("writing \(bytes.count) bytes", draft, errno: code) }
                 progress(received, expected)
             }
             try Task.checkCancellation()
             let figures = try figures(of: draft, etcdVersion)
             if isBackup {
-                guard fsync(descriptor) == 0 else { throw ArchiveError.system("writing", path, errno: errno) }
+                try FileTree.perform("writing", path, try File.sync(descriptor, path))
                 try FileTree.publish(draft, as: path)
                 return figures
             }
-            guard rename(draft, path) == 0 else {
-                throw ArchiveError.system("renaming the snapshot", path, errno: errno)
-            }
+            try FileTree.perform("renaming the snapshot", path, try File.move(draft, to: path))
             return figures
         }
     }

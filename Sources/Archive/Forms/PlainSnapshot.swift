@@ -1,6 +1,7 @@
 import Crypto
 import Etcd
 import Glibc
+import System
 import Threads
 
 /// The plain form of a snapshot: a database followed by its SHA-256, as `etcdctl snapshot restore` requires it.
@@ -69,11 +70,11 @@ public struct PlainSnapshot: Sendable {
                 let piece = try reader.bytes(at: position, 1 << 20)
                 guard !piece.isEmpty else { break }
                 position += piece.count
-                let code = piece.withUnsafeBytes { FileTree.write($0, to: descriptor) }
+                let code = piece.withUnsafeBytes { File.write($0, to: descriptor) }
                 guard code == 0 else { throw ArchiveError.system("writing", path, errno: code) }
                 try Task.checkCancellation()
             }
-            guard fsync(descriptor) == 0 else { throw ArchiveError.system("writing", path, errno: errno) }
+            try FileTree.perform("writing", path, try File.sync(descriptor, path))
             try FileTree.publish(draft, as: path)
         }
     }

@@ -1,6 +1,7 @@
 import Etcd
 import Glibc
 import Model
+import System
 import Threads
 
 extension ChangeLog {
@@ -48,9 +49,7 @@ extension ChangeLog {
                             + "belong to another history of the keys",
                         remedy: "restore the backup without later changes, or start from another backup")
                 }
-                guard rename(new, path) == 0 else {
-                    throw ArchiveError.system("renaming the replayed database", path, errno: errno)
-                }
+                try FileTree.perform("renaming the replayed database", path, try File.move(new, to: path))
                 isDone = true
                 return SnapshotFigures(summary)
             } catch let error as DatabaseError {

@@ -1,5 +1,6 @@
 import Glibc
 import Model
+import System
 
 /// A storage that keeps every object as a file below one directory, on a local disk or a network mount.
 ///
@@ -40,7 +41,7 @@ public struct DirectoryStorage: BackupStorage {
     public func stage(_ key: ObjectKey) async throws -> StagingFile {
         let target = file(of: key)
         guard access(target, F_OK) != 0 else { throw alreadyThere(key) }
-        let directory = parent(of: target)
+        let directory = File.parent(target)
         // Another writer may delete the empty directory immediately after it was created.
         for _ in 0..<5 {
             try FileTree.makeDirectories(directory)
@@ -75,13 +76,11 @@ public struct DirectoryStorage: BackupStorage {
                 throw ArchiveError.system("publishing", target, errno: code)
             }
             guard access(target, F_OK) != 0 else { throw alreadyThere(key) }
-            guard rename(file.path, target) == 0 else {
-                throw ArchiveError.system("publishing", target, errno: errno)
-            }
+            try FileTree.perform("publishing", target, try File.move(file.path, to: target))
         }
         file.discard()
         do throws(ArchiveError) {
-            try FileTree.synchronize(parent(of: target))
+            try FileTree.synchronize(File.parent(target))
         } catch {
             // The new name may be lost in a power failure, so the call fails and the file is deleted.
             unlink(target)
@@ -124,8 +123,8 @@ public struct DirectoryStorage: BackupStorage {
                 ? ArchiveError(.notFound, "\(location), \(key)", "the object does not exist")
                 : ArchiveError.system("removing", target, errno: errno)
         }
-        try FileTree.synchronize(parent(of: target))
-        FileTree.removeEmptyDirectories(from: parent(of: target), upTo: path)
+        try FileTree.synchronize(File.parent(target))
+        FileTree.removeEmptyDirectories(from: File.parent(target), upTo: path)
     }
 
     /// The path of the object's file.
@@ -149,23 +148,16 @@ public struct DirectoryStorage: BackupStorage {
             let isOwn = name.hasPrefix("\(StagingFile.prefix)\(owner)-")
             guard isOwn || file.modifiedNanoseconds < oldest.nanosecondsSinceEpoch else { continue }
             let leftover = ([root] + file.components).joined(separator: "/")
-            // NFS locks only files that are open for writing.
-            let descriptor = open(leftover, O_RDWR | O_CLOEXEC | O_NOFOLLOW)
-            guard descriptor >= 0 else { continue }
-            defer { close(descriptor) }
-            guard flock(descriptor, LOCK_EX | LOCK_NB) == 0, unlink(leftover) == 0 else { continue }
+            guard let lock = try? FileLock(leftover, flags: O_RDWR | O_NOFOLLOW) else { continue }
+            guard withExtendedLifetime(lock, { unlink(leftover) }) == 0 else { continue }
             removed += 1
-            FileTree.removeEmptyDirectories(from: parent(of: leftover), upTo: path)
+            FileTree.removeEmptyDirectories(from: File.parent(leftover), upTo: path)
         }
         return removed
     }
 
     private func file(of key: ObjectKey) -> String {
         ([path] + key.components).joined(separator: "/")
-    }
-
-    private func parent(of file: String) -> String {
-        String(file.prefix(upTo: file.lastIndex(of: "/") ?? file.startIndex))
     }
 
     private func alreadyThere(_ key: ObjectKey) -> ArchiveError {

@@ -1,9 +1,10 @@
 import Glibc
+import System
 
 /// File system operations of a storage, with errors that name the path.
 enum FileTree {
     /// A regular file that a directory walk found.
-    struct File {
+    struct Entry {
         /// The names from the root of the walk to the file.
         let components: [String]
         let byteCount: Int
@@ -28,27 +29,18 @@ enum FileTree {
 
     /// Flushes the entries of a directory to disk.
     static func synchronize(_ directory: String) throws(ArchiveError) {
-        let descriptor = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw .system("opening the directory", directory, errno: errno) }
-        defer { close(descriptor) }
-        // Some network file systems cannot flush directories and return EINVAL. There is no alternative for them.
-        guard fsync(descriptor) == 0 || errno == EINVAL else {
-            throw .system("writing the directory to disk", directory, errno: errno)
+        do { try File.sync(directory) } catch {
+            guard error.call == "fsync" else { throw .system("opening the directory", directory, errno: error.code) }
+            // Some network file systems cannot flush directories and return EINVAL. There is no alternative for them.
+            if error.code != EINVAL { throw .system("writing the directory to disk", directory, errno: error.code) }
         }
     }
 
-    /// Writes all bytes of a buffer at the current position of a file.
-    ///
-    /// Returns 0, or the errno.
-    static func write(_ bytes: UnsafeRawBufferPointer, to descriptor: Int32) -> Int32 {
-        var rest = bytes
-        while !rest.isEmpty {
-            let count = Glibc.write(descriptor, rest.baseAddress, rest.count)
-            if count < 0, errno == EINTR { continue }
-            guard count >= 0 else { return errno }
-            rest = UnsafeRawBufferPointer(rebasing: rest[count...])
-        }
-        return 0
+    /// Makes a call whose error says that `what` failed for the path.
+    static func perform<Result>(
+        _ what: String, _ path: String, _ call: @autoclosure () throws(SystemError) -> Result
+    ) throws(ArchiveError) -> Result {
+        do { return try call() } catch { throw .system(what, path, errno: error.code) }
     }
 
     /// Gives a complete file its final name, unless another file has that name.
@@ -57,11 +49,10 @@ enum FileTree {
             guard errno != EEXIST else { throw .system("creating a file", path, errno: EEXIST) }
             // Some file systems have no hard links, which never replace a file.
             guard access(path, F_OK) != 0 else { throw .system("creating a file", path, errno: EEXIST) }
-            guard rename(draft, path) == 0 else { throw .system("creating a file", path, errno: errno) }
+            try perform("creating a file", path, try File.move(draft, to: path))
         }
-        let directory = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
         // The bytes are already on disk. Some users may write to a directory without reading it.
-        try? synchronize(directory.isEmpty ? "/" : directory)
+        try? synchronize(File.parent(path))
     }
 
     /// Deletes a directory and its parents while they are empty.
@@ -80,8 +71,8 @@ enum FileTree {
     /// Hidden files are listed only on request, and symbolic links never.
     ///
     /// Files that disappear during the walk are left out. A missing directory has no files.
-    static func files(below root: String, hidden: Bool = false) throws(ArchiveError) -> [File] {
-        var files: [File] = []
+    static func files(below root: String, hidden: Bool = false) throws(ArchiveError) -> [Entry] {
+        var files: [Entry] = []
         var pending: [[String]] = [[]]
         while let components = pending.popLast() {
             let directory = ([root] + components).joined(separator: "/")
@@ -97,7 +88,7 @@ enum FileTree {
                 case S_IFREG where isHidden == hidden:
                     let modified = Int64(status.st_mtim.tv_sec) * 1_000_000_000 + Int64(status.st_mtim.tv_nsec)
                     files.append(
-                        File(
+                        Entry(
                             components: components + [name], byteCount: Int(status.st_size),
                             modifiedNanoseconds: modified))
                 default: break
@@ -108,21 +99,9 @@ enum FileTree {
     }
 
     private static func names(in directory: String) throws(ArchiveError) -> [String] {
-        guard let stream = opendir(directory) else {
-            if errno == ENOENT { return [] }
-            throw .system("listing the directory", directory, errno: errno)
+        do { return try File.entries(of: directory) } catch {
+            if error.code == ENOENT { return [] }
+            throw .system("listing the directory", directory, errno: error.code)
         }
-        defer { closedir(stream) }
-        var names: [String] = []
-        errno = 0
-        while let entry = readdir(stream) {
-            let name = withUnsafePointer(to: &entry.pointee.d_name) { tuple in
-                tuple.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
-            }
-            if name != ".", name != ".." { names.append(name) }
-            errno = 0
-        }
-        guard errno == 0 else { throw .system("listing the directory", directory, errno: errno) }
-        return names
     }
 }

@@ -1,6 +1,7 @@
 import CPlatform
 import Glibc
 import Synchronization
+import System
 
 /// A temporary file without a name, which disappears with the process in any case.
 ///
@@ -54,7 +55,7 @@ final class ScratchFile: Sendable {
     ///
     /// - Throws: `ArchiveError` with the code `storageFull` if there is no space.
     func append(_ bytes: UnsafeRawBufferPointer) throws(ArchiveError) {
-        let code = FileTree.write(bytes, to: descriptor)
+        let code = File.write(bytes, to: descriptor)
         guard code == 0 else { throw .system("writing \(bytes.count) bytes", directory, errno: code) }
         count.withLock { $0 += bytes.count }
     }

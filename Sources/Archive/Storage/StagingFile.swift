@@ -1,6 +1,7 @@
 import CPlatform
 import Glibc
 import Synchronization
+import System
 
 /// A file on a local disk that is written but not published yet.
 ///
@@ -67,7 +68,7 @@ public final class StagingFile: Sendable {
     /// - Throws: `ArchiveError` with the code `storageFull` if there is no space.
     public func append(_ bytes: UnsafeRawBufferPointer) throws(ArchiveError) {
         let code = state.withLock { state in
-            let code = FileTree.write(bytes, to: state.descriptor)
+            let code = File.write(bytes, to: state.descriptor)
             guard code == 0 else { return code }
             state.written += bytes.count
             if state.written - state.flushed >= Self.flushInterval {
@@ -92,8 +93,10 @@ public final class StagingFile: Sendable {
     ///
     /// - Throws: `ArchiveError`.
     public func synchronize() throws(ArchiveError) {
-        let code = state.withLock { fsync($0.descriptor) == 0 ? 0 : errno }
-        guard code == 0 else { throw .system("writing the file to disk", path, errno: code) }
+        try state.withLock { (state) throws(ArchiveError) in
+            let descriptor = state.descriptor
+            try FileTree.perform("writing the file to disk", path, try File.sync(descriptor, path))
+        }
     }
 
     /// Deletes the hidden file and the directories that become empty.
@@ -107,11 +110,7 @@ public final class StagingFile: Sendable {
             unlink(path)
             close(state.descriptor)
             state.descriptor = -1
-            if let root { FileTree.removeEmptyDirectories(from: directory, upTo: root) }
+            if let root { FileTree.removeEmptyDirectories(from: File.parent(path), upTo: root) }
         }
-    }
-
-    private var directory: String {
-        String(path.prefix(upTo: path.lastIndex(of: "/") ?? path.startIndex))
     }
 }

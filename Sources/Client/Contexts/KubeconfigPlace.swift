@@ -1,4 +1,5 @@
 import Glibc
+import System
 
 /// A place for a kubeconfig: one file, or several files that are merged.
 struct KubeconfigPlace: Sendable, Equatable {
@@ -73,7 +74,7 @@ struct KubeconfigPlace: Sendable, Equatable {
         }
         return .unreachable(
             nothing(
-                isInstalled: InputFile.isDirectory(serviceDirectory),
+                isInstalled: File.isDirectory(serviceDirectory),
                 isReadable: access(serviceDirectory, X_OK) == 0))
     }
 

@@ -1,5 +1,6 @@
 import Glibc
 import Model
+package import System
 
 /// An error when reading or writing a file.
 public struct FileError: Error, Sendable, Equatable, CustomStringConvertible {
@@ -14,11 +15,15 @@ public struct FileError: Error, Sendable, Equatable, CustomStringConvertible {
     }
 
     init(_ path: String, errno code: CInt) {
-        self.init(path, String(cString: strerror(code)).lowercased())
+        self.init(path, SystemError.text(code).lowercased())
     }
 
     /// The path and the reason.
     public var description: String { "\(path): \(reason)" }
+}
+
+extension FileError: SystemFailure {
+    package static func system(call: String, path: String, code: Int32) -> FileError { FileError(path, errno: code) }
 }
 
 /// Reads whole files.
@@ -27,8 +32,7 @@ enum InputFile {
     ///
     /// - Throws: `FileError` if the file cannot be read or has more than `limit` bytes.
     static func read(_ path: String, limit: Int) throws(FileError) -> [UInt8] {
-        let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw FileError(path, errno: errno) }
+        let descriptor = try Files<FileError>.open(path, O_RDONLY)
         defer { close(descriptor) }
         return try read(descriptor: descriptor, named: path, limit: limit)
     }
@@ -37,22 +41,9 @@ enum InputFile {
     ///
     /// - Throws: `FileError` if reading fails or gives more than `limit` bytes.
     static func read(descriptor: CInt, named name: String, limit: Int) throws(FileError) -> [UInt8] {
-        var bytes: [UInt8] = []
-        while true {
-            let room = 1 << 16
-            var count = 0
-            let chunk = [UInt8](unsafeUninitializedCapacity: room) { buffer, initialised in
-                count = Glibc.read(descriptor, buffer.baseAddress, room)
-                initialised = max(0, count)
-            }
-            guard count >= 0 else {
-                if errno == EINTR { continue }
-                throw FileError(name, errno: errno)
-            }
-            if count == 0 { return bytes }
-            bytes += chunk
-            guard bytes.count <= limit else { throw FileError(name, "is larger than \(limit >> 20) MiB") }
-        }
+        let bytes = try Files<FileError>.read(descriptor, name, upTo: limit < .max ? limit + 1 : limit)
+        guard bytes.count <= limit else { throw FileError(name, "is larger than \(limit >> 20) MiB") }
+        return bytes
     }
 
     /// Reads the text of a file of at most 1 MiB, without white space at its start and end.
@@ -65,23 +56,9 @@ enum InputFile {
 
     static func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
 
-    static func isDirectory(_ path: String) -> Bool {
-        var status = stat()
-        return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
-    }
-
     /// The names of the files in a directory, sorted, without hidden files.
     static func names(in path: String) throws(FileError) -> [String] {
-        guard let directory = opendir(path) else { throw FileError(path, errno: errno) }
-        defer { closedir(directory) }
-        var names: [String] = []
-        while let entry = readdir(directory) {
-            let name = withUnsafeBytes(of: entry.pointee.d_name) { bytes in
-                String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
-            }
-            if !name.hasPrefix(".") { names.append(name) }
-        }
-        return names.sorted()
+        try Files<FileError>.entries(of: path).filter { !$0.hasPrefix(".") }.sorted()
     }
 }
 

@@ -1,4 +1,5 @@
 import Manifests
+import System
 
 /// Reads the manifests that `-f` names: files, directories, and `-` for standard input.
 struct ManifestFiles {
@@ -25,7 +26,7 @@ struct ManifestFiles {
     private mutating func read(_ name: String) throws(FileError) {
         if name == "-" {
             sources.append(ManifestSource(file: "stdin", bytes: try session.readInput()))
-        } else if InputFile.isDirectory(session.path(name)) {
+        } else if File.isDirectory(session.path(name)) {
             let before = sources.count
             try readDirectory(name)
             guard sources.count > before else {
@@ -42,7 +43,7 @@ struct ManifestFiles {
     private mutating func readDirectory(_ directory: String) throws(FileError) {
         let prefix = directory.hasSuffix("/") ? directory : directory + "/"
         for name in try InputFile.names(in: session.path(directory)) {
-            if InputFile.isDirectory(session.path(prefix + name)) {
+            if File.isDirectory(session.path(prefix + name)) {
                 if isRecursive { try readDirectory(prefix + name) }
             } else if [".yaml", ".yml", ".json"].contains(where: { name.hasSuffix($0) }) {
                 try readFile(prefix + name)

@@ -1,4 +1,5 @@
 import Glibc
+import System
 
 /// Writes whole files.
 enum OutputFile {
@@ -28,22 +29,14 @@ enum OutputFile {
     private static func write(
         _ bytes: [UInt8], to path: String, mode: mode_t, _ prepare: (Int32) -> Void
     ) throws(FileError) {
-        let scratch = "\(path).\(getpid()).new"
-        let descriptor = open(scratch, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw FileError(path, errno: errno) }
-        var code = fchmod(descriptor, mode) == 0 ? 0 : errno
-        prepare(descriptor)
-        var rest = bytes[...]
-        while code == 0, !rest.isEmpty {
-            let count = rest.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
-            if count > 0 { rest = rest.dropFirst(count) } else if errno != EINTR { code = errno }
-        }
-        if code == 0, fsync(descriptor) != 0 { code = errno }
-        close(descriptor)
-        if code == 0, rename(scratch, path) != 0 { code = errno }
-        guard code == 0 else {
-            unlink(scratch)
-            throw FileError(path, errno: code)
+        let draft = "\(path).\(getpid()).new"
+        do throws(SystemError) {
+            try File.write(bytes, through: draft, to: path, flags: O_EXCL) { (descriptor) throws(SystemError) in
+                guard fchmod(descriptor, mode) == 0 else { throw .failed("fchmod", draft) }
+                prepare(descriptor)
+            }
+        } catch {
+            throw FileError(path, errno: error.code)
         }
     }
 }

@@ -45,7 +45,7 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
         self.related = related
         self.clock = clock
         self.logger = logger
-        let queue = WorkQueue<RecordID, Time>(clock: clock, backoff: options.backoff)
+        let queue = WorkQueue<RecordID, Time>(clock: clock, backoff: options.backoff, jitter: options.retryJitter)
         self.queue = queue
         limits = TimeLimits(options.timeout, clock: clock)
         self.metrics = LoopMetrics(metrics, kind: Object.kind.name) { queue.counts }

@@ -1,3 +1,5 @@
+public import Model
+
 /// Options of a reconcile loop.
 public struct LoopOptions: Sendable {
     /// How many records are processed at once.
@@ -5,7 +7,9 @@ public struct LoopOptions: Sendable {
     /// The time limit of a pass; a longer pass is cancelled and counts as failed.
     public var timeout: Duration = .seconds(60)
     /// The delay after failures.
-    public var backoff = Backoff()
+    public var backoff: Backoff = Backoff(first: .milliseconds(500), cap: .seconds(120))
+    /// The random variation of that delay, so that records that failed together are not retried together.
+    public var retryJitter: Jitter = Jitter(0.2)
     /// The random variation of requested delays, so that thousands of records are not processed at the same moment.
     public var jitter = Jitter(0.1)
     /// The time over which the first passes after a start are spread.

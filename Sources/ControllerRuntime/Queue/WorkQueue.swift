@@ -1,3 +1,4 @@
+public import Model
 import Synchronization
 
 /// A queue of keys with a limited number of workers and one timer per key.
@@ -21,15 +22,17 @@ public final class WorkQueue<Key: Hashable & Sendable, Time: Clock>: Sendable wh
 
     private let clock: Time
     private let backoff: Backoff
+    private let jitter: Jitter
     private let state = Mutex(State())
     private let changes: AsyncStream<Void>
     private let changed: AsyncStream<Void>.Continuation
     private let origin: Time.Instant
 
     /// Creates an empty queue.
-    public init(clock: Time, backoff: Backoff = Backoff()) {
+    public init(clock: Time, backoff: Backoff = LoopOptions().backoff, jitter: Jitter = LoopOptions().retryJitter) {
         self.clock = clock
         self.backoff = backoff
+        self.jitter = jitter
         origin = clock.now
         // One pending signal covers any number of changes.
         (changes, changed) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
@@ -128,7 +131,8 @@ public final class WorkQueue<Key: Hashable & Sendable, Time: Clock>: Sendable wh
             case .again(let delay): state.finish(key, .again(at: moment(delay, after: now)))
             case .failed:
                 var random = SystemRandomNumberGenerator()
-                let delay = backoff.delay(afterFailures: state.failures(of: key) + 1, using: &random)
+                let delay = jitter.applied(
+                    to: backoff.delay(afterFailures: state.failures(of: key) + 1), using: &random)
                 state.finish(key, .retry(at: now.advanced(by: delay)))
             }
             return state.needsCheck

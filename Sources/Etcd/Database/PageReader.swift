@@ -1,4 +1,5 @@
 import Glibc
+import System
 
 /// Reads the pages of a database file through a small buffer.
 ///
@@ -119,19 +120,14 @@ final class PageReader {
     static func fill(
         _ target: UnsafeMutableRawBufferPointer, from descriptor: Int32, at offset: Int, path: String
     ) throws(DatabaseError) {
-        var done = 0
-        while done < target.count {
-            let rest = UnsafeMutableRawBufferPointer(rebasing: target[done...])
-            let got = pread(descriptor, rest.baseAddress, rest.count, off_t(offset + done))
-            if got > 0 {
-                done += got
-            } else if got == 0 {
-                throw DatabaseError(
-                    .damaged, path: path,
-                    "the file ends at byte \(offset + done), but \(target.count) bytes at \(offset) are needed")
-            } else if errno != EINTR {
-                throw .unreadable(path: path, doing: "reading \(target.count) bytes at \(offset)", errno: errno)
-            }
+        let done: Int
+        do { done = try File.read(descriptor, path, into: target, at: offset) } catch {
+            throw .unreadable(path: path, doing: "reading \(target.count) bytes at \(offset)", errno: error.code)
+        }
+        guard done == target.count else {
+            throw DatabaseError(
+                .damaged, path: path,
+                "the file ends at byte \(offset + done), but \(target.count) bytes at \(offset) are needed")
         }
     }
 

@@ -1,4 +1,4 @@
-import Glibc
+import System
 
 /// The IDs at the beginning of a member's write-ahead log.
 ///
@@ -21,13 +21,8 @@ public struct RaftIdentity: Sendable, Hashable {
     ///
     /// - Returns: the IDs; nil if the file cannot be read or does not begin with them.
     public init?(logFile path: String) {
-        let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { return nil }
-        defer { close(descriptor) }
-        var bytes = [UInt8](repeating: 0, count: 4_096)
-        let count = pread(descriptor, &bytes, bytes.count, 0)
-        guard count > 0 else { return nil }
-        self.init(log: Array(bytes[..<count]))
+        guard let bytes = try? File.read(path, upTo: 4_096) else { return nil }
+        self.init(log: bytes)
     }
 
     /// Reads the IDs from the first bytes of a log.

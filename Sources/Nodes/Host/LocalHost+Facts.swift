@@ -1,5 +1,6 @@
 import Glibc
 public import Model
+import System
 
 extension LocalHost {
     /// What the machine reports about itself: its space, memory, disk and clock.

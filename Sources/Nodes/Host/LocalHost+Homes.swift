@@ -1,4 +1,5 @@
 import Glibc
+import System
 internal import Threads
 
 extension LocalHost {

@@ -1,4 +1,5 @@
 import Model
+import System
 
 /// The last order to run each member, kept in its home while the controller is away.
 ///

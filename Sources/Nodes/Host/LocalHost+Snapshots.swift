@@ -1,6 +1,7 @@
 public import Archive
 internal import Etcd
 import Glibc
+import System
 internal import Threads
 
 /// Snapshots are kept in `.restore/<uid of the cluster>` below the data root until the members have their data.

@@ -1,6 +1,7 @@
 import Crypto
 import Model
 import Synchronization
+import System
 import Transport
 
 extension HostAgent {
@@ -17,7 +18,9 @@ extension HostAgent {
         private let term: HostTerm
         /// Decides whether members may start while no controller calls.
         let lastOrder: LastOrder
-        private let turns = StagingTurns()
+        /// Lets calls that use the staged snapshot of one cluster wait for each other: after an interruption, the
+        /// former call may still end while the next one begins. Calls without a snapshot never wait.
+        private let turns: Limiter = Limiter()
         private let installer = Mutex<@Sendable (HTTPServerOptions.TLS) throws -> Void>({ _ in })
 
         init(_ host: LocalHost, _ identity: HostIdentity, _ term: HostTerm) {
@@ -60,7 +63,7 @@ extension HostAgent {
                 }
             case ("v1", "objects", 2):
                 return await Self.answer {
-                    try await self.turns.take(message["staging"]?.string) {
+                    try await self.turns.run(message["staging"]?.string) {
                         try self.host.receiveObject(message).written
                     }
                 }
@@ -89,7 +92,7 @@ extension HostAgent {
             let (arguments, staging) = (message["arguments"]?.array ?? [], message["staging"]?.string)
             guard route.isLong else {
                 return await Self.answer {
-                    try await self.turns.take(staging) {
+                    try await self.turns.run(staging) {
                         var result = try await route.perform(self.host, arguments) { _ in }
                         if name == HostCalls.facts.route.name {
                             result["certificateExpires"] = self.identity.credentials.expires?.encoded
@@ -101,7 +104,7 @@ extension HostAgent {
             return Self.lines { writer in
                 let reports = ReportWriter(writer)
                 let answer = await Self.result {
-                    try await self.turns.take(staging) {
+                    try await self.turns.run(staging) {
                         try await route.perform(self.host, arguments) { reports.write($0) }
                     }
                 }
@@ -173,28 +176,4 @@ private final class ReportWriter: Sendable {
             try? writer.offer(line.jsonBytes + [UInt8(ascii: "\n")])  // The next report tries again.
         }
     }
-}
-
-/// Lets calls that use the staged snapshot of one cluster wait for each other.
-///
-/// After an interruption, the former call may still end while the next one begins.
-private actor StagingTurns {
-    private var busy: Set<String> = []
-
-    nonisolated func take(_ cluster: String?, _ body: () async throws -> Value) async throws -> Value {
-        guard let cluster else { return try await body() }
-        while await !begin(cluster) { try await Task.sleep(for: .milliseconds(50)) }
-        do {
-            let value = try await body()
-            await end(cluster)
-            return value
-        } catch {
-            await end(cluster)
-            throw error
-        }
-    }
-
-    private func begin(_ cluster: String) -> Bool { busy.insert(cluster).inserted }
-
-    private func end(_ cluster: String) { busy.remove(cluster) }
 }

@@ -1,6 +1,7 @@
 import Crypto
 import Model
 import Synchronization
+import System
 import Transport
 
 /// The name and the certificates of this machine, kept in one file that only its owner can read.

@@ -1,5 +1,6 @@
 import Model
 import Synchronization
+import System
 
 /// The highest term of a controller that gave orders to this machine, stored on disk.
 ///

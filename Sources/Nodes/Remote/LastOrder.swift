@@ -1,5 +1,6 @@
 import Model
 import Synchronization
+import System
 
 /// When a controller last gave an order to this machine, stored on disk to the hour.
 ///

@@ -1,5 +1,6 @@
 import Archive
 import Model
+import System
 internal import Threads
 
 /// Backups in a directory of the controller, which another machine cannot read.

@@ -52,11 +52,6 @@ final class SQLiteConnection {
         sqlite3_get_autocommit(handle) != 0
     }
 
-    /// The number of rows that the last statement changed.
-    var changedRows: Int {
-        Int(sqlite3_changes64(handle))
-    }
-
     /// Runs one or more statements without values and results.
     func execute(_ sql: String) throws(SQLiteError) {
         try check(sqlite3_exec(handle, sql, nil, nil, nil))

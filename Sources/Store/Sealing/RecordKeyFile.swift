@@ -1,6 +1,7 @@
 internal import Crypto
 import Glibc
 public import Model
+import System
 
 /// The file with the keys of confidential records, beside the database or in any other place.
 ///
@@ -43,17 +44,8 @@ public struct RecordKeyFile: Sendable {
                     + "then replace the keys with \"lodestone secrets-key rotate\"")
         }
         guard status.st_size <= Self.limit else { throw bad("it is larger than 1 MiB") }
-        var bytes = [UInt8](repeating: 0, count: Int(status.st_size))
-        var count = 0
-        while count < bytes.count {
-            let more = bytes.withUnsafeMutableBytes {
-                read(descriptor, $0.baseAddress?.advanced(by: count), $0.count - count)
-            }
-            guard more >= 0 else { throw failure() }
-            guard more > 0 else { break }
-            count += more
-        }
-        return try parse(String(decoding: bytes[..<count], as: UTF8.self))
+        let bytes = try access(try File.read(descriptor, path, upTo: Self.limit))
+        return try parse(String(decoding: bytes, as: UTF8.self))
     }
 
     /// Adds a new key as the first one; the old keys stay, so that existing records can still be decrypted.
@@ -114,17 +106,13 @@ public struct RecordKeyFile: Sendable {
     private func change(
         _ body: ([RecordKey]?) throws(StoreError) -> [RecordKey]
     ) throws(StoreError) -> [RecordKey] {
-        let descriptor = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        guard descriptor >= 0, flock(descriptor, LOCK_EX) == 0 else { throw failure() }
-        defer {
-            flock(descriptor, LOCK_UN)
-            close(descriptor)
-        }
+        let lock = try access(try FileLock(directory, flags: O_RDONLY | O_DIRECTORY, waiting: true))
+        defer { withExtendedLifetime(lock) {} }
         let old = try keys()
         let new = try body(old)
         guard new != old else { return new }
         try write(new)
-        guard fsync(descriptor) == 0 else { throw failure() }
+        try access(try File.sync(lock.descriptor, directory))
         return new
     }
 
@@ -133,25 +121,19 @@ public struct RecordKeyFile: Sendable {
         let draft = path + ".new"
         // An existing draft was left by a crash.
         unlink(draft)
-        let descriptor = open(draft, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw failure() }
         let bytes = Array((Self.heading + lines.joined()).utf8)
-        let isWhole = Glibc.write(descriptor, bytes, bytes.count) == bytes.count && fsync(descriptor) == 0
-        guard close(descriptor) == 0, isWhole, rename(draft, path) == 0 else {
-            let reason = failure()
-            unlink(draft)
-            throw reason
-        }
+        try access(try File.write(bytes, through: draft, to: path, flags: O_EXCL | O_NOFOLLOW))
     }
 
-    private var directory: String {
-        guard let slash = path.lastIndex(of: "/") else { return "." }
-        return slash == path.startIndex ? "/" : String(path[..<slash])
+    private var directory: String { File.parent(path) }
+
+    private func access<Result>(_ call: @autoclosure () throws(SystemError) -> Result) throws(StoreError) -> Result {
+        do { return try call() } catch { throw failure(error.code) }
     }
 
     private func bad(_ reason: String) -> StoreError { .badKeys(path: path, reason: reason) }
 
-    private func failure() -> StoreError {
-        errno == ENOSPC ? .full(path: path) : bad(String(cString: strerror(errno)))
+    private func failure(_ code: Int32 = errno) -> StoreError {
+        code == ENOSPC ? .full(path: path) : bad(SystemError.text(code))
     }
 }

@@ -106,13 +106,15 @@ struct RequestLimitTests {
 
     @Test("Only a few reads work at once; the others wait in their order")
     func readTurns() async throws {
-        let turns = ReadTurns(count: 2)
+        var options = RequestLimitOptions()
+        options.concurrentReads = 2
+        let turns = RequestLimits(options)
         let (gate, open) = AsyncStream<Void>.makeStream()
         let log = ReadLog()
         try await withThrowingTaskGroup(of: Void.self) { group in
             for number in 0..<6 {
                 group.addTask {
-                    try await turns.taking { @Sendable () async throws(APIStatus) in
+                    try await turns.reading { @Sendable () async throws(APIStatus) in
                         log.state.withLock {
                             $0.working += 1
                             $0.most = max($0.most, $0.working)
@@ -134,15 +136,15 @@ struct RequestLimitTests {
         // A turn is given back after an error, and a client that left gets none.
         for _ in 0..<3 {
             await #expect(throws: APIStatus.self) {
-                try await turns.taking { () async throws(APIStatus) in throw .unknownPath }
+                try await turns.reading { () async throws(APIStatus) in throw .unknownPath }
             }
         }
         let left = Task {
-            try await turns.taking { @Sendable () async throws(APIStatus) in log.state.withLock { $0.working = 9 } }
+            try await turns.reading { @Sendable () async throws(APIStatus) in log.state.withLock { $0.working = 9 } }
         }
         left.cancel()
         _ = await left.result
-        #expect(try await turns.taking { () async throws(APIStatus) in 1 } == 1)
+        #expect(try await turns.reading { () async throws(APIStatus) in 1 } == 1)
     }
 
     @Test("Simultaneous requests have a limit, in total and for each user; further requests are refused, not queued")

@@ -1,5 +1,6 @@
 import Glibc
 import Model
+import System
 
 extension S3Storage {
     /// Aborts the uploads of interrupted writers and deletes their staging files.
@@ -28,20 +29,15 @@ extension S3Storage {
             let isNote = name.hasSuffix(UploadJournal.suffix)
             let journal = isNote ? UploadJournal(path: path) : UploadJournal(besides: path)
             if isNote, access(journal.stagingPath, F_OK) == 0 { continue }
-            // NFS locks only files that are open for writing.
-            let descriptor = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW)
-            guard descriptor >= 0 else { continue }
-            defer { close(descriptor) }
-            guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else { continue }
-            defer { flock(descriptor, LOCK_UN) }
+            guard let lock = try? FileLock(path, flags: O_RDWR | O_NOFOLLOW) else { continue }
+            defer { withExtendedLifetime(lock) {} }
             if let entry = journal.read() {
                 if entry.name.hasPrefix(place.beginning(below: prefix)) { try await end(entry.uploadID, entry.name) }
                 removed += 1
             }
             journal.remove()
             if !isNote, unlink(path) == 0 { removed += 1 }
-            let directory = String(path.prefix(upTo: path.lastIndex(of: "/") ?? path.startIndex))
-            FileTree.removeEmptyDirectories(from: directory, upTo: staging)
+            FileTree.removeEmptyDirectories(from: File.parent(path), upTo: staging)
         }
         return removed
     }

@@ -1,5 +1,6 @@
 import Glibc
 import Model
+import System
 
 /// The journal of an upload in parts: a file next to the staging file, written before the first part is sent.
 ///
@@ -50,12 +51,7 @@ struct UploadJournal {
 
     /// The content; nil if there is no journal or it is incomplete.
     func read() -> Entry? {
-        let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW)
-        guard descriptor >= 0 else { return nil }
-        defer { close(descriptor) }
-        let bytes = [UInt8](unsafeUninitializedCapacity: 1 << 14) { buffer, count in
-            count = max(Glibc.read(descriptor, buffer.baseAddress, buffer.count), 0)
-        }
+        guard let bytes = try? File.read(path, flags: O_NOFOLLOW, upTo: 1 << 14) else { return nil }
         guard let value = try? Value(json: bytes) else { return nil }
         var decoding = Decoding()
         return Entry.decode(value, &decoding)
@@ -63,14 +59,12 @@ struct UploadJournal {
 
     /// Writes the journal and flushes it to disk, before the upload sends any part.
     func write(_ entry: Entry) throws(ArchiveError) {
-        let descriptor = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0o600)
-        guard descriptor >= 0 else { throw .system("creating a file", path, errno: errno) }
-        defer { close(descriptor) }
         let bytes = Array(entry.encoded.json.utf8)
-        guard Glibc.write(descriptor, bytes, bytes.count) == bytes.count, fsync(descriptor) == 0 else {
-            throw .system("writing the upload journal", path, errno: errno)
+        do { try File.overwrite(path, with: bytes, flags: O_CREAT | O_TRUNC | O_NOFOLLOW) } catch {
+            throw .system(
+                error.call == "open" ? "creating a file" : "writing the upload journal", path, errno: error.code)
         }
-        try FileTree.synchronize(String(path.prefix(upTo: path.lastIndex(of: "/") ?? path.startIndex)))
+        try FileTree.synchronize(File.parent(path))
     }
 
     /// Deletes the journal, if it exists.

@@ -1,0 +1,20 @@
+/// The delay before a retry, which doubles with each consecutive failure.
+public struct Backoff: Sendable, Equatable {
+    /// The delay after the first failure.
+    public var first: Duration
+    /// The maximum delay.
+    public var cap: Duration
+
+    /// Creates a delay that doubles from `first` up to `cap`.
+    public init(first: Duration, cap: Duration) {
+        self.first = first
+        self.cap = cap
+    }
+
+    /// The delay after this number of consecutive failures; less than one counts as one.
+    public func delay(afterFailures failures: some BinaryInteger) -> Duration {
+        var delay = first
+        for _ in 1..<Int(max(1, min(failures, 64))) where delay < cap { delay *= 2 }
+        return min(delay, cap)
+    }
+}
