@@ -99,8 +99,8 @@ let package = Package(
         library(
             "API",
             [
-                "Model", "System", "Threads", "Manifests", "Telemetry", "Transport", "Crypto", "Store", "Inspectors",
-                "Report", "CDashboard",
+                "Model", "System", "Threads", "Manifests", "Telemetry", "Transport", "Crypto", "Store", "Etcd",
+                "Inspectors", "Report", "CDashboard",
             ]),
 
         library(

@@ -1,6 +1,6 @@
 import Glibc
 import Model
-package import System
+import System
 
 /// File operations for the homes of members.
 typealias LocalFiles = Files<NodeError>

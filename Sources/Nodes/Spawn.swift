@@ -45,7 +45,9 @@ enum Spawn {
         }
     }
 
-    private static func detached(_ path: String, _ words: [String], _ more: [String], in place: String) -> Program {
-        Program(path: path, arguments: [path] + words, environment: environment + more, .detached(directory: place))
+    private static func detached(_ path: String, _ words: [String], _ more: [String], in place: String) -> ChildProgram
+    {
+        ChildProgram(
+            path: path, arguments: [path] + words, environment: environment + more, .detached(directory: place))
     }
 }

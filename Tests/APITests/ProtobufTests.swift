@@ -113,6 +113,20 @@ struct ProtobufTests {
         #expect(refused.status == 400 && refused.reason == "BadRequest", "\(refused.message)")
     }
 
+    @Test(
+        "The error says what is wrong with a field",
+        arguments: [
+            ("00", "0 is not a valid field number"), ("0b", "field 1 has the unknown wire type 3"),
+            ("ff", "the message ends inside a number"), ("08", "the message ends inside a number"),
+            ("0aff", "the message ends inside a number"), ("0900", "the message ends inside a field"),
+            ("0d00", "the message ends inside a field"), ("08ffffffffffffffffff7f", "a number has more than 64 bits"),
+            ("180122050102", "field 4 has a length of 5 bytes, but only 2 are left"),
+        ])
+    func reasons(hex: String, reason: String) throws {
+        let bytes = try Self.bytes("6b387300" + hex)
+        #expect(throws: ProtobufError.malformed(reason)) { try ProtobufDocument.read(bytes) }
+    }
+
     @Test("Deep nesting and endless repetition are rejected quickly")
     func hostile() throws {
         var nested: [UInt8] = []

@@ -28,20 +28,15 @@ struct LimiterTests {
             as [(Int, [String?], Int)])
     func concurrency(limit: Int, names: [String?], most: Int) async throws {
         let limiter = Limiter(limit: limit)
-        let counts = Mutex((working: 0, most: 0, done: 0))
-        @Sendable func work() async {
-            counts.withLock { $0 = ($0.working + 1, max($0.most, $0.working + 1), $0.done) }
-            await Task.yield()
-            counts.withLock { $0 = ($0.working - 1, $0.most, $0.done + 1) }
-        }
+        let tally = Tally()
         try await withThrowingTaskGroup(of: Void.self) { group in
             for number in 0..<60 {
-                group.addTask { try await limiter.run(names[number % names.count]) { await work() } }
+                group.addTask { try await limiter.run(names[number % names.count]) { await tally.work() } }
             }
             try await group.waitForAll()
         }
-        #expect(counts.withLock { $0.done } == 60)
-        #expect(counts.withLock { $0.most } <= most)
+        #expect(tally.counts.withLock { $0.done } == 60)
+        #expect(tally.counts.withLock { $0.most } <= most)
     }
 
     @Test("Tasks beyond the queue of a name are refused; the waiting ones get their turns")
@@ -71,5 +66,15 @@ struct LimiterTests {
         await #expect(throws: CancellationError.self) { try await waiting.value }
         limiter.release("a")
         #expect(limiter.take("c"))
+    }
+}
+
+private final class Tally: Sendable {
+    let counts = Mutex((working: 0, most: 0, done: 0))
+
+    func work() async {
+        counts.withLock { $0 = ($0.working + 1, max($0.most, $0.working + 1), $0.done) }
+        await Task.yield()
+        counts.withLock { $0 = ($0.working - 1, $0.most, $0.done + 1) }
     }
 }

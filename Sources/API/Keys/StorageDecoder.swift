@@ -27,11 +27,11 @@ struct StorageDecoder {
         guard bytes.starts(with: Self.mark) else { throw .malformed("the value does not begin with k8s") }
         var (apiVersion, kind) = ("", "")
         var body: ArraySlice<UInt8> = []
-        var envelope = ProtobufReader(bytes.dropFirst(Self.mark.count))
+        var envelope = ProtobufFields(bytes.dropFirst(Self.mark.count))
         while let field = try envelope.next() {
             switch field {
             case (1, .bytes(let type)):
-                var type = ProtobufReader(type)
+                var type = ProtobufFields(type)
                 while let field = try type.next() {
                     switch field {
                     case (1, .bytes(let text)): apiVersion = String(decoding: text, as: UTF8.self)
@@ -68,7 +68,7 @@ struct StorageDecoder {
         guard let known = fields.fields(of: message) else { return try unknownMembers(of: bytes, depth: depth) }
         guard depth < Self.depth else { throw .malformed("the messages are nested too deeply") }
         var found: [UInt64: Found] = [:]
-        var reader = ProtobufReader(bytes)
+        var reader = ProtobufFields(bytes)
         while let (number, content) = try reader.next() {
             // A newer Kubernetes has fields that the table does not know.
             let field = known[number] ?? StorageFields.Field(name: "#\(number)", content: .text)
@@ -109,7 +109,7 @@ struct StorageDecoder {
     ) throws(ProtobufError) -> (String, Value) {
         var key = ""
         var value = field.content == .text ? Value.string("") : .null
-        var reader = ProtobufReader(bytes)
+        var reader = ProtobufFields(bytes)
         while let (number, content) = try reader.next() {
             if number == 1, case .bytes(let text) = content { key = String(decoding: text, as: UTF8.self) }
             if number == 2 { value = try self.value(content, field.content, depth: depth + 1) }
@@ -118,7 +118,7 @@ struct StorageDecoder {
     }
 
     private func value(
-        _ content: ProtobufReader.Content, _ type: StorageFields.Content, depth: Int
+        _ content: ProtobufFields.Content, _ type: StorageFields.Content, depth: Int
     ) throws(ProtobufError) -> Value {
         switch (type, content) {
         case (.boolean, .number(let number)): .bool(number != 0)
@@ -143,7 +143,7 @@ struct StorageDecoder {
     ) throws(ProtobufError) -> Value.Members {
         guard depth < Self.depth else { throw .malformed("the messages are nested too deeply") }
         var members = Value.Members()
-        var reader = ProtobufReader(bytes)
+        var reader = ProtobufFields(bytes)
         while let (number, content) = try reader.next() {
             if depth == 0, number == 1, case .bytes(let bytes) = content,
                 let metadata = try? self.members(of: bytes, "ObjectMeta", depth: 1)
@@ -159,7 +159,7 @@ struct StorageDecoder {
     }
 
     /// A value of unknown type: text if it is printable, else a message if it can be one, else bytes.
-    private func unknown(_ content: ProtobufReader.Content, depth: Int) throws(ProtobufError) -> Value {
+    private func unknown(_ content: ProtobufFields.Content, depth: Int) throws(ProtobufError) -> Value {
         switch content {
         case .number(let number): return .integer(Int64(bitPattern: number))
         case .skipped: return .null

@@ -19,7 +19,7 @@ struct StorageValue {
     /// The texts of field 1.
     private static func texts(in bytes: ArraySlice<UInt8>) throws(ProtobufError) -> [String] {
         var texts: [String] = []
-        var reader = ProtobufReader(bytes)
+        var reader = ProtobufFields(bytes)
         while let field = try reader.next() {
             if case (1, .bytes(let text)) = field { texts.append(String(decoding: text, as: UTF8.self)) }
         }
@@ -29,7 +29,7 @@ struct StorageValue {
     /// Seconds and nanoseconds since 1970; nothing for the time zero.
     private static func time(_ bytes: ArraySlice<UInt8>, isPrecise: Bool) throws(ProtobufError) -> Value {
         var (seconds, nanoseconds): (Int64, Int64) = (0, 0)
-        var reader = ProtobufReader(bytes)
+        var reader = ProtobufFields(bytes)
         while let field = try reader.next() {
             switch field {
             case (1, .number(let number)): seconds = Int64(bitPattern: number)
@@ -46,7 +46,7 @@ struct StorageValue {
     private static func numberOrText(_ bytes: ArraySlice<UInt8>) throws(ProtobufError) -> Value {
         var isText = false
         var (number, text): (Int64, String) = (0, "")
-        var reader = ProtobufReader(bytes)
+        var reader = ProtobufFields(bytes)
         while let field = try reader.next() {
             switch field {
             case (1, .number(let type)): isText = type == 1
@@ -60,7 +60,7 @@ struct StorageValue {
 
     /// A nested JSON document.
     private static func raw(_ bytes: ArraySlice<UInt8>) throws(ProtobufError) -> Value {
-        var reader = ProtobufReader(bytes)
+        var reader = ProtobufFields(bytes)
         while let field = try reader.next() {
             guard case (1, .bytes(let content)) = field, !content.isEmpty else { continue }
             return (try? Value(json: Array(content))) ?? .string(Base64.encode(Array(content)))

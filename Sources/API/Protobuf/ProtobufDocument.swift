@@ -18,7 +18,7 @@ package enum ProtobufDocument {
         guard bytes.starts(with: magic) else {
             throw .malformed("the magic bytes of Kubernetes' protobuf format are missing")
         }
-        var reader = ProtobufReader(bytes.dropFirst(magic.count))
+        var reader = ProtobufFields(bytes.dropFirst(magic.count))
         var type: Value = [:]
         var content: ArraySlice<UInt8> = []
         while let field = try reader.next() {

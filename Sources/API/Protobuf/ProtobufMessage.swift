@@ -39,8 +39,8 @@ struct ProtobufMessage: Sendable {
     ///
     /// - Throws: `.malformed`.
     func document(_ bytes: ArraySlice<UInt8>) throws(ProtobufError) -> Value {
-        var reader = ProtobufReader(bytes)
-        var found: [UInt64: [ProtobufReader.Content]] = [:]
+        var reader = ProtobufFields(bytes)
+        var found: [UInt64: [ProtobufFields.Content]] = [:]
         var count = 0
         while let field = try reader.next() {
             count += 1
@@ -61,7 +61,7 @@ struct ProtobufMessage: Sendable {
 
     /// Converts all occurrences of a field to its value; the last one counts if the field is not repeated.
     private static func value(
-        _ contents: [ProtobufReader.Content], _ shape: Shape, _ name: String
+        _ contents: [ProtobufFields.Content], _ shape: Shape, _ name: String
     ) throws(ProtobufError) -> Value? {
         switch shape {
         case .list(let element):
@@ -93,7 +93,7 @@ struct ProtobufMessage: Sendable {
     private static func value(
         inEntry bytes: ArraySlice<UInt8>, _ shape: Shape, _ name: String
     ) throws(ProtobufError) -> Value {
-        var reader = ProtobufReader(bytes)
+        var reader = ProtobufFields(bytes)
         var value: Value = ""
         while let field = try reader.next() {
             if field.number == 2 {
@@ -104,7 +104,7 @@ struct ProtobufMessage: Sendable {
     }
 
     private static func single(
-        _ content: ProtobufReader.Content, _ shape: Shape, _ name: String
+        _ content: ProtobufFields.Content, _ shape: Shape, _ name: String
     ) throws(ProtobufError) -> Value {
         switch (shape, content) {
         case (.text, .bytes(let bytes)):

@@ -60,7 +60,8 @@ public final class StagingFile: Sendable {
             return lodestone_reserve(state.descriptor, Int64(byteCount)) == 0 ? 0 : errno
         }
         guard code == ENOSPC || code == EDQUOT else { return }
-        throw ArchiveError(.storageFull, directory, "there is no space for the \(byteCount) bytes of the backup")
+        throw ArchiveError(
+            .storageFull, File.parent(path), "there is no space for the \(byteCount) bytes of the backup")
     }
 
     /// Appends bytes.

@@ -1,6 +1,6 @@
 import Glibc
 import Model
-package import System
+import System
 
 /// An error when reading or writing a file.
 public struct FileError: Error, Sendable, Equatable, CustomStringConvertible {

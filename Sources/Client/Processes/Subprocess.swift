@@ -57,10 +57,10 @@ struct Subprocess: Sendable {
     func run() async throws(Failure) -> Int32 { try await run(.inherited, .zero) { try $0.run().shellCode } }
 
     private func run<Result: Sendable>(
-        _ input: Input, _ limit: Duration, _ body: @escaping @Sendable (Program) throws -> Result
+        _ input: Input, _ limit: Duration, _ body: @escaping @Sendable (ChildProgram) throws -> Result
     ) async throws(Failure) -> Result {
         guard let path = executable else { throw Failure(description: "is not installed") }
-        let found = Program(
+        let found = ChildProgram(
             path: path, arguments: [program] + arguments, environment: environment.map { "\($0)=\($1)" }.sorted(),
             .attached(readsInput: input == .inherited))
         do {
@@ -69,7 +69,7 @@ struct Subprocess: Sendable {
             switch (error.call, error.code) {
             case ("run", ECANCELED): throw Failure(description: "was interrupted")
             case ("run", ETIMEDOUT): throw Failure(description: "did not end within \(limit.goText)")
-            case ("run", _): throw Failure(description: "printed more than \(Program.outputLimit >> 20) MiB")
+            case ("run", _): throw Failure(description: "printed more than \(ChildProgram.outputLimit >> 20) MiB")
             default: throw Failure(description: "cannot be run: \(error.reason.lowercased())")
             }
         } catch {
@@ -88,7 +88,7 @@ struct Subprocess: Sendable {
     }
 }
 
-extension Program.Ending {
+extension ChildProgram.Ending {
     fileprivate var shellCode: Int32 {
         switch self {
         case .code(let code): code

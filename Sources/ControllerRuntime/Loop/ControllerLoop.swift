@@ -96,7 +96,8 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
                     ["kind": .text(kind.name), "error": .describing(error)])
                 if case .expired = error, failures == 1 { continue }
                 var random = SystemRandomNumberGenerator()
-                let delay = options.backoff.delay(afterFailures: failures, using: &random)
+                let delay = options.retryJitter.applied(
+                    to: options.backoff.delay(afterFailures: failures), using: &random)
                 do { try await clock.sleep(for: delay) } catch { return }
             }
         }

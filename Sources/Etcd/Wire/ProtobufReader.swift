@@ -131,7 +131,8 @@ public struct ProtobufReader {
         .unexpectedWireType(field: field.number, offset: offset)
     }
 
-    private mutating func varint() throws(ProtobufError) -> UInt64 {
+    /// Reads a base-128 number that has no tag.
+    package mutating func varint() throws(ProtobufError) -> UInt64 {
         let start = offset
         guard start < buffer.count else { throw .truncated(offset: start) }
         let first = buffer[start]

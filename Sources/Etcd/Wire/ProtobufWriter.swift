@@ -38,6 +38,12 @@ public struct ProtobufWriter: Sendable {
         uint64(field, value ? 1 : 0)
     }
 
+    /// Appends a number of 64 bits with a fraction, even if it is zero.
+    public mutating func double(_ field: Int, _ value: Double) {
+        tag(field, .fixed64)
+        withUnsafeBytes(of: value.bitPattern.littleEndian) { bytes.append(contentsOf: $0) }
+    }
+
     /// Appends bytes.
     public mutating func bytes(_ field: Int, _ value: [UInt8], isRequired: Bool = false) {
         guard !value.isEmpty || isRequired else { return }

@@ -18,8 +18,9 @@ extension HostAgent {
         private let term: HostTerm
         /// Decides whether members may start while no controller calls.
         let lastOrder: LastOrder
-        /// Lets calls that use the staged snapshot of one cluster wait for each other: after an interruption, the
-        /// former call may still end while the next one begins. Calls without a snapshot never wait.
+        /// Lets calls that use the staged snapshot of one cluster wait for each other.
+        ///
+        /// After an interruption, the former call may still end while the next one begins.
         private let turns: Limiter = Limiter()
         private let installer = Mutex<@Sendable (HTTPServerOptions.TLS) throws -> Void>({ _ in })
 

@@ -4,14 +4,14 @@ import Testing
 import Threads
 
 @Suite(.timeLimit(.minutes(5)))
-struct ProgramTests {
-    private static let attached: Program.Attachment = .attached(readsInput: false)
-    private static let detached: Program.Attachment = .detached(directory: "/usr")
+struct ChildProgramTests {
+    private static let attached: ChildProgram.Attachment = .attached(readsInput: false)
+    private static let detached: ChildProgram.Attachment = .detached(directory: "/usr")
 
     private func run(
-        _ script: String, _ attachment: Program.Attachment, timeout: Duration = .seconds(200)
-    ) async throws -> (ending: Program.Ending, output: [UInt8]) {
-        let program = Program(
+        _ script: String, _ attachment: ChildProgram.Attachment, timeout: Duration = .seconds(200)
+    ) async throws -> (ending: ChildProgram.Ending, output: [UInt8]) {
+        let program = ChildProgram(
             path: "/bin/sh", arguments: ["sh", "-c", script], environment: ["PATH=/usr/bin:/bin", "A=1"], attachment)
         return try await BlockingTask.run { try program.run(timeout: timeout) }
     }
@@ -22,8 +22,10 @@ struct ProgramTests {
             ("printf $A$HOME", attached, .code(0), "1"), ("cat; exit 3", attached, .code(3), ""),
             ("printf a >/dev/stdout", attached, .code(0), "a"), ("kill -TERM $$", detached, .signal(SIGTERM), ""),
             ("pwd; echo b >&2", detached, .code(0), "/usr\nb\n"),
-        ] as [(String, Program.Attachment, Program.Ending, String)])
-    func ending(script: String, attachment: Program.Attachment, ending: Program.Ending, output: String) async throws {
+        ] as [(String, ChildProgram.Attachment, ChildProgram.Ending, String)])
+    func ending(script: String, attachment: ChildProgram.Attachment, ending: ChildProgram.Ending, output: String)
+        async throws
+    {
         let result = try await run(script, attachment)
         #expect(result.ending == ending)
         #expect(String(decoding: result.output, as: UTF8.self) == output)
@@ -42,13 +44,13 @@ struct ProgramTests {
             try await run("exec head -c 3000000 /dev/zero", Self.attached)
         }
         let output = try await run("head -c 3000000 /dev/zero; printf x", Self.detached).output
-        #expect(output.count <= Program.outputLimit && output.last == UInt8(ascii: "x"))
+        #expect(output.count <= ChildProgram.outputLimit && output.last == UInt8(ascii: "x"))
     }
 
     @Test("A missing program is an error")
     func missing() {
         #expect(throws: SystemError.system(call: "posix_spawn", path: "/nonexistent", code: ENOENT)) {
-            try Program(path: "/nonexistent", arguments: ["x"], environment: [], Self.attached).run()
+            try ChildProgram(path: "/nonexistent", arguments: ["x"], environment: [], Self.attached).run()
         }
     }
 }

@@ -2,7 +2,7 @@ import CPlatform
 import Glibc
 
 /// A program to start; it inherits no environment, no signal settings and no descriptors beyond the standard three.
-package struct Program: Sendable {
+package struct ChildProgram: Sendable {
     /// How the program relates to this process.
     package enum Attachment: Sendable, Equatable {
         /// It shares the terminal, the directory and the standard error, and on request the standard input.
