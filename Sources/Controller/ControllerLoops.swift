@@ -61,7 +61,7 @@ public enum ControllerLoops {
                 related: [secrets(services, of: EtcdBackup.kind)], clock: ContinuousClock(), logger: logger,
                 metrics: metrics),
             ControllerLoop(
-                MigrationReconciler(services: services), store: services.store, wakeups: services.wakeups,
+                services.migrationReconciler, store: services.store, wakeups: services.wakeups,
                 related: [destinations, sources(services)], clock: ContinuousClock(), logger: logger, metrics: metrics),
             ControllerLoop(
                 HostReconciler(services: services), store: services.store, wakeups: services.wakeups, options: hosts,

@@ -19,7 +19,7 @@ public enum FleetMetrics {
             let shown = clusters.filter { !$0.isDrill }
             let reports = await findings.reports(shown, inspections)
             return families(clusters: shown, inspections: inspections, reports: reports, at: .now)
-                + migrationFamilies(migrations) + NotifierMetrics.families(notifiers)
+                + MigrationMetrics.families(migrations) + NotifierMetrics.families(notifiers)
         }
     }
 

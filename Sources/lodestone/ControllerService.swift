@@ -122,7 +122,7 @@ struct ControllerService {
                     LeaderPart(
                         watch: $0, service: self, basis: basis, current: current, machines: machines,
                         credentials: credentials, findings: server.findings),
-                    SpoolSweeper(services, quarantineAge: command.quarantineAge, logger: logger),
+                    services.spoolSweeper(quarantineAge: command.quarantineAge, logger: logger),
                 ]
             }
             ?? loops(services, metrics, server.findings) + [machines]

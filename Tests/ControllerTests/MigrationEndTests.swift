@@ -3,6 +3,7 @@ import Observers
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// The size and the version of a copy of a cluster.
 struct MigrationEndTests {

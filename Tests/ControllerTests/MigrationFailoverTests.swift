@@ -6,6 +6,7 @@ import Telemetry
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// What a failover keeps, and what it does not wait for.
 struct MigrationFailoverTests {
@@ -15,6 +16,7 @@ struct MigrationFailoverTests {
         migration.metadata = ObjectMeta(name: "move", namespace: "default")
         migration.spec.sourceRef = LocalReference(name: "orders")
         migration.spec.destinationRef = LocalReference(name: "orders2")
+        migration.metadata.finalizers = [EtcdMigration.finalizer]
         migration.applyDefaults()
         return try await parts.store.create(migration)
     }
@@ -34,8 +36,7 @@ struct MigrationFailoverTests {
             migration.status.applied = applied
             let place = try await parts.services.spools.make(
                 migration: migration.metadata.uid, seeding: 0, keeping: nil)
-            let jobs = MigrationJobs(services: parts.services, migration: migration)
-            _ = try await MigrationReconciler(services: parts.services).rest(&migration, jobs)
+            _ = try await parts.services.migrationReconciler.reconcile(&migration)
             let directory = String(place.dropLast(2))
             #expect((access(directory, F_OK) == 0) == isKept)
         }
@@ -50,10 +51,14 @@ struct MigrationFailoverTests {
             (migration.status.recorded, migration.status.applied) = (120, applied)
             let place = try await parts.services.spools.make(
                 migration: migration.metadata.uid, seeding: 0, keeping: nil)
-            let jobs = MigrationJobs(services: parts.services, migration: migration)
-            let reconciler = MigrationReconciler(services: parts.services)
+            migration.metadata.deletionTimestamp = .now
+            var facts = MigrationFacts()
+            facts.tidying = .done(.ended)
+            let effects = MigrationStep.step(migration, facts, now: .now).effects
             // The last pass may be repeated.
-            for _ in 0..<2 { try await reconciler.disposeOfChanges(migration, jobs) }
+            for effect in effects + effects {
+                try await parts.services.migrationReconciler.executor.perform(effect, for: migration)
+            }
             #expect(access(String(place.dropLast(2)), F_OK) != 0)
             let root = try MemberDirectory(String(parts.members.dropLast("/members".count)))
             let kept = try Quarantine(root: root).entries()
@@ -73,7 +78,7 @@ struct MigrationFailoverTests {
             try await parts.store.updateStatus(migration)
             let uid = phase == nil ? "deleted" : migration.metadata.uid
             _ = try await parts.services.spools.make(migration: uid, seeding: 0, keeping: nil)
-            try await SpoolSweeper(parts.services, quarantineAge: .seconds(60), logger: .silent).sweep()
+            try await parts.services.spoolSweeper(quarantineAge: .seconds(60), logger: .silent).sweep()
             #expect(try parts.services.spools.migrations() == (isKept ? [uid] : []))
         }
     }

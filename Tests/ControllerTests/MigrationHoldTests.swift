@@ -17,6 +17,7 @@ struct MigrationHoldTests {
         migration.spec.sourceRef = LocalReference(name: "orders")
         migration.spec.destinationRef = LocalReference(name: "\(name)-copy")
         migration.spec.cutover.freeze = .alarm
+        migration.metadata.finalizers = [EtcdMigration.finalizer]
         migration.applyDefaults()
         migration = try await parts.store.create(migration)
         guard frozen else { return migration }
@@ -31,6 +32,23 @@ struct MigrationHoldTests {
         return try await parts.store.updateStatus(new)
     }
 
+    /// Takes one step with the facts of the store and those of `change`.
+    private func step(
+        _ migration: inout EtcdMigration, in parts: ControllerParts, _ change: (inout MigrationFacts) -> Void
+    ) async throws {
+        let reconciler = parts.services.migrationReconciler
+        var facts = try await reconciler.reader.facts(of: migration, at: Self.now)
+        change(&facts)
+        let step = MigrationStep.step(migration, facts, now: Self.now)
+        for effect in step.effects { try await reconciler.executor.perform(effect, for: migration) }
+        migration = step.record
+    }
+
+    private func freezeJob(of migration: EtcdMigration, in parts: ControllerParts) -> FreezeJob {
+        let id = MigrationJobID(.freeze, migration.status, isOpen: false)
+        return FreezeJob(work: parts.services.migrationReconciler.executor.work(id, of: migration))
+    }
+
     private func finalizers(_ parts: ControllerParts) async throws -> [String]? {
         try await parts.store.find(EtcdCluster.self, named: "orders", in: "default")?.metadata.finalizers
     }
@@ -41,18 +59,17 @@ struct MigrationHoldTests {
             _ = try await parts.importCluster("orders", at: ["http://127.0.0.1:1"])
             let first = try await migration("first", in: parts, frozen: true)
             var second = try await migration("second", in: parts)
-            let holding = MigrationJobs(services: parts.services, migration: first)
-            #expect(try await holding.holdSource())
-            #expect(try await holding.holdSource(), "twice does no harm")
+            let reconciler = parts.services.migrationReconciler
+            // Twice does no harm.
+            for _ in 0..<2 { try await reconciler.executor.perform(.holdSource, for: first) }
             #expect(try await finalizers(parts) == [first.sourceHold])
 
-            let ending = MigrationJobs(services: parts.services, migration: second)
-            #expect(try await ending.holdSource())
-            let reconciler = MigrationReconciler(services: parts.services)
+            try await reconciler.executor.perform(.holdSource, for: second)
+            #expect(try await finalizers(parts) == [first.sourceHold, second.sourceHold])
             second.status.phase = .cancelled
-            for _ in 0..<2 { _ = try await reconciler.rest(&second, ending) }
+            for _ in 0..<2 { _ = try await reconciler.reconcile(&second) }
             #expect(try await finalizers(parts) == [first.sourceHold], "the source could be removed and stay frozen")
-            try await holding.releaseSource()
+            try await reconciler.executor.perform(.releaseSource, for: first)
             #expect(try await finalizers(parts) == [])
         }
     }
@@ -61,15 +78,15 @@ struct MigrationHoldTests {
     func formerHold() async throws {
         try await ControllerParts.run { parts in
             _ = try await parts.importCluster("orders", at: ["http://127.0.0.1:1"]) {
-                $0.metadata.finalizers = [MigrationReconciler.finalizer]
+                $0.metadata.finalizers = [EtcdMigration.finalizer]
             }
             let first = try await migration("first", in: parts, frozen: true)
             let second = try await migration("second", in: parts)
-            let ending = MigrationJobs(services: parts.services, migration: second)
-            try await ending.releaseSource()
-            #expect(try await finalizers(parts) == [MigrationReconciler.finalizer])
+            let executor = parts.services.migrationReconciler.executor
+            try await executor.perform(.releaseSource, for: second)
+            #expect(try await finalizers(parts) == [EtcdMigration.finalizer])
             // Its own freeze is lifted when it calls this, whatever its record still says.
-            try await MigrationJobs(services: parts.services, migration: first).releaseSource()
+            try await executor.perform(.releaseSource, for: first)
             #expect(try await finalizers(parts) == [])
         }
     }
@@ -82,10 +99,13 @@ struct MigrationHoldTests {
             }
             _ = try await parts.store.delete(RecordID(of: source))
             var migration = try await migration("first", in: parts)
-            let jobs = MigrationJobs(services: parts.services, migration: migration)
-            #expect(try await !jobs.holdSource())
-            _ = try await MigrationReconciler(services: parts.services)
-                .leftover(.adoptFreeze, &migration, jobs, MigrationFacts(), at: Self.now)
+            let (executor, stored) = (parts.services.migrationReconciler.executor, migration)
+            await #expect(throws: MigrationFailure.self) {
+                try await executor.perform(.holdSource, for: stored)
+            }
+            try await step(&migration, in: parts) {
+                ($0.seesFreeze, $0.freezeLook) = (true, .done(.freeze(isActive: true)))
+            }
             #expect(migration.status.freezeTime == Self.now)
             #expect(migration.status.freezeTag == String(RaisedAlarm.freezeTag(of: migration.metadata.uid), radix: 16))
             #expect(try await finalizers(parts) == ["lodestone.dev/test"])
@@ -98,9 +118,7 @@ struct MigrationHoldTests {
             _ = try await parts.importCluster("orders", at: ["http://127.0.0.1:1"])
             var migration = try await migration("first", in: parts)
             migration.status.phase = .completed
-            let jobs = MigrationJobs(services: parts.services, migration: migration)
-            _ = try await MigrationReconciler(services: parts.services)
-                .freezeReturned(&migration, jobs, at: Self.now)
+            try await step(&migration, in: parts) { $0.lateWrites = .done(.freeze(isActive: false)) }
             #expect(migration.isSourceFrozen && migration.wantsFreeze)
             #expect(try await finalizers(parts) == [migration.sourceHold])
         }
@@ -111,13 +129,13 @@ struct MigrationHoldTests {
         try await ControllerParts.run { parts in
             let frozen = try await migration("first", in: parts, frozen: true)
             let running = try await write(frozen, in: parts) { $0.status.phase = .cutOver }
-            let work = MigrationWork(services: parts.services, migration: running)
+            let work = freezeJob(of: running, in: parts)
             #expect(await work.isCuttingOver())
             // Another controller has completed the cut-over, and the source stays frozen.
             let completed = try await write(running, in: parts) { $0.status.phase = .completed }
             #expect(await !work.isCuttingOver())
             // Without a cut-over it was a failover, after which a source that answers again is frozen.
-            let returned = MigrationWork(services: parts.services, migration: completed)
+            let returned = freezeJob(of: completed, in: parts)
             try await returned.requireCutOver()
             _ = try await write(completed, in: parts) { $0.status.frozenRevision = 100 }
             await #expect(throws: MigrationFailure.self) { try await returned.requireCutOver() }

@@ -20,7 +20,7 @@ struct MigrationLateWritesTests {
 
     private func next(
         _ migration: EtcdMigration, _ change: (inout MigrationFacts) -> Void = { _ in }
-    ) -> MigrationPlan.Step {
+    ) -> MigrationPlan.Decision {
         var facts = MigrationFacts()
         change(&facts)
         return MigrationPlan.next(migration, facts, at: Timestamp(secondsSinceEpoch: 1_000_000))
@@ -39,7 +39,7 @@ struct MigrationLateWritesTests {
         #expect(next(migration()) { $0.following = .underway } == .endFormer)
         #expect(next(migration()) { $0.isFormerFollowing = true } == .endFormer)
         #expect(next(migration()) { $0.lateWrites = .underway } == .idle)
-        let found = MigrationJob.done(.late(revision: 110, writes(conflicts: 1)))
+        let found = MigrationJobState.done(.late(revision: 110, writes(conflicts: 1)))
         #expect(
             next(migration()) { $0.lateWrites = found } == .takeLateWrites(revision: 110, writes(conflicts: 1)))
         // After a failover, the source may be restarted.
@@ -68,7 +68,7 @@ struct MigrationLateWritesTests {
         #expect(next(frozen) { $0.freeze = .underway } == .idle)
         #expect(next(frozen) { $0.freeze = .done(.frozen(120)) } == .takeLateWrites(revision: 120, nil))
         // It is not frozen, and the record must not say so.
-        let refusal = MigrationJob.failed(MigrationFailure("Unsupported", "it requires users", .over))
+        let refusal = MigrationJobState.failed(MigrationFailure("Unsupported", "it requires users", .over))
         #expect(next(frozen) { $0.freeze = refusal } == .thaw)
         #expect(next(frozen) { $0.isSourceLeaving = true } == .thaw)
 
@@ -96,16 +96,14 @@ struct MigrationLateWritesTests {
     }
 
     @Test("A removal that the spec no longer asks for ends, and its beginning stays known")
-    func endedRemoval() async throws {
+    func endedRemoval() {
         #expect(next(migration()) { $0.removal = .underway } == .endLateWrites)
         #expect(next(migration()) { $0.removal = .done(.removed(7)) } == .removed(7))
-        try await ControllerParts.run { parts in
-            var removing = migration { $0.spec.cutover.source = .removed }
-            #expect(!removing.status.lacksMovedKeys)
-            _ = MigrationReconciler(services: parts.services).noteRemoval(&removing, at: .now)
-            MigrationConditions.set(in: &removing, at: .now)
-            #expect(removing.status.lacksMovedKeys)
-        }
+        var removing = migration { $0.spec.cutover.source = .removed }
+        removing.metadata.finalizers = [EtcdMigration.finalizer]
+        #expect(!removing.status.lacksMovedKeys)
+        let step = MigrationStep.step(removing, MigrationFacts(), now: .now)
+        #expect(step.record.status.lacksMovedKeys && step.effects.isEmpty)
     }
 
     @Test("Moved keys are removed only when no conflict is left")
@@ -113,7 +111,7 @@ struct MigrationLateWritesTests {
         let removing = migration { $0.spec.cutover.source = .removed }
         #expect(next(removing) { $0.lateWrites = .underway } == .endLateWrites)
         #expect(next(removing) == .remove)
-        let found = MigrationJob.done(.late(revision: 110, writes(conflicts: 1)))
+        let found = MigrationJobState.done(.late(revision: 110, writes(conflicts: 1)))
         #expect(next(removing) { $0.removal = found } == .takeLateWrites(revision: 110, writes(conflicts: 1)))
         #expect(next(removing) { $0.removal = .done(.removed(7)) } == .removed(7))
         let accepted = migration {

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 struct MigrationLimitsTests {
     @Test("Requests that only the source accepts are named with both limits")

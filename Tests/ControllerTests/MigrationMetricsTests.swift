@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 @testable import Telemetry
 
 struct MigrationMetricsTests {
@@ -11,7 +12,7 @@ struct MigrationMetricsTests {
         migration.status.phase = .ready
         (migration.status.lagRevisions, migration.status.lag) = (0, .zero)
         MigrationConditions.set(in: &migration, failure: failure, at: Timestamp(secondsSinceEpoch: 1))
-        let families = FleetMetrics.migrationFamilies([migration]).filter {
+        let families = MigrationMetrics.families([migration]).filter {
             ["lodestone_migration_lag_revisions", "lodestone_migration_lag_seconds"].contains($0.name)
         }
         #expect(families.map(\.samples.count) == (failure == nil ? [1, 1] : [0, 0]))
@@ -26,7 +27,7 @@ struct MigrationMetricsTests {
             proof.differences = [MigrationDifference(code: "Leases", subject: "7", message: "it is missing")]
             migration.status.proof = proof
             migration.spec.verification.accept = accepted
-            let families = FleetMetrics.migrationFamilies([migration])
+            let families = MigrationMetrics.families([migration])
             return families.first { $0.name == "lodestone_migration_equal" }?.samples.map(\.value)
         }
         #expect(values([]) == [0])

@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// The next step of a migration, for every state of its record and jobs.
 struct MigrationPlanTests {
@@ -22,7 +23,7 @@ struct MigrationPlanTests {
     }
 
     private func facts(
-        _ restore: RestorePhase? = .following, isOpen: Bool = false, following: MigrationJob = .underway,
+        _ restore: RestorePhase? = .following, isOpen: Bool = false, following: MigrationJobState = .underway,
         lag: Int64? = 3, _ change: (inout MigrationFacts) -> Void = { _ in }
     ) -> MigrationFacts {
         var facts = MigrationFacts()
@@ -53,7 +54,7 @@ struct MigrationPlanTests {
         return proof
     }
 
-    private func next(_ migration: EtcdMigration, _ facts: MigrationFacts) -> MigrationPlan.Step {
+    private func next(_ migration: EtcdMigration, _ facts: MigrationFacts) -> MigrationPlan.Decision {
         MigrationPlan.next(migration, facts, at: Self.now)
     }
 
@@ -142,7 +143,7 @@ struct MigrationPlanTests {
 
     @Test("A freeze without a record is confirmed, stored and lifted", arguments: MigrationPhase.allCases)
     func freezeThatCameLate(phase: MigrationPhase) {
-        func seen(_ look: MigrationJob, _ change: (inout MigrationFacts) -> Void = { _ in }) -> MigrationFacts {
+        func seen(_ look: MigrationJobState, _ change: (inout MigrationFacts) -> Void = { _ in }) -> MigrationFacts {
             facts {
                 $0.seesFreeze = true
                 $0.freezeLook = look
@@ -210,7 +211,7 @@ struct MigrationPlanTests {
                 change(&$0)
             }
         }
-        let gone = MigrationJob.failed(MigrationFailure("ClusterUnavailable", "x", .again))
+        let gone = MigrationJobState.failed(MigrationFailure("ClusterUnavailable", "x", .again))
         for phase in [MigrationPhase.replaying, .ready] {
             #expect(next(lost(phase), facts(following: .underway)) == .endFormer)
             #expect(next(lost(phase), facts(following: gone)) == .endFormer)

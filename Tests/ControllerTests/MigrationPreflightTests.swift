@@ -4,6 +4,7 @@ import Nodes
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// What a migration requires before it starts.
 struct MigrationPreflightTests {
@@ -12,9 +13,10 @@ struct MigrationPreflightTests {
         to size: Int64, in destination: EtcdCluster, _ parts: ControllerParts
     ) async throws -> String? {
         let migration = EtcdMigration()
+        let executor = parts.services.migrationReconciler.executor
+        let work = executor.work(MigrationJobID(.check, migration.status, isOpen: false), of: migration)
         let preflight = MigrationPreflight(
-            ends: MigrationEnds(services: parts.services, migration: migration), migration: migration,
-            services: parts.services)
+            work: work, hosts: executor.hosts, staging: executor.staging, events: executor.events)
         do {
             try await preflight.requireRoom(size, in: destination)
             return nil

@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// When source and destination are compared again.
 struct MigrationProofTests {

@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// When a destination is refilled, and how that is reported.
 struct MigrationRefillTests {

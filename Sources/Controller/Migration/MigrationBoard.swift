@@ -1,12 +1,22 @@
 import Model
+import Plans
 import Store
 import Synchronization
 
 /// The last reported progress of every migration, in memory, for jobs that wait for it.
+///
+/// It also passes on observed freezes: a delayed request can raise the alarm after it was lifted, so every observation
+/// that sees one wakes its migration, which confirms, records and lifts it.
 final class MigrationBoard: Sendable {
-    private let allProgress = Mutex<[String: MigrationProgress]>([:])
+    private let allProgress = Mutex<[String: Report]>([:])
     private let sources = Mutex<[RecordID: Set<RecordID>]>([:])
     private let freezes = Mutex<Freezes>(Freezes())
+
+    private struct Report {
+        var progress: MigrationProgress
+        /// Since when the replication has been waiting.
+        var waitingSince: ContinuousClock.Instant?
+    }
 
     private struct Freezes {
         /// The migrations, by the tags of their freezes.
@@ -16,9 +26,13 @@ final class MigrationBoard: Sendable {
     }
 
     /// Notes the source and the freeze tag of a migration.
-    func note(_ migration: RecordID, from source: RecordID, tag: UInt64) {
-        sources.withLock { _ = $0[source, default: []].insert(migration) }
-        freezes.withLock { $0.owners[tag] = migration }
+    func note(_ migration: EtcdMigration) {
+        sources.withLock { _ = $0[Self.source(of: migration), default: []].insert(RecordID(of: migration)) }
+        freezes.withLock { $0.owners[migration.freezeTag] = RecordID(of: migration) }
+    }
+
+    private static func source(of migration: EtcdMigration) -> RecordID {
+        RecordID(EtcdCluster.kind, namespace: migration.metadata.namespace, name: migration.spec.sourceRef.name)
     }
 
     /// Notes that a cluster is frozen under a tag; returns the migration that made the freeze, if it is known.
@@ -42,13 +56,14 @@ final class MigrationBoard: Sendable {
     func migrations(from source: RecordID) -> [RecordID] { sources.withLock { Array($0[source] ?? []) } }
 
     /// Removes a deleted migration.
-    func forget(_ migration: RecordID, from source: RecordID, tag: UInt64) {
+    func forget(_ migration: EtcdMigration) {
+        let (source, tag) = (Self.source(of: migration), migration.freezeTag)
         freezes.withLock { freezes in
             freezes.owners[tag] = nil
             freezes.seen.remove(tag)
         }
         sources.withLock { sources in
-            sources[source]?.remove(migration)
+            sources[source]?.remove(RecordID(of: migration))
             if sources[source]?.isEmpty ?? false { sources[source] = nil }
         }
     }
@@ -56,14 +71,19 @@ final class MigrationBoard: Sendable {
     /// Stores the progress of a migration.
     func note(_ progress: MigrationProgress, of uid: String) {
         allProgress.withLock { all in
-            var progress = progress
-            progress.waitingSince = progress.failure == nil ? nil : all[uid]?.waitingSince ?? .now
-            all[uid] = progress
+            let since = progress.failure == nil ? nil : all[uid]?.waitingSince ?? .now
+            all[uid] = Report(progress: progress, waitingSince: since)
         }
     }
 
     /// The progress of a migration; nil while its replication is not running.
-    func progress(of uid: String) -> MigrationProgress? { allProgress.withLock { $0[uid] } }
+    func progress(of uid: String) -> MigrationProgress? {
+        guard var report = allProgress.withLock({ $0[uid] }) else { return nil }
+        if let since = report.waitingSince, ContinuousClock.now - since > .seconds(5) {
+            report.progress.lastingFailure = report.progress.failure
+        }
+        return report.progress
+    }
 
     /// Removes the progress of a replication that has ended.
     func forget(_ uid: String) {

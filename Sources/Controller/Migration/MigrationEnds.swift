@@ -36,6 +36,11 @@ struct MigrationEnd: Sendable {
         }
         return EtcdEndpoints(clients[0], Array(clients.dropFirst()))
     }
+    /// A client of the v2 store.
+    func v2Client(_ engine: HTTPEngine) -> EtcdV2Client {
+        let urls = endpoints.clients.map(\.endpoint)
+        return EtcdV2Client(engine: engine, urls[0], Array(urls.dropFirst()), credentials: target.credentials)
+    }
     /// The Status of the members.
     var samples: [StatusSample] { health.members.compactMap { $0.status.answer?.answer } }
     /// The cluster ID that etcd assigned, in hexadecimal.
@@ -53,6 +58,12 @@ struct MigrationEnd: Sendable {
         return expected.isEmpty || clusterID == expected
     }
 
+    /// The etcd flags and the quota of the members, so that a copy accepts the same requests.
+    func flags() async -> (args: [String: String], quota: ByteCount?) {
+        guard cluster.spec.provider == .imported else { return (cluster.spec.args, cluster.spec.storage.quota) }
+        return await ImportedFlags(urls: Set(health.members.map(\.endpoint)), clients: members.map(\.client)).read()
+    }
+
     /// How many members a copy gets: an odd number, which tolerates as many failures as the next even one.
     ///
     /// Members that do not answer count too, because they may only be restarting.
@@ -68,16 +79,19 @@ struct MigrationEnd: Sendable {
 }
 
 /// Finds the source and the destination of a migration by their current records.
-struct MigrationEnds {
-    let services: ControllerServices
-    let migration: EtcdMigration
+struct MigrationEnds: Sendable {
+    let store: RecordStore
+    let access: ClusterAccess
+    let members: MemberFinder
+    let health: HealthObserver
+    let engine: HTTPEngine
 
     /// The source.
     ///
     /// - Throws: `MigrationFailure` if its record is missing, or if another cluster or no member answers.
-    func source() async throws -> MigrationEnd {
-        let cluster = try await record(migration.spec.sourceRef.name, "spec.sourceRef")
-        let end = try await end(cluster, target: try await services.access.target(for: cluster))
+    func source(of migration: EtcdMigration) async throws -> MigrationEnd {
+        let cluster = try await record(migration.spec.sourceRef.name, "spec.sourceRef", of: migration)
+        let end = try await end(cluster, target: try await access.target(for: cluster))
         let expected = migration.status.sourceClusterID
         guard try end.belongs(to: expected) else {
             throw MigrationFailure(
@@ -91,9 +105,9 @@ struct MigrationEnds {
     }
 
     /// The destination, at its private addresses until it serves clients.
-    func destination() async throws -> MigrationEnd {
-        let cluster = try await record(migration.spec.destinationRef.name, "spec.destinationRef")
-        var target = try await services.access.target(for: cluster)
+    func destination(of migration: EtcdMigration) async throws -> MigrationEnd {
+        let cluster = try await record(migration.spec.destinationRef.name, "spec.destinationRef", of: migration)
+        var target = try await access.target(for: cluster)
         if let fence = cluster.status.restore?.fence, !fence.isEmpty {
             target.knownMembers = fence.sorted { $0.key < $1.key }.map { .init(name: $0.key, endpoint: $0.value) }
         }
@@ -113,17 +127,47 @@ struct MigrationEnds {
     static func listName(of cluster: String) -> String { "\(cluster) (migration)" }
 
     /// The source's record; nil if it does not exist.
-    func sourceRecord() async throws -> EtcdCluster? { try await find(migration.spec.sourceRef.name) }
-
-    /// The destination's record; nil if it does not exist.
-    func destinationRecord() async throws -> EtcdCluster? { try await find(migration.spec.destinationRef.name) }
-
-    private func find(_ name: String) async throws -> EtcdCluster? {
-        try await services.store.find(EtcdCluster.self, named: name, in: migration.metadata.namespace)
+    func sourceRecord(of migration: EtcdMigration) async throws -> EtcdCluster? {
+        try await find(migration.spec.sourceRef.name, of: migration)
     }
 
-    private func record(_ name: String, _ field: String) async throws -> EtcdCluster {
-        guard let record = try await find(name) else {
+    /// The destination's record; nil if it does not exist.
+    func destinationRecord(of migration: EtcdMigration) async throws -> EtcdCluster? {
+        try await find(migration.spec.destinationRef.name, of: migration)
+    }
+
+    /// Why the source cannot be frozen now: two migrations that freeze the same source would lift each other's freeze.
+    func otherFreeze(than migration: EtcdMigration) async throws -> MigrationFailure? {
+        let other = try await store.list(EtcdMigration.self, in: migration.metadata.namespace).first {
+            $0.metadata.uid != migration.metadata.uid && $0.spec.sourceRef == migration.spec.sourceRef
+                && $0.status.freezeTime != nil
+        }
+        guard let other else { return nil }
+        return MigrationFailure(
+            "SourceFrozen",
+            "EtcdMigration \"\(other.metadata.name)\" has frozen the source; roll that migration back or delete it "
+                + "first",
+            .again)
+    }
+
+    /// The newest revision, or the index of the v2 store, confirmed by a quorum.
+    func revision(of end: MigrationEnd, in migration: EtcdMigration) async throws -> Int64 {
+        guard migration.spec.method == .v2ToV3 else {
+            return try await end.endpoints.perform { (client) async throws(EtcdError) in
+                try await client.latestRevision(timeout: .seconds(5))
+            }
+        }
+        let client = end.v2Client(engine)
+        defer { client.close() }
+        return Int64(clamping: try await client.index(isQuorum: true).index)
+    }
+
+    private func find(_ name: String, of migration: EtcdMigration) async throws -> EtcdCluster? {
+        try await store.find(EtcdCluster.self, named: name, in: migration.metadata.namespace)
+    }
+
+    private func record(_ name: String, _ field: String, of migration: EtcdMigration) async throws -> EtcdCluster {
+        guard let record = try await find(name, of: migration) else {
             throw MigrationFailure(
                 "ClusterMissing",
                 "\(field): EtcdCluster \"\(name)\" does not exist in namespace \"\(migration.metadata.namespace)\"",
@@ -135,8 +179,8 @@ struct MigrationEnds {
 
     private func end(_ cluster: EtcdCluster, target: ClusterTarget) async throws -> MigrationEnd {
         let name = Self.listName(of: cluster.displayName)
-        services.members.refresh(name)
-        let health = await services.health.observe(target, named: name, timeout: .seconds(5))
+        members.refresh(name)
+        let health = await self.health.observe(target, named: name, timeout: .seconds(5))
         let serving = health.members.filter { !$0.isLearner && $0.linearizableRead.answer != nil }
         if serving.isEmpty, health.members.contains(where: { $0.linearizableRead.failure?.failureClass == .refused }) {
             throw MigrationFailure(
@@ -155,6 +199,6 @@ struct MigrationEnds {
         let ordered = serving.sorted { ($0.id == leader ? 0 : 1, $0.name) < ($1.id == leader ? 0 : 1, $1.name) }
         return MigrationEnd(
             cluster: cluster, target: target, health: health,
-            members: try ordered.map { ($0.name, try services.members.client(for: $0.endpoint, of: target)) })
+            members: try ordered.map { ($0.name, try members.client(for: $0.endpoint, of: target)) })
     }
 }

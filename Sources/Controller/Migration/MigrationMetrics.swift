@@ -1,14 +1,16 @@
 import Model
+import Plans
 import Telemetry
 
-extension FleetMetrics {
+/// The metrics of migrations.
+enum MigrationMetrics {
     /// Whether the lag in the status is the present one; while a cluster does not answer, it is the last known one.
     private static func isLagKnown(_ migration: EtcdMigration) -> Bool {
         !migration.status.phase.isOver && migration.status.conditions[.synced]?.status != .unknown
     }
 
-    /// The metrics of migrations.
-    static func migrationFamilies(_ migrations: [EtcdMigration]) -> [MetricFamily] {
+    /// The families, with one sample for each migration that has a value.
+    static func families(_ migrations: [EtcdMigration]) -> [MetricFamily] {
         func family(
             _ name: String, _ help: String, _ value: (EtcdMigration) -> Double?
         ) -> MetricFamily {

@@ -8,20 +8,21 @@ import Plans
 import Replication
 
 /// Checks source and destination before a migration starts; every failure names the figures and the remedy.
-struct MigrationPreflight {
-    let ends: MigrationEnds
-    let migration: EtcdMigration
-    let services: ControllerServices
+struct MigrationPreflight: MigrationJob {
+    let work: MigrationWork
+    let hosts: HostBoard
+    let staging: SnapshotStaging
+    let events: EventRecorder
 
     /// Runs all checks.
     ///
     /// - Throws: `MigrationFailure`.
     func run() async throws -> MigrationResult {
-        let source = try await ends.source()
+        let source = try await work.source()
         try requireHealth(of: source, "the source")
         try requireNoAlarm(at: source)
         if migration.spec.method != .v2ToV3 { try await requireFreeze(at: source) }
-        guard let record = try await ends.destinationRecord() else {
+        guard let record = try await work.ends.destinationRecord(of: migration) else {
             guard migration.spec.method.restoresDestination || migration.spec.createsEmptyDestination else {
                 throw MigrationFailure(
                     "ClusterMissing",
@@ -51,7 +52,7 @@ struct MigrationPreflight {
             if migration.spec.createsEmptyDestination, record.isStarting(at: .now) {
                 return .fit(source: source.clusterID, destination: "")
             }
-            let destination = try await ends.destination()
+            let destination = try await work.destination()
             try requireHealth(of: destination, "the destination")
             try requireNoAlarm(at: destination)
             // The v2 store of a cluster may be migrated into the same cluster.
@@ -73,7 +74,7 @@ struct MigrationPreflight {
         guard let problem = MigrationLimits.problem(source: source, destination: destination, remedy: remedy) else {
             return
         }
-        services.events.warning(migration, "LimitsLower", problem)
+        events.warning(migration, "LimitsLower", problem)
     }
 
     private static func changeFlags(of destination: EtcdCluster) -> String {
@@ -214,11 +215,11 @@ struct MigrationPreflight {
 
     /// Requires that a machine has the version, so that members can run there.
     private func requireInstalled(_ version: String) async throws {
-        let machines = services.local.hosts.all
+        let machines = hosts.all
         var missing: AccessProblem?
         for machine in machines {
             do {
-                _ = try await services.local.hosts.version(version, on: machine)
+                _ = try await hosts.version(version, on: machine)
                 return
             } catch let problem as AccessProblem {
                 missing = missing ?? problem
@@ -258,7 +259,7 @@ struct MigrationPreflight {
     func requireRoom(_ size: Int64, in destination: EtcdCluster) async throws {
         var cluster = destination
         if cluster.plannedMembers.isEmpty {
-            var placement = services.local.hosts.placement(for: cluster)
+            var placement = hosts.placement(for: cluster)
             placement.dataSize = size
             var machines: [Machine] = []
             do throws(ChangeRefusal) {
@@ -274,12 +275,12 @@ struct MigrationPreflight {
             }
         }
         do {
-            try await services.local.staging.requireRoom(for: cluster, backupSize: Int(size), isReplayed: false)
+            try await staging.requireRoom(for: cluster, backupSize: Int(size), isReplayed: false)
             // The source's changes are recorded on this machine, also if no member runs here.
-            cluster.status.members.removeAll { $0.machine != services.local.hosts.own.name }
-            try await services.local.staging.requireRoom(for: cluster, backupSize: Int(size), isReplayed: true)
+            cluster.status.members.removeAll { $0.machine != hosts.own.name }
+            try await staging.requireRoom(for: cluster, backupSize: Int(size), isReplayed: true)
             guard cluster.plannedMembers.isEmpty, migration.spec.method == .exact else { return }
-            let space = try await services.local.hosts.own.space()
+            let space = try await hosts.own.space()
             guard space.available >= Int(size) else {
                 throw NodeError.insufficientSpace(
                     directory: space.directory, available: space.available, needed: Int(size))
@@ -299,9 +300,4 @@ extension EtcdVersion {
         default: (major, minor) < (3, 4)
         }
     }
-}
-
-extension EtcdMigrationSpec {
-    /// Whether a missing destination is created empty, so that the keys can be copied into it.
-    var createsEmptyDestination: Bool { method == .copy && destination != nil }
 }

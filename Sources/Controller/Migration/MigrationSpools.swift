@@ -1,5 +1,6 @@
 public import Model
 import Nodes
+import Plans
 import Replication
 import Threads
 
@@ -36,7 +37,7 @@ public struct MigrationSpools: Sendable {
     }
 
     /// Adds the changes that other controllers have recorded after those of `spool`.
-    func complete(_ spool: RevisionSpool, migration uid: String, seeding: Int64) async throws {
+    private func complete(_ spool: RevisionSpool, migration uid: String, seeding: Int64) async throws {
         var query = RecordedChangesQuery()
         (query.migration, query.seeding) = (uid, seeding)
         for other in await others() {
@@ -53,6 +54,16 @@ public struct MigrationSpools: Sendable {
 
     /// The uids of the migrations that have changes on this disk.
     func migrations() throws -> [String] { try WorkDirectory(directory).names() }
+
+    /// The changes of a migration's current filling, with those that only other controllers had.
+    func open(for migration: EtcdMigration, into destination: EtcdCluster?) async throws -> RevisionSpool {
+        let (uid, status, held) = (migration.metadata.uid, migration.status, destination?.status.restore?.seeding)
+        let spool = try RevisionSpool(directory: try await make(migration: uid, seeding: status.seeding, keeping: held))
+        if status.lastRecorded > max(spool.last, status.applied ?? 0) {
+            try await complete(spool, migration: uid, seeding: status.seeding)
+        }
+        return spool
+    }
 
     /// The path for the changes of one filling; those of earlier fillings are removed.
     ///

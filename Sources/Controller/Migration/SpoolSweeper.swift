@@ -4,7 +4,7 @@ import Model
 import Nodes
 import Plans
 import Store
-public import Telemetry
+import Telemetry
 
 /// Removes recorded changes that no migration needs any more from a controller that shares its records.
 ///
@@ -15,21 +15,19 @@ public struct SpoolSweeper: Component {
     private static let interval: Duration = .seconds(3)
     private static let sweepsPerPurge: Int = 200
 
-    private let services: ControllerServices
-    private let quarantineAge: Duration
-    private let logger: Logger
-
-    /// Creates the component; `quarantineAge` is how long quarantined changes stay.
-    public init(_ services: ControllerServices, quarantineAge: Duration, logger: Logger) {
-        (self.services, self.quarantineAge, self.logger) = (services, quarantineAge, logger)
-    }
+    let store: RecordStore
+    let spools: MigrationSpools
+    let hosts: HostBoard
+    /// How long quarantined changes stay.
+    let quarantineAge: Duration
+    let logger: Logger
 
     /// Sweeps until the task is cancelled.
     public func run() async {
         var round = 0
         while (try? await Task.sleep(for: Self.interval)) != nil {
             // An old view lacks the migrations that were created since.
-            guard let age = services.store.standing?.age, age < .seconds(10) else { continue }
+            guard let age = store.standing?.age, age < .seconds(10) else { continue }
             round += 1
             do {
                 try await sweep()
@@ -47,21 +45,21 @@ public struct SpoolSweeper: Component {
     /// Removes the changes of migrations that are deleted, or that have ended and do not need them.
     func sweep() async throws {
         // The directories are read first, because a migration exists before its directory.
-        let stored = try services.spools.migrations()
+        let stored = try spools.migrations()
         guard !stored.isEmpty else { return }
-        let needed = try await services.store.list(EtcdMigration.self).filter {
+        let needed = try await store.list(EtcdMigration.self).filter {
             !$0.status.phase.isOver || $0.unappliedChanges > 0
         }
         for uid in Set(stored).subtracting(needed.map(\.metadata.uid)) {
-            try await services.spools.remove(migration: uid)
+            try await spools.remove(migration: uid)
             logger.info("Removed the recorded changes of a migration that has ended", ["uid": .text(uid)])
         }
     }
 
     /// Deletes what this controller has quarantined while it led; the leader cannot reach this disk.
     private func purge() async throws {
-        let clusters = try await services.store.list(EtcdCluster.self)
+        let clusters = try await store.list(EtcdCluster.self)
         let age = QuarantineKeeper.limit(quarantineAge, sparing: clusters, at: .now)
-        _ = try await services.local.hosts.own.purgeQuarantine(olderThan: age)
+        _ = try await hosts.own.purgeQuarantine(olderThan: age)
     }
 }

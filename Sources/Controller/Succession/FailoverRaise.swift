@@ -26,8 +26,9 @@ struct FailoverRaise {
         guard migration.status.hasFailedOver, migration.spec.failoverRevisionBump != 0 else { return nil }
         guard let result = await services.restores.takeResult(of: Self.job, for: cluster) else {
             await services.restores.start(Self.job, for: cluster) { [services] _ in
-                let ends = MigrationEnds(services: services, migration: migration)
-                let isKubernetes = try await ends.destination().endpoints.perform { (client) async throws(EtcdError) in
+                let ends = services.migrationEnds
+                let isKubernetes = try await ends.destination(of: migration).endpoints.perform {
+                    (client) async throws(EtcdError) in
                     try await KubernetesKeys.areIn(client, timeout: .seconds(10))
                 }
                 return RestoreResult(isKubernetes: isKubernetes)

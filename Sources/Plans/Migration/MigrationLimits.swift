@@ -1,12 +1,12 @@
 /// The limits for requests of clients, which members have from their flags.
-enum MigrationLimits {
+package enum MigrationLimits {
     /// The flags with the defaults of etcd (`DefaultMaxRequestBytes`, `DefaultMaxTxnOps`).
     private static let defaults = [("max-request-bytes", 3 << 19), ("max-txn-ops", 128)]
 
     /// Says which requests clients can send to the source, but not to the destination; nil if there are none.
     ///
     /// A flag that is not known has its default. `remedy` is the way to change the flags of the destination.
-    static func problem(source: [String: String], destination: [String: String], remedy: String) -> String? {
+    package static func problem(source: [String: String], destination: [String: String], remedy: String) -> String? {
         let lower = defaults.compactMap { name, usual -> String? in
             let (old, new) = (source[name].flatMap { Int($0) } ?? usual, destination[name].flatMap { Int($0) } ?? usual)
             return new < old ? "\(name) is \(new) instead of \(old)" : nil
@@ -20,7 +20,7 @@ enum MigrationLimits {
     /// The size up to which members with these flags accept requests, including those of this controller.
     ///
     /// A member ends the connection at a larger request without a reason, so the client must know the limit.
-    static func requestSize(_ flags: [String: String]) -> Int {
+    package static func requestSize(_ flags: [String: String]) -> Int {
         let overhead = 512 << 10  // etcd's `grpcOverheadBytes`
         return min(max(flags["max-request-bytes"].flatMap { Int($0) } ?? 0, 3 << 19), 1 << 30) + overhead
     }

@@ -1,9 +1,43 @@
+import Etcd
 import Model
+import Plans
 import Replication
+
+// What `Replication` reports, as the plain values that a step reads.
+
+extension MigrationFailure {
+    /// Classifies an error by its code.
+    init(_ error: any Error) {
+        switch error {
+        case let error as MigrationFailure: self = error
+        case let error as ReplicationError: self.init(error)
+        case let error as EtcdV2Error: self.init("LegacyStore", error.description, .again)
+        case let error as AccessProblem: self.init(error.reason, error.description, .again)
+        default: self.init("MigrationDelayed", "\(error)", .again)
+        }
+    }
+
+    private init(_ error: ReplicationError) {
+        switch error.code {
+        case .unavailable: self.init("ClusterUnavailable", error.description, .again)
+        case .refused: self.init("RequestRefused", error.description, .again)
+        case .compacted: self.init("HistoryCompacted", error.description, .refill)
+        case .gap: self.init("ChangesMissing", error.description, .refill)
+        case .unrepeatable: self.init("ChangesNotRepeatable", error.description, .refill)
+        case .diverged: self.init("DestinationDiverged", error.description, .refill)
+        case .replaced: self.init("SourceHistoryChanged", error.description, .again)
+        case .different: self.init("EndsDiffer", error.description, .again)
+        case .conflict: self.init("DestinationNotEmpty", error.description, .again)
+        case .spool: self.init("NoSpace", error.description, .again)
+        case .unsupported: self.init("Unsupported", error.description, .over)
+        }
+    }
+}
 
 extension MigrationProgress {
     /// The progress of an exact replication.
     init(_ progress: ReplicationProgress) {
+        self.init()
         isFollowing = progress.applied > 0
         part = 1
         recorded = progress.spooled
@@ -17,6 +51,7 @@ extension MigrationProgress {
 
     /// The progress of a copying replication.
     init(_ progress: CopyProgress) {
+        self.init()
         isFollowing = progress.phase == .tail
         part = progress.keysTotal > 0 ? min(1, Double(progress.keysCopied) / Double(progress.keysTotal)) : 0
         applied = progress.applied
@@ -26,6 +61,19 @@ extension MigrationProgress {
         keys = progress.phase == .tail ? nil : Int64(progress.keysCopied)
         failure = progress.waiting?.description
         hearsSource = failure == nil
+    }
+
+    /// The progress of the replication of a v2 store.
+    init(_ progress: EtcdV2Progress) {
+        self.init()
+        isFollowing = progress.phase == .tail
+        part = progress.keysTotal > 0 ? min(1, Double(progress.keysCopied) / Double(progress.keysTotal)) : 0
+        applied = Int64(clamping: progress.applied)
+        sourceRevision = Int64(clamping: progress.sourceIndex)
+        lag = progress.lag
+        failure = progress.waiting?.description
+        hearsSource = failure == nil
+        keys = progress.phase == .tail ? nil : Int64(progress.keysCopied)
     }
 }
 
@@ -78,9 +126,33 @@ extension MigrationProof {
             : "\(result.differenceCount) of \(result.sourceKeys) keys differ at the source's revision "
                 + "\(result.sourceRevision): \(result.differences.first?.description ?? "")"
     }
-}
 
-extension MigrationProof {
+    /// The result of a comparison of the v2 store with the destination's keys.
+    ///
+    /// `isAtRest` means that all writers are stopped; if the store still changed, the comparison proves nothing.
+    init(_ result: EtcdV2Comparison, isAtRest: Bool) {
+        self.init()
+        // If the store changed during the comparison, differences prove nothing.
+        verdict =
+            (isAtRest ? result.isProof : result.isEqual) ? .equal : result.sourceMoved ? .unknown : .different
+        revision = Int64(clamping: result.index)
+        keys = Int64(result.keys)
+        differenceCount = Int64(result.differenceCount)
+        differences = result.differences.prefix(100).map {
+            MigrationDifference(
+                code: $0.kind.rawValue, subject: String(decoding: $0.key, as: UTF8.self), message: $0.description)
+        }
+        let doubtful =
+            result.doubtful > 0 ? "; \(result.doubtful) may contain bytes that the v2 API cannot show" : ""
+        message =
+            result.isEqual && result.sourceMoved && isAtRest
+            ? "the v2 store changed although it should be frozen; stop its writers"
+            : result.isEqual
+                ? "\(result.keys) nodes are equal at index \(result.index) of the v2 store\(doubtful)"
+                : "\(result.differenceCount) of \(result.keys) nodes differ at index \(result.index) of the v2 store: "
+                    + (result.differences.first?.description ?? "")
+    }
+
     /// Adds the result of a comparison of Kubernetes objects.
     mutating func add(_ result: KubernetesComparisonResult) {
         let undecodable = result.undecodable > 0 ? " (\(result.undecodable) compared as bytes)" : ""

@@ -1,5 +1,4 @@
 import Model
-import Plans
 
 /// The conditions of a migration.
 enum MigrationConditions {
@@ -146,7 +145,7 @@ enum MigrationConditions {
 
 extension Duration {
     /// The duration, rounded up to milliseconds.
-    var wholeMilliseconds: Duration {
+    package var wholeMilliseconds: Duration {
         let (seconds, attoseconds) = components
         return .seconds(seconds) + .milliseconds((attoseconds + 999_999_999_999_999) / 1_000_000_000_000_000)
     }

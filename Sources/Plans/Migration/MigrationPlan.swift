@@ -1,13 +1,13 @@
-import Model
+package import Model
 
 /// Decides the next step of a migration: a pure function of its record and of the collected facts.
 ///
 /// Each phase is stored before its work starts, and all work can be repeated at any time: a replication continues from
 /// what the destination holds, and a comparison changes nothing. A freeze is stored before it is made, so that a
 /// controller that finds it without a running cut-over lifts it.
-enum MigrationPlan {
-    /// One step.
-    enum Step: Equatable {
+package enum MigrationPlan {
+    /// What is to happen next; ``MigrationStep`` turns it into a status and effects.
+    enum Decision: Equatable {
         /// Check source and destination.
         case check
         /// Store the result of the check, and start filling.
@@ -83,7 +83,7 @@ enum MigrationPlan {
     }
 
     /// The next step.
-    static func next(_ migration: EtcdMigration, _ facts: MigrationFacts, at now: Timestamp) -> Step {
+    static func next(_ migration: EtcdMigration, _ facts: MigrationFacts, at now: Timestamp) -> Decision {
         let status = migration.status
         let spec = migration.spec
         if let step = leftover(status, facts) { return step }
@@ -118,7 +118,7 @@ enum MigrationPlan {
 
     private static func afterwards(
         _ spec: EtcdMigrationSpec, _ status: EtcdMigrationStatus, _ facts: MigrationFacts
-    ) -> Step {
+    ) -> Decision {
         switch status.phase {
         case .completed where spec.goal == .rolledBack:
             status.freezeTime != nil
@@ -139,7 +139,7 @@ enum MigrationPlan {
         }
     }
 
-    private static func preflight(_ spec: EtcdMigrationSpec, _ facts: MigrationFacts) -> Step {
+    private static func preflight(_ spec: EtcdMigrationSpec, _ facts: MigrationFacts) -> Decision {
         guard !spec.paused else { return .wait("spec.paused is true") }
         switch facts.check {
         case .none: return .check
@@ -155,7 +155,7 @@ enum MigrationPlan {
 
     private static func seeding(
         _ spec: EtcdMigrationSpec, _ status: EtcdMigrationStatus, _ facts: MigrationFacts
-    ) -> Step {
+    ) -> Decision {
         guard spec.method.restoresDestination else {
             if let step = lostDestination(spec, facts) ?? engine(facts) { return step }
             return facts.progress?.isFollowing ?? false
@@ -184,7 +184,7 @@ enum MigrationPlan {
     }
 
     /// The next step for the replication; nil while it runs.
-    private static func engine(_ facts: MigrationFacts) -> Step? {
+    private static func engine(_ facts: MigrationFacts) -> Decision? {
         if facts.isFormerFollowing || facts.recording.isUnderway { return .endFormer }
         switch facts.following {
         case .none, .done: return .follow
@@ -195,7 +195,7 @@ enum MigrationPlan {
         }
     }
 
-    private static func following(_ migration: EtcdMigration, _ facts: MigrationFacts, at now: Timestamp) -> Step {
+    private static func following(_ migration: EtcdMigration, _ facts: MigrationFacts, at now: Timestamp) -> Decision {
         let (spec, status) = (migration.spec, migration.status)
         // Method Snapshot copies a frozen source, so no replication runs before.
         guard spec.method != .snapshot else { return cutover(migration, at: now) }
@@ -225,14 +225,14 @@ enum MigrationPlan {
     }
 
     /// The step of a standby that cannot follow, which must not look like a healthy one; nil if it follows.
-    private static func stuck(_ status: EtcdMigrationStatus, _ progress: MigrationProgress) -> Step? {
+    private static func stuck(_ status: EtcdMigrationStatus, _ progress: MigrationProgress) -> Decision? {
         let isLate = progress.lag ?? .zero > MigrationConditions.longestLag
         if status.phase == .ready, isLate || progress.lastingFailure != nil { return .advance(.replaying) }
         return (progress.failure ?? (isLate ? "\(progress.lagRevisions) revisions behind the source" : nil)).map(
-            Step.wait)
+            Decision.wait)
     }
 
-    private static func cutover(_ migration: EtcdMigration, at now: Timestamp) -> Step {
+    private static func cutover(_ migration: EtcdMigration, at now: Timestamp) -> Decision {
         let (spec, status) = (migration.spec, migration.status)
         switch spec.cutover.mode {
         case .never: return .wait("following the source as a standby")
@@ -250,7 +250,7 @@ enum MigrationPlan {
         return spec.method == .exact ? .advance(.opening) : .freeze
     }
 
-    private static func lostDestination(_ spec: EtcdMigrationSpec, _ facts: MigrationFacts) -> Step? {
+    private static func lostDestination(_ spec: EtcdMigrationSpec, _ facts: MigrationFacts) -> Decision? {
         guard facts.hasDestination else {
             return .end(.failed, "EtcdCluster \"\(spec.destinationRef.name)\" was deleted before the cut-over")
         }
@@ -260,7 +260,7 @@ enum MigrationPlan {
         return nil
     }
 
-    private static func opening(_ migration: EtcdMigration, _ facts: MigrationFacts) -> Step {
+    private static func opening(_ migration: EtcdMigration, _ facts: MigrationFacts) -> Decision {
         let spec = migration.spec
         if let step = lostDestination(spec, facts) { return step }
         guard facts.restore?.isOpen ?? false else {
@@ -284,7 +284,7 @@ enum MigrationPlan {
 
     private static func cuttingOver(
         _ spec: EtcdMigrationSpec, _ status: EtcdMigrationStatus, _ facts: MigrationFacts, at now: Timestamp
-    ) -> Step {
+    ) -> Decision {
         if spec.method != .snapshot, case .end(_, let why) = lostDestination(spec, facts) {
             return .revertCutOver(MigrationFailure("DestinationGone", why, .again))
         }
@@ -304,7 +304,9 @@ enum MigrationPlan {
         }
     }
 
-    private static func overdue(_ spec: EtcdMigrationSpec, _ status: EtcdMigrationStatus, at now: Timestamp) -> Step? {
+    private static func overdue(_ spec: EtcdMigrationSpec, _ status: EtcdMigrationStatus, at now: Timestamp)
+        -> Decision?
+    {
         let limit = spec.cutover.maxPause ?? MigrationCutover.usualPause
         guard let time = status.freezeTime, now - time > limit else { return nil }
         return .revertCutOver(
@@ -317,7 +319,7 @@ enum MigrationPlan {
     /// The steps of method Snapshot: freeze the source, then fill the destination.
     private static func copyingAtRest(
         _ spec: EtcdMigrationSpec, _ status: EtcdMigrationStatus, _ facts: MigrationFacts, at now: Timestamp
-    ) -> Step {
+    ) -> Decision {
         if let step = overdue(spec, status, at: now) { return step }
         guard status.frozenRevision != nil else {
             switch facts.freeze {
@@ -336,5 +338,240 @@ enum MigrationPlan {
         guard let restore = facts.restore else { return .wait("the destination has not started yet") }
         if restore.phase == .failed { return .end(.failed, "the destination could not be filled: \(restore.message)") }
         return .wait("filling the destination, \(restore.progress)%: \(restore.message)")
+    }
+
+    // MARK: Comparisons
+
+    /// The longest time until a difference that blocks the cut-over is looked for again.
+    static let longestBlock = Duration.seconds(600)
+
+    /// Whether a new comparison is due: after the interval, or shortly after one that was not possible.
+    static func isDue(
+        _ proof: MigrationProof, _ spec: EtcdMigrationSpec, _ status: EtcdMigrationStatus, at now: Timestamp
+    ) -> Bool {
+        guard let time = proof.time else { return true }
+        // A destination that had to free its space waits for the source's next compaction, and hashes are costly.
+        let waitsForCompaction = spec.cutover.mode == .never && proof.differences.contains { $0.code == "Compaction" }
+        if proof.verdict == .unknown { return now - time > (waitsForCompaction ? .seconds(60) : .seconds(10)) }
+        // The interval is that of a standby. A repaired difference must not block the cut-over for days.
+        let isBlocking = proof.verdict == .different && !allows(proof, spec) && spec.cutover.mode != .never
+        return now - time > (isBlocking ? min(longestBlock, spec.verification.interval) : spec.verification.interval)
+    }
+
+    /// Whether source and destination are equal or differ only in accepted ways.
+    package static func allows(_ proof: MigrationProof, _ spec: EtcdMigrationSpec) -> Bool {
+        proof.verdict == .equal || spec.accepts(proof)
+    }
+
+    /// Why the last comparison does not allow a cut-over, with the remedy.
+    static func objection(_ proof: MigrationProof, _ migration: EtcdMigration) -> String {
+        let accepted = migration.spec.verification.accept
+        let codes = Set(proof.differences.map(\.code)).filter { !accepted.contains($0) }.sorted()
+        // A comparison that was not possible is repeated by itself, and unlisted differences cannot be accepted.
+        guard proof.verdict == .different, proof.differenceCount == Int64(proof.differences.count), !codes.isEmpty
+        else {
+            return proof.message
+        }
+        let command = migration.metadata.command("edit em \(migration.metadata.name)")
+        return
+            "\(proof.message); to accept such differences, run \(command) and add \(codes.joined(separator: ", ")) to "
+            + "spec.verification.accept"
+    }
+
+    // MARK: Freezes, whether the record mentions them or not
+
+    /// The next step to lift a recorded freeze.
+    static func thaw(_ facts: MigrationFacts) -> Decision {
+        switch facts.thaw {
+        // A cut-over that is still running would freeze the source again.
+        case .none where facts.cutover.isUnderway || facts.freeze.isUnderway: .endCutOver
+        case .none where facts.isFreezing: .wait("ending the cut-over")
+        case .none: .thaw
+        case .underway: .wait("lifting the freeze of the source")
+        case .done: .thawed
+        case .failed(let failure): .retry(failure)
+        }
+    }
+
+    /// The next step if this migration froze the source but its record does not say so; nil otherwise.
+    ///
+    /// A delayed request, of a member or of a controller that was suspended, can freeze the source after the freeze was
+    /// lifted. Such a freeze is stored first. Then it is lifted like any other, in every phase without a cut-over.
+    static func leftover(_ status: EtcdMigrationStatus, _ facts: MigrationFacts) -> Decision? {
+        // The end of a running cut-over reports its own freeze.
+        guard status.freezeTime == nil, facts.seesFreeze, !facts.isFreezing else { return nil }
+        return switch facts.freezeLook {
+        case .none, .underway: .checkFreeze
+        case .done(.freeze(isActive: true)): .adoptFreeze
+        // The next observation of the cluster reports the freeze again if it is still active.
+        case .done, .failed: .forgetFreeze
+        }
+    }
+
+    // MARK: Failover
+
+    // The destination first gets all changes that are recorded on this host. While it is being refilled, its former copy
+    // is used, unless the new one no longer needs the source.
+
+    /// The next step of a failover before the destination opens.
+    static func failingOver(_ migration: EtcdMigration, _ facts: MigrationFacts) -> Decision {
+        guard migration.spec.method.restoresDestination else { return .failOver }
+        guard let restore = facts.restore else { return .wait("the destination has not started yet") }
+        guard restore.seeding == migration.status.seeding else {
+            return facts.recording == .none ? .useCopy(restore.seeding) : .endFormer
+        }
+        // After a failed cut-over, the members may still run at their final addresses.
+        guard restore.phase == .following || restore.isOpen else {
+            return .wait("starting the destination, \(restore.progress)%: \(restore.message)")
+        }
+        return afterRecorded(migration, facts, .advance(.opening))
+    }
+
+    /// The next step of a failover while the destination is being filled; nil if the filling still needs the source.
+    static func failingOverEarly(_ migration: EtcdMigration, _ facts: MigrationFacts) -> Decision? {
+        guard migration.spec.method == .exact, let restore = facts.restore else { return nil }
+        switch restore.phase {
+        // A complete copy.
+        case .following, .opening:
+            return restore.seeding == migration.status.seeding
+                ? .advance(.replaying) : failingOver(migration, facts)
+        // The snapshot is on this host.
+        case .restoring, .starting:
+            return .wait("filling the destination, \(restore.progress)%: \(restore.message)")
+        case .pending, .fetching, .proving, .succeeded, .failed: return nil
+        }
+    }
+
+    /// Applies the recorded changes before `step`.
+    static func afterRecorded(_ migration: EtcdMigration, _ facts: MigrationFacts, _ step: Decision) -> Decision {
+        guard migration.spec.method == .exact else { return facts.following == .none ? step : .endFormer }
+        // Two replications would write to the same destination.
+        guard facts.following == .none, !facts.isFormerFollowing, facts.recording == .none else { return .endFormer }
+        switch facts.recovery {
+        case .none: return .applyRecorded
+        case .underway: return .wait("applying the recorded changes of the source")
+        case .done: return step
+        case .failed(let failure):
+            // If the changes do not fit, the destination serves without them; if it does not answer, it is waited for.
+            let isFinal = failure.course != .again || failure.reason != "ClusterUnavailable"
+            return isFinal && migration.status.failures >= 3 ? step : .retry(failure)
+        }
+    }
+
+    /// Whether a completed migration lifts the freeze of its source.
+    ///
+    /// After a failover, both clusters may have changes that the other one lacks, so a person decides which one takes
+    /// writes. A source with other keys stays in use.
+    static func releasesSource(_ spec: EtcdMigrationSpec, _ status: EtcdMigrationStatus) -> Bool {
+        spec.cutover.source != .frozen && (!status.hasFailedOver || !spec.selection.isEmpty)
+    }
+
+    /// The next step while the source is frozen after a failover, or is about to be.
+    static func keepingFrozen(_ status: EtcdMigrationStatus, _ facts: MigrationFacts) -> Decision {
+        switch facts.freeze {
+        case .none: .freezeSource
+        case .underway: .idle
+        case .done(.frozen(let revision)): .takeLateWrites(revision: revision, status.lateWrites)
+        // The source has users or another alarm, which it did not have when it was checked.
+        case .failed(let failure) where failure.course == .over: thaw(facts)
+        case .done, .failed: .rest
+        }
+    }
+
+    /// The lag at which the source is frozen, by the time that the cut-over has waited for a smaller one.
+    ///
+    /// The destination catches up at least as fast as the source made the changes, so this is also the longest time
+    /// that it adds to the pause.
+    package static func lag(after waited: Duration) -> Duration {
+        min(.milliseconds(500), .milliseconds(50) + waited / 10)
+    }
+
+    /// The longest lag with which a cut-over begins.
+    static let longestLag = Duration.seconds(1)
+
+    /// How long the source's revision must not change if only a person stops its writers.
+    ///
+    /// Clients that renew a key every ten seconds must be noticed.
+    package static func rest(within pause: Duration) -> Duration { min(.seconds(12), pause / 2) }
+
+    // MARK: The source after the cut-over, where forgotten clients may still write
+
+    /// The next step of a completed migration.
+    static func lateWrites(
+        _ spec: EtcdMigrationSpec, _ status: EtcdMigrationStatus, _ facts: MigrationFacts
+    ) -> Decision {
+        guard watchesSource(spec, status), !facts.isSourceLeaving, !facts.isSourceGone else { return .rest }
+        // The replication would copy late writes over newer ones.
+        guard facts.following == .none, !facts.isFormerFollowing else { return .endFormer }
+        switch facts.removal {
+        case .none: break
+        case .done(.removed(let count)): return .removed(count)
+        // The spec no longer asks for the removal.
+        case .underway, .done, .failed: return .endLateWrites
+        }
+        if status.hasFailedOver, status.freezeTime != nil { return keepingFrozen(status, facts) }
+        return switch facts.lateWrites {
+        case .none: .findLateWrites
+        case .underway: .idle
+        case .done(.late(let revision, let writes)): .takeLateWrites(revision: revision, writes)
+        case .done(.freeze(isActive: false)): .freezeReturned
+        // A source that does not answer takes no writes. Any other failure is reported, and the next search continues.
+        case .done, .failed: .rest
+        }
+    }
+
+    /// Whether the source of a completed migration is watched: until its moved keys are removed.
+    ///
+    /// After a failover, the source may be restarted.
+    static func watchesSource(_ spec: EtcdMigrationSpec, _ status: EtcdMigrationStatus) -> Bool {
+        status.phase == .completed && spec.method != .v2ToV3 && status.removedKeys == nil && spec.goal != .rolledBack
+            && (spec.cutover.source != .removed || !mayRemove(status))
+    }
+
+    /// Whether the moved keys may be removed from the source: only if the destination was proven equal, never with
+    /// accepted differences.
+    static func mayRemove(_ status: EtcdMigrationStatus) -> Bool {
+        status.proof?.verdict == .equal && status.frozenRevision != nil
+    }
+
+    /// The next step to remove the moved keys from the source, if they may be removed.
+    static func removal(_ status: EtcdMigrationStatus, _ facts: MigrationFacts) -> Decision {
+        // The removed keys must not count as late changes.
+        guard facts.lateWrites == .none else { return .endLateWrites }
+        return switch facts.removal {
+        case .none: .remove
+        case .underway: .wait("removing the migrated keys from the source")
+        case .done(.removed(let count)): .removed(count)
+        // Clients changed a key at both clusters.
+        case .done(.late(let revision, let writes)): .takeLateWrites(revision: revision, writes)
+        case .done: .remove
+        case .failed(let failure): .retry(failure)
+        }
+    }
+}
+
+extension EtcdMigration {
+    /// Whether the destination runs with leases that expire, with their keys, while no replication renews them.
+    var needsLeaseKeeper: Bool {
+        spec.method == .exact && [.replaying, .ready, .opening, .cutOver].contains(status.phase)
+    }
+
+    /// Stores which generation of the spec is carried out.
+    ///
+    /// A failover gives up recorded changes after several failures. Those of the lost source do not count, except for
+    /// one, because the destination still does not follow.
+    mutating func observeSpec() {
+        if spec.goal == .failedOver, status.observedGeneration != metadata.generation {
+            status.failures = min(status.failures, 1)
+        }
+        status.observedGeneration = metadata.generation
+    }
+
+    /// Counts a failure.
+    ///
+    /// A failover that waits for the destination has not failed, so it does not give up recorded changes sooner.
+    mutating func count(_ failure: MigrationFailure) {
+        let isWaiting = spec.goal == .failedOver && !status.phase.isOver && failure.reason == "ClusterUnavailable"
+        status.failures = isWaiting ? max(1, status.failures) : status.failures + 1
     }
 }

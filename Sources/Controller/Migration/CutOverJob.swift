@@ -1,49 +1,43 @@
 import Model
-import Observers
 import Plans
 import Replication
 import Store
 
-/// Cuts over: freezes the source, copies the last changes, and proves that both clusters are equal.
-extension MigrationWork {
-    /// Freezes the source unless a person stops its writers; returns the revision it is frozen at.
-    func freeze() async throws -> MigrationResult {
-        let source = try await ends.source()
-        // After a failover this is repeated, and another alarm must not end the freeze.
-        if migration.status.hasFailedOver, try await isFrozen(source) {
-            return .frozen(try await revision(of: source))
-        }
-        var start = ContinuousClock.now
-        return .frozen(try await freeze(source, &start))
-    }
+/// Freezes the source, copies the last changes, and proves that source and destination are equal.
+///
+/// Any failure lifts the freeze at once.
+struct CutOverJob: MigrationJob {
+    let work: MigrationWork
 
-    /// Freezes the source, copies the last changes, and proves that source and destination are equal.
-    ///
-    /// Any failure lifts the freeze at once.
-    func cutOver() async throws -> MigrationResult {
-        let source = try await ends.source()
-        let destination = try await ends.destination()
+    func run() async throws -> MigrationResult {
+        let source = try await work.source()
+        let destination = try await work.destination()
         let pause = migration.spec.cutover.maxPause ?? MigrationCutover.usualPause
         let used = migration.status.freezeTime.map { max(.zero, .now - $0) } ?? .zero
         let deadline = ContinuousClock.now + pause - used
-        try await requireNoOtherFreeze()
-        let isFrozen = try await isFrozen(source)
-        if !isFrozen { try await board.waitForSmallLag(of: uid, within: min(.seconds(10), pause / 3)) }
+        if let failure = try await work.ends.otherFreeze(than: migration) { throw failure }
+        let freezer = FreezeJob(work: work)
+        let isFrozen = try await freezer.isFrozen(source)
+        if !isFrozen {
+            try await work.board.waitForSmallLag(of: migration.metadata.uid, within: min(.seconds(10), pause / 3))
+        }
         var start = ContinuousClock.now
         do {
-            var revision = try await freeze(source, &start)
+            var revision = try await freezer.freeze(source, &start)
             if migration.spec.cutover.freeze != .alarm {
                 revision = try await restingRevision(of: source, from: revision, until: deadline)
             }
-            if migration.spec.method != .snapshot { try await board.wait(for: revision, of: uid, until: deadline) }
+            if migration.spec.method != .snapshot {
+                try await work.board.wait(for: revision, of: migration.metadata.uid, until: deadline)
+            }
             // One more than the source, so that a client that missed only the last change is also behind it.
-            let padded = migration.spec.padRevisions ? try await pad(destination, to: revision + 1) : nil
+            let padded = migration.spec.padRevisions ? try await work.pad(destination, to: revision + 1) : nil
             let proof = try await proveAtRest(source, destination, at: revision, until: deadline)
             guard MigrationPlan.allows(proof, migration.spec) else {
                 throw MigrationFailure("EndsDiffer", proof.message, .again, proof: proof)
             }
             // Expiring keys change the index of a v2 store; its comparison distinguishes them from writers.
-            let now = migration.spec.method == .v2ToV3 ? revision : try await self.revision(of: source)
+            let now = migration.spec.method == .v2ToV3 ? revision : try await work.revision(of: source)
             guard now == revision else {
                 throw MigrationFailure(
                     "WritersActive",
@@ -56,24 +50,18 @@ extension MigrationWork {
                 try await SourceFreeze(destination.endpoints, tag: migration.freezeTag).deactivate()
             }
             if let padded {
-                try await RevisionPadding(destination.endpoints, name: copyName).endWatches(before: padded)
+                try await RevisionPadding(destination.endpoints, name: work.copyName).endWatches(before: padded)
             }
             return .cutOver(
                 revision: revision, pause: (isFrozen ? used : .zero) + (ContinuousClock.now - start), proof)
         } catch {
             // The next pass lifts the freeze again and confirms it; this attempt only makes it sooner.
             // With shared records, another controller may already have completed the cut-over, unknown to this one.
-            if migration.spec.cutover.freeze == .alarm, services.store.standing == nil, await isCuttingOver() {
-                try? await freeze(of: source).deactivate()
+            if migration.spec.cutover.freeze == .alarm, work.ends.store.standing == nil, await freezer.isCuttingOver() {
+                try? await work.freeze(of: source).deactivate()
             }
             throw error
         }
-    }
-
-    /// Whether the source was frozen before this attempt: with method Snapshot, or before a restart of the controller.
-    private func isFrozen(_ source: MigrationEnd) async throws -> Bool {
-        guard migration.spec.cutover.freeze == .alarm else { return false }
-        return try await freeze(of: source).isActive()
     }
 
     /// Leases without keys are copied every other second, so a missing one may only be late.
@@ -82,34 +70,11 @@ extension MigrationWork {
     ) async throws -> MigrationProof {
         let patience = min(deadline, .now + .seconds(6))
         while true {
-            let proof = try await compare(source, destination, at: revision, since: .now)
+            let proof = try await ComparisonJob(work: work).compare(source, destination, at: revision, since: .now)
             let isLate = proof.verdict == .different && proof.differences.allSatisfy { $0.code == "Leases" }
             guard isLate, migration.spec.method == .exact, ContinuousClock.now < patience else { return proof }
             try await Task.sleep(for: .milliseconds(100))
         }
-    }
-
-    /// Two migrations that freeze the same source would lift each other's freeze.
-    func requireNoOtherFreeze() async throws {
-        let others = try await services.store.list(EtcdMigration.self, in: migration.metadata.namespace)
-        let other = others.first {
-            $0.metadata.uid != uid && $0.spec.sourceRef == migration.spec.sourceRef && $0.status.freezeTime != nil
-        }
-        guard let other else { return }
-        throw MigrationFailure(
-            "SourceFrozen",
-            "EtcdMigration \"\(other.metadata.name)\" has frozen the source; roll that migration back or delete it "
-                + "first",
-            .again)
-    }
-
-    /// Freezes the source; `start` becomes the time of the request.
-    private func freeze(_ source: MigrationEnd, _ start: inout ContinuousClock.Instant) async throws -> Int64 {
-        if migration.spec.cutover.freeze == .alarm {
-            try await requireCutOver()
-            start = try await raiseFreeze(of: source)
-        }
-        return try await revision(of: source)
     }
 
     /// Waits until the source's revision has not changed for a while, which shows that its writers are stopped.
@@ -120,7 +85,7 @@ extension MigrationWork {
         var (revision, since) = (first, ContinuousClock.now)
         while ContinuousClock.now - since < rest {
             try await Task.sleep(for: .milliseconds(200))
-            let now = try await self.revision(of: source)
+            let now = try await work.revision(of: source)
             if now != revision { (revision, since) = (now, .now) }
             guard since + rest < deadline else {
                 throw MigrationFailure(

@@ -16,7 +16,7 @@ enum MigrationRefill {
     /// The delay before a refill; the first one starts at once.
     static func pause(before refill: Int64) -> Duration {
         guard refill > 1 else { return .zero }
-        return min(longestPause, .seconds(10 << min(refill - 2, 20)))
+        return Backoff(first: .seconds(10), cap: longestPause).delay(afterFailures: refill - 1)
     }
 
     /// Whether source and destination have been equal for an hour, so that earlier refills do not matter.

@@ -1,0 +1,82 @@
+import Etcd
+import Model
+import Plans
+import Replication
+
+/// Compares source and destination while the source accepts writes.
+///
+/// Method Exact compares HashKV of every member of both clusters at one revision, and leases and users one by one,
+/// because HashKV covers neither. Method Copy compares key by key in two streams. A comparison that cannot be made is
+/// Unknown and blocks the cut-over.
+struct ComparisonJob: MigrationJob {
+    let work: MigrationWork
+
+    func run() async throws -> MigrationResult {
+        let source = try await work.source()
+        let destination = try await work.destination()
+        let start = ContinuousClock.now
+        do {
+            // Most revisions are added here, while the source still accepts writes.
+            if migration.spec.padRevisions {
+                try await work.pad(destination, to: work.progress?.sourceRevision ?? 0)
+            }
+            return .proof(try await compare(source, destination, at: nil, since: start))
+        } catch let error as ReplicationError where error.isRetryable || error.code == .compacted {
+            // A compaction or restart during the comparison proves nothing about the data.
+            var proof = MigrationProof()
+            proof.message = "\(error)"
+            proof.time = .now
+            return .proof(proof)
+        }
+    }
+
+    /// Compares everything at the revision of a frozen source; without a revision, everything that is comparable now.
+    func compare(
+        _ source: MigrationEnd, _ destination: MigrationEnd, at revision: Int64?, since start: ContinuousClock.Instant
+    ) async throws -> MigrationProof {
+        var proof: MigrationProof
+        if migration.spec.method == .v2ToV3 {
+            let replication = try work.v2Replication(source, destination)
+            let result = revision == nil ? try await replication.compareLive() : try await replication.compare()
+            proof = MigrationProof(result, isAtRest: revision != nil)
+        } else if migration.spec.method == .copy {
+            var options = KeyspaceComparison.Options()
+            options.timeout = .seconds(30)
+            let comparison = KeyspaceComparison(
+                source: source.endpoints, destination: destination.endpoints, name: work.copyName,
+                selection: try work.selection(), options: options)
+            proof = MigrationProof(try await comparison.run(sourceRevision: revision))
+            if let registry = migration.spec.verification.kubernetesPrefix {
+                let objects = try KubernetesComparison(
+                    source: source.endpoints, destination: destination.endpoints, name: work.copyName,
+                    selection: try work.selection(), registry: registry.hasSuffix("/") ? registry : "\(registry)/")
+                proof.add(try await objects.run(sourceRevision: revision))
+            }
+        } else {
+            var options = ExactProof.Options()
+            options.isAtRest = revision != nil
+            let exact = ExactProof(source: source.endpoints, destination: destination.endpoints, options: options)
+            guard let reached = revision ?? work.progress?.applied, reached > 0 else {
+                throw MigrationFailure("NotFollowing", "the destination does not follow yet", .again)
+            }
+            guard source.silent.isEmpty, destination.silent.isEmpty else {
+                proof = MigrationProof()
+                proof.message =
+                    "the comparison needs every member, but "
+                    + "\((source.silent + destination.silent).joined(separator: ", ")) does not serve now"
+                proof.time = .now
+                return proof
+            }
+            // The member's own counter: counting the keys would take a tenth of a second while writes are stopped.
+            async let keys = destination.members[0].client.keysTotal(timeout: .seconds(2))
+            let evidence =
+                revision == nil
+                ? try await exact.proveKeyspace(at: reached) : try await exact.prove(at: reached)
+            proof = MigrationProof(evidence)
+            proof.keys = try? await keys
+        }
+        proof.time = .now
+        proof.duration = (ContinuousClock.now - start).wholeMilliseconds
+        return proof
+    }
+}

@@ -1,0 +1,114 @@
+import ControllerRuntime
+import Members
+import Model
+import Plans
+import Replication
+import Store
+
+/// Performs the effects of a migration's step.
+struct MigrationExecutor: EffectExecutor {
+    let ends: MigrationEnds
+    let jobs: JobBoard<Never, MigrationResult>
+    let board: MigrationBoard
+    let spools: MigrationSpools
+    let connections: ClusterConnections
+    let hosts: HostBoard
+    let staging: SnapshotStaging
+    let events: EventRecorder
+
+    func perform(_ effect: MigrationEffect, for migration: EtcdMigration) async throws {
+        switch effect {
+        case .start(let id):
+            await forget(id.name, of: migration)
+            await jobs.start(job(work(id, of: migration)), for: migration)
+        case .forget(let name): await forget(name, of: migration)
+        case .forgetJobs: _ = await jobs.forget(migration)
+        case .forgetProgress: board.forget(migration.metadata.uid)
+        case .forgetFreeze: board.forgetFreeze(migration.freezeTag)
+        case .forgetMigration: board.forget(migration)
+        case .create(let cluster): _ = try await ends.store.create(cluster)
+        case .holdSource: try await holdSource(of: migration)
+        case .releaseSource: try await releaseSource(of: migration)
+        // Files that cannot be removed now only use disk space; the next migration has its own directory.
+        case .removeChanges: try? await spools.remove(migration: migration.metadata.uid)
+        case .quarantineChanges(let reason): try await quarantineChanges(of: migration, reason: reason)
+        }
+    }
+
+    /// What a job works with.
+    func work(_ id: MigrationJobID, of migration: EtcdMigration) -> MigrationWork {
+        MigrationWork(id: id, migration: migration, ends: ends, board: board, spools: spools, connections: connections)
+    }
+
+    private func job(_ work: MigrationWork) -> any Job<Never, MigrationResult> {
+        switch work.id.kind {
+        case .check: MigrationPreflight(work: work, hosts: hosts, staging: staging, events: events)
+        case .record: RecordingJob(work: work)
+        case .follow: FollowingJob(work: work, events: events)
+        case .applyRecorded: RecordedReplayJob(work: work)
+        case .keepLeases: LeaseKeepingJob(work: work)
+        case .prove: ComparisonJob(work: work)
+        case .freeze: FreezeJob(work: work)
+        case .checkFreeze: FreezeCheckJob(work: work)
+        case .thaw: ThawJob(work: work)
+        case .cutOver: CutOverJob(work: work)
+        case .lateWrites: LateWritesJob(work: work)
+        case .remove: KeyRemovalJob(work: work)
+        case .tidy: TidyingJob(work: work)
+        }
+    }
+
+    private func forget(_ job: String, of migration: EtcdMigration) async {
+        await jobs.cancel(job, for: migration)
+        _ = await jobs.collect(job, for: migration)
+    }
+
+    private func quarantineChanges(of migration: EtcdMigration, reason: String) async throws {
+        if migration.status.recordedElsewhere != nil {
+            // The other controllers remove their changes when the record is gone.
+            let spool = try await spools.open(for: migration, into: try await ends.destinationRecord(of: migration))
+            if spool.last < migration.status.lastRecorded {
+                events.warning(migration, "ChangesLost", "\(reason), and the controller that has them is down")
+            }
+        }
+        guard let path = try await spools.quarantine(migration: migration.metadata.uid, reason: reason) else { return }
+        events.warning(migration, "ChangesQuarantined", "\(reason); they are in \(path)")
+    }
+
+    /// - Throws: `MigrationFailure` if the deletion of the record has begun since the facts were read.
+    private func holdSource(of migration: EtcdMigration) async throws {
+        while var record = try await ends.sourceRecord(of: migration), migration.mustHold(record) {
+            guard record.metadata.deletionTimestamp == nil else {
+                throw MigrationFailure("ClusterMissing", "the source is being deleted", .again)
+            }
+            record.metadata.finalizers.append(migration.sourceHold)
+            if try await replace(record) { return }
+        }
+    }
+
+    private func releaseSource(of migration: EtcdMigration) async throws {
+        while var record = try await ends.sourceRecord(of: migration) {
+            var names = [migration.sourceHold]
+            // Older migrations share one finalizer.
+            if record.metadata.finalizers.contains(EtcdMigration.finalizer),
+                try await ends.otherFreeze(than: migration) == nil
+            {
+                names.append(EtcdMigration.finalizer)
+            }
+            guard record.metadata.finalizers.contains(where: names.contains) else { return }
+            record.metadata.finalizers.removeAll(where: names.contains)
+            if try await replace(record) { return }
+        }
+    }
+
+    /// Stores the source's record; false if its own reconciler changed it in the meantime.
+    private func replace(_ record: EtcdCluster) async throws -> Bool {
+        do throws(StoreError) {
+            _ = try await ends.store.update(record)
+            return true
+        } catch {
+            guard case .conflict = error else { throw error }
+            return false
+        }
+    }
+}

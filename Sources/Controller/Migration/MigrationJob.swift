@@ -1,0 +1,84 @@
+import ControllerRuntime
+import Etcd
+import Model
+import Plans
+import Replication
+
+/// A long job of a migration; it can be repeated from the start at any time.
+///
+/// The code in `Replication` that the jobs run knows neither records nor processes.
+protocol MigrationJob: Job where Progress == Never, Output == MigrationResult {
+    var work: MigrationWork { get }
+
+    /// Does the work, and ends early if its task is cancelled.
+    func run() async throws -> MigrationResult
+}
+
+extension MigrationJob {
+    var migration: EtcdMigration { work.migration }
+    var name: String { work.id.name }
+    /// Replications of many standbys must not keep a freeze from being lifted.
+    var resource: String { isLasting ? "replication" : "" }
+    private var isLasting: Bool { [.follow, .record, .keepLeases, .lateWrites].contains(work.id.kind) }
+
+    @concurrent func run(_ handle: JobHandle<Never>) async throws -> MigrationResult {
+        guard isLasting else { return try await run() }
+        // The recording runs while the destination is created.
+        let spec = migration.spec
+        let clusters = [spec.sourceRef.name] + (work.id.kind == .record ? [] : [spec.destinationRef.name])
+        return try await work.connections.hold(clusters, in: migration.metadata.namespace) { try await run() }
+    }
+}
+
+/// What a job of a migration works with: the record as it was at the start, and the ways to its clusters and changes.
+struct MigrationWork: Sendable {
+    let id: MigrationJobID
+    let migration: EtcdMigration
+    let ends: MigrationEnds
+    let board: MigrationBoard
+    let spools: MigrationSpools
+    let connections: ClusterConnections
+
+    func source() async throws -> MigrationEnd { try await ends.source(of: migration) }
+    func destination() async throws -> MigrationEnd { try await ends.destination(of: migration) }
+    func revision(of end: MigrationEnd) async throws -> Int64 { try await ends.revision(of: end, in: migration) }
+    func freeze(of source: MigrationEnd) -> SourceFreeze { SourceFreeze(source.endpoints, tag: migration.freezeTag) }
+
+    var progress: MigrationProgress? { board.progress(of: migration.metadata.uid) }
+    func report(_ progress: MigrationProgress) { board.note(progress, of: migration.metadata.uid) }
+    func endReports() { board.forget(migration.metadata.uid) }
+
+    func spool() async throws -> RevisionSpool {
+        try await spools.open(for: migration, into: try await ends.destinationRecord(of: migration))
+    }
+
+    /// The name of the copy's checkpoint; it contains the uid, so that a new record with an old name starts from the
+    /// beginning.
+    var copyName: String { "\(migration.metadata.name)-\(migration.metadata.uid.prefix(8))" }
+
+    func selection() throws -> KeySelection {
+        guard !migration.spec.selection.isEmpty else { return .everything }
+        return try KeySelection(migration.spec.selection.map { .init($0.prefix, target: $0.rewriteTo) })
+    }
+
+    @discardableResult
+    func pad(_ destination: MigrationEnd, to revision: Int64) async throws -> Int64 {
+        try await RevisionPadding(destination.endpoints, name: copyName).run(to: revision)
+    }
+
+    /// The replication of the source's v2 store to keys of the destination.
+    func v2Replication(_ source: MigrationEnd, _ destination: MigrationEnd) throws -> EtcdV2Replication {
+        var options = EtcdV2Replication.Options()
+        options.hiddenPaths = migration.spec.hiddenPaths.map { EtcdV2Path($0) }
+        options.conflictPolicy = migration.spec.conflictPolicy == .overwrite ? .overwrite : .refuse
+        let rules = migration.spec.selection.map { (selection) -> EtcdV2Mapping.Rule in
+            // A selection names a directory, with or without a trailing slash.
+            let prefix = selection.rewriteTo ?? selection.prefix
+            return EtcdV2Mapping.Rule(
+                from: EtcdV2Path(selection.prefix), to: prefix.hasSuffix("/") ? prefix : "\(prefix)/")
+        }
+        return EtcdV2Replication(
+            name: copyName, source: source.v2Client(ends.engine), destination: destination.endpoints,
+            mapping: rules.isEmpty ? .everything : try EtcdV2Mapping(rules), options: options)
+    }
+}

@@ -1,0 +1,93 @@
+import ControllerRuntime
+import Model
+import Plans
+import Store
+
+/// Collects everything on which the next step of a migration depends.
+struct MigrationReader: Sendable {
+    let ends: MigrationEnds
+    let jobs: JobBoard<Never, MigrationResult>
+    let board: MigrationBoard
+    let reach: ReachControl
+
+    /// The facts; a cluster is asked only for a step that needs its answer.
+    func facts(of migration: EtcdMigration, at now: Timestamp) async throws -> MigrationFacts {
+        board.note(migration)
+        guard migration.metadata.finalizers.contains(EtcdMigration.finalizer) else { return MigrationFacts() }
+        let destination = try await ends.destinationRecord(of: migration)
+        let source = try await ends.sourceRecord(of: migration)
+        let progress = board.progress(of: migration.metadata.uid)
+        var facts = MigrationFacts(migration, source: source, destination: destination, jobs: await jobs(of: migration))
+        (facts.progress, facts.seesFreeze) = (progress, board.seesFreeze(migration.freezeTag))
+        facts.hasOtherControllers = ends.store.standing != nil
+        switch MigrationStep.question(migration, facts, now: now) {
+        case nil: break
+        case .otherFreeze: facts.otherFreeze = try await ends.otherFreeze(than: migration)
+        case .sourceRevision:
+            facts.confirmedRevision = try? await ends.revision(of: try await ends.source(of: migration), in: migration)
+        case .destination:
+            do {
+                facts.newDestination = .success(try await newDestination(of: migration))
+            } catch {
+                facts.newDestination = .failure(error)
+            }
+        }
+        return facts
+    }
+
+    private func jobs(of migration: EtcdMigration) async -> [String: MigrationJobState] {
+        var states: [String: MigrationJobState] = [:]
+        for name in await jobs.jobs(of: migration) {
+            switch await jobs.peek(name, for: migration) {
+            case .waiting, .running: states[name] = .underway
+            case .succeeded(let result): states[name] = .done(result)
+            case .failed(let error): states[name] = .failed(MigrationFailure(error))
+            case .absent, .cancelled:
+                _ = await jobs.collect(name, for: migration)
+                states[name] = MigrationJobState.none
+            }
+        }
+        return states
+    }
+
+    /// Builds the record of the destination: like the source, except for the settings in spec.destination.
+    private func newDestination(of migration: EtcdMigration) async throws -> EtcdCluster {
+        try await reach.require(migration)
+        let source = try await ends.source(of: migration)
+        let wish = migration.spec.destination ?? MigrationDestination()
+        var cluster = EtcdCluster()
+        cluster.metadata = ObjectMeta(
+            name: migration.spec.destinationRef.name, namespace: migration.metadata.namespace)
+        cluster.spec.provider = .local
+        cluster.spec.version = wish.version ?? source.copyVersion
+        cluster.spec.size = wish.size ?? source.copySize
+        (cluster.spec.storage.quota, cluster.spec.args) = (wish.quota, wish.args)
+        cluster.spec.auth =
+            wish.authSecretRef.map { reference in
+                var auth = ClusterAuth()
+                auth.secretRef = reference
+                return auth
+            }
+        var restore = ClusterRestore()
+        restore.migrationRef = LocalReference(name: migration.metadata.name)
+        var settings = SourceSettings(of: source.cluster)
+        (settings.spec.args, settings.spec.storage.quota) = await source.flags()
+        // A lower quota in the migration is as explicit as a dropped field.
+        let isLower = wish.quota.map { $0 < settings.spec.storage.quota ?? $0 } ?? false
+        (restore.inherit, restore.without) = (true, wish.without + (isLower ? ["storage"] : []))
+        cluster.spec.restore = migration.spec.method.restoresDestination ? restore : nil
+        cluster.succeed(settings, without: wish.without)
+        // Otherwise a record would be stored that cannot be read.
+        if let problem = cluster.validate().first {
+            throw MigrationFailure(
+                "DestinationInvalid", "the record of the destination would be invalid: \(problem)", .again)
+        }
+        let (limited, outside) = await reach.admit(destination: cluster, of: migration)
+        if let problem = outside.first {
+            throw MigrationFailure(
+                "DestinationInvalid",
+                "the destination cannot inherit \(problem); migrate with the field in spec.destination.without", .again)
+        }
+        return limited
+    }
+}

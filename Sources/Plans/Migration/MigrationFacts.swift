@@ -1,0 +1,164 @@
+package import Model
+
+/// Everything on which the next step of a migration depends.
+package struct MigrationFacts: Sendable {
+    /// A revision of the source, and when its members last served at it; nil if they do not serve now.
+    struct Observation: Sendable {
+        var revision: Int64
+        var time: Timestamp?
+    }
+
+    /// What the health inspection has last seen of the source.
+    var observedSource: Observation?
+    /// Whether other controllers share the records, and may have recorded changes.
+    package var hasOtherControllers: Bool = false
+    /// The state of the destination's filling; nil if the destination has no record, or is not filled by this
+    /// migration.
+    var restore: ClusterRestoreStatus?
+    /// The uid of the destination's record; nil if it does not exist, or was created again.
+    var destinationUID: String?
+    /// Whether the destination has its record.
+    var hasDestination: Bool { destinationUID != nil }
+    /// Whether the source's record is being deleted.
+    var isSourceLeaving = false
+    /// Whether the source has no record any more.
+    var isSourceGone = false
+    /// Whether the source is being recorded, so it has all recorded changes.
+    var isSourceServing: Bool {
+        guard let progress, progress.failure == nil else { return false }
+        return following.isUnderway && progress.isFollowing || recording.isUnderway && progress.recordedAfter != nil
+    }
+    /// The last reported progress of the replication.
+    package var progress: MigrationProgress?
+    /// The job that checks source and destination before the start.
+    var check: MigrationJobState = .none
+    /// The job that records the source's changes until the destination exists.
+    var recording: MigrationJobState = .none
+    /// The replication to the destination's current addresses.
+    var following: MigrationJobState = .none
+    /// Whether a replication to former addresses of the destination is still running.
+    var isFormerFollowing = false
+    /// The job that applies the recorded changes of a lost source.
+    var recovery: MigrationJobState = .none
+    /// The job that compares source and destination.
+    var proof: MigrationJobState = .none
+    /// The job that freezes the source for method Snapshot, or after a failover.
+    var freeze: MigrationJobState = .none
+    /// Whether any cut-over attempt, including abandoned ones, may still raise the alarm.
+    var isFreezing = false
+    /// The cut-over job.
+    var cutover: MigrationJobState = .none
+    /// The job that looks for writes to the source after the cut-over.
+    var lateWrites: MigrationJobState = .none
+    /// The job that removes migrated keys from the source.
+    var removal: MigrationJobState = .none
+    /// The job that lifts the freeze.
+    var thaw: MigrationJobState = .none
+    /// Whether the source was observed as frozen by this migration; the freeze may have ended since.
+    package var seesFreeze = false
+    /// The job that checks whether the source is still frozen.
+    var freezeLook: MigrationJobState = .none
+    /// The job that renews the destination's leases while no replication does.
+    var leaseKeeping: MigrationJobState = .none
+    /// The job that removes the checkpoint from the destination.
+    var tidying: MigrationJobState = .none
+    /// All jobs by name, also those of former fillings and attempts.
+    var jobs: [String: MigrationJobState] = [:]
+    /// Whether the source's record is kept until the freeze is lifted, or needs no keeping, or can still be kept.
+    var canHoldSource: Bool = true
+    /// The addresses of the destination's members.
+    var destinationEndpoints: [String] = []
+
+    /// The answer to ``Question/destination``.
+    package var newDestination: Result<EtcdCluster, any Error>?
+    /// The answer to ``Question/otherFreeze``; nil if there is none.
+    package var otherFreeze: MigrationFailure?
+    /// The answer to ``Question/sourceRevision``; nil if the source does not answer.
+    package var confirmedRevision: Int64?
+
+    /// A costly fact, which is read only for a step that needs it.
+    package enum Question: Sendable {
+        /// Which record would the destination get?
+        case destination
+        /// Has another migration frozen the source?
+        case otherFreeze
+        /// Which revision does a quorum of the source confirm?
+        case sourceRevision
+    }
+
+    /// Creates the facts of a migration without clusters and jobs.
+    package init() {}
+
+    /// Creates the facts from the records of both clusters and the states of the jobs by name.
+    package init(
+        _ migration: EtcdMigration, source: EtcdCluster?, destination: EtcdCluster?, jobs: [String: MigrationJobState]
+    ) {
+        let status = migration.status
+        if let record = destination, record.metadata.deletionTimestamp == nil,
+            ["", record.metadata.uid].contains(status.destinationUID)
+        {
+            destinationUID = record.metadata.uid
+            if record.spec.restore?.migrationRef?.name == migration.metadata.name {
+                restore = record.status.restore ?? ClusterRestoreStatus()
+                // The members of an earlier filling are about to be quarantined.
+                if restore?.seeding != status.seeding { restore?.isOpen = false }
+            }
+        }
+        destinationEndpoints = destination?.status.members.map(\.endpoint).filter { !$0.isEmpty } ?? []
+        (isSourceLeaving, isSourceGone) = (source?.metadata.deletionTimestamp != nil, source == nil)
+        // The store accepts no new finalizer for a record that is being deleted.
+        canHoldSource = !isSourceLeaving || source.map(migration.mustHold) == false
+        // The index of a v2 store is no revision.
+        if let seen = source?.status, seen.clusterID == status.sourceClusterID, migration.spec.method != .v2ToV3,
+            let revision = seen.revision, let time = seen.observedTime
+        {
+            observedSource = Observation(revision: revision, time: seen.readyMembers > 0 ? time : nil)
+        }
+        let isOpen = restore?.isOpen ?? false
+        func name(_ kind: MigrationJobID.Kind) -> String { MigrationJobID(kind, status, isOpen: isOpen).name }
+        func state(_ kind: MigrationJobID.Kind) -> MigrationJobState { jobs[name(kind)] ?? .none }
+        self.jobs = jobs
+        (check, recording, following) = (state(.check), state(.record), state(.follow))
+        (recovery, leaseKeeping, proof) = (state(.applyRecorded), state(.keepLeases), state(.prove))
+        (freeze, cutover, thaw, freezeLook) = (state(.freeze), state(.cutOver), state(.thaw), state(.checkFreeze))
+        (lateWrites, removal, tidying) = (state(.lateWrites), state(.remove), state(.tidy))
+        isFreezing = jobs.contains { MigrationJobID.freezes($0.key) && $0.value.isUnderway }
+        isFormerFollowing = jobs.keys.contains { MigrationJobID.follows($0) && $0 != name(.follow) }
+    }
+}
+
+/// The progress of a replication, as it was last reported.
+package struct MigrationProgress: Sendable, Equatable {
+    /// Whether the first copy is complete and the destination follows the source.
+    package var isFollowing = false
+    /// The completed part of the first copy, from 0 to 1.
+    package var part = 0.0
+    /// The source's revision that the destination has reached.
+    package var applied: Int64 = 0
+    /// The source's newest revision.
+    package var sourceRevision: Int64 = 0
+    /// Whether the replication reads that revision from the source now.
+    package var hearsSource: Bool = false
+    /// Whether the destination's database has reached its quota.
+    package var isFull: Bool = false
+    /// How long ago the source made the oldest change that the destination lacks.
+    package var lag: Duration?
+    /// The number of revisions or keys per second.
+    package var rate: Int64 = 0
+    /// The number of copied keys.
+    package var keys: Int64?
+    /// Why the replication is waiting; nil if it is not.
+    package var failure: String?
+    /// The failure, once the replication has been waiting for several seconds.
+    package var lastingFailure: String?
+    /// The revision after which all changes are recorded, once the recording runs.
+    package var recordedAfter: Int64?
+    /// The last revision that is recorded on this host, so that the destination can get it without the source.
+    package var recorded: Int64?
+
+    /// Creates the progress of a replication that has done nothing.
+    package init() {}
+
+    /// The number of revisions that the destination lacks.
+    var lagRevisions: Int64 { max(0, sourceRevision - applied) }
+}

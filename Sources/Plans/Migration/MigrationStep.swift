@@ -1,0 +1,593 @@
+package import Model
+
+/// Takes a migration one step further: every change of its record, and the effects that belong to it.
+///
+/// An EtcdMigration and the EtcdCluster that it fills are two records with two reconcilers, which read each other's
+/// status. The migration asks for an action by its phase and the number of the filling, and the cluster reports its
+/// progress in `status.restore`. ``MigrationPlan`` decides what happens next.
+///
+/// The new record and the events state what the effects have achieved, so they count only if all effects succeed.
+package struct MigrationStep {
+    private static let pollInterval: Duration = .milliseconds(500)
+    /// How often a source is checked that should not change, and one that does not answer.
+    private static let watchInterval: Duration = .seconds(30)
+    /// The end of the message of a completed migration while its source is frozen.
+    private static let frozenNote: String = "; the source stays frozen"
+
+    /// The status before this step, by which the jobs are named.
+    private let stored: EtcdMigrationStatus
+    private let facts: MigrationFacts
+    private let now: Timestamp
+    private var step: Step<EtcdMigration, MigrationEffect>
+    private var question: MigrationFacts.Question?
+
+    private var spec: EtcdMigrationSpec { step.record.spec }
+    private var status: EtcdMigrationStatus {
+        get { step.record.status }
+        set { step.record.status = newValue }
+    }
+
+    /// The next step; it always ends the pass.
+    package static func step(
+        _ migration: EtcdMigration, _ facts: MigrationFacts, now: Timestamp
+    ) -> Step<EtcdMigration, MigrationEffect> {
+        Self(migration, facts, now).step
+    }
+
+    /// The fact that must be added before the next step is taken; nil if these suffice.
+    package static func question(
+        _ migration: EtcdMigration, _ facts: MigrationFacts, now: Timestamp
+    ) -> MigrationFacts.Question? {
+        Self(migration, facts, now).question
+    }
+
+    private init(_ migration: EtcdMigration, _ facts: MigrationFacts, _ now: Timestamp) {
+        (stored, self.facts, self.now, step) = (migration.status, facts, now, Step(migration))
+        let outcome: Outcome?
+        switch (migration.metadata.deletionTimestamp, migration.metadata.finalizers.contains(EtcdMigration.finalizer)) {
+        case (nil, false):
+            step.record.metadata.finalizers.append(EtcdMigration.finalizer)
+            status.startTime = now.wholeSeconds
+            outcome = .again(after: .zero, because: "the finalizer is stored first")
+        case (nil, true): outcome = proceed()
+        case (_, true): outcome = finalize()
+        case (_, false): outcome = .settled
+        }
+        step.next = outcome
+    }
+
+    private mutating func proceed() -> Outcome? {
+        step.record.observeSpec()
+        if status.phase == .preflight {
+            // A person may still delete and create the destination.
+            status.destinationUID = ""
+        } else if status.destinationUID.isEmpty {
+            status.destinationUID = facts.destinationUID ?? ""
+        }
+        MigrationFigures.update(&step.record.status, by: facts, at: now)
+        if MigrationRefill.isStable(status, at: now) { status.refills = 0 }
+        guard let outcome = take(MigrationPlan.next(step.record, facts, at: now)) else { return nil }
+        status.rollbackUntil = status.lacksMovedKeys ? nil : step.record.wayBackEnds
+        MigrationConditions.set(in: &step.record, failure: facts.progress?.lastingFailure, at: now)
+        return outcome
+    }
+
+    /// Returns nil if the pass fails.
+    private mutating func take(_ decision: MigrationPlan.Decision) -> Outcome? {
+        switch decision {
+        case .check: start(.check)
+        case .record: start(.record)
+        case .follow: start(.follow)
+        case .applyRecorded: start(.applyRecorded)
+        case .prove: start(.prove)
+        case .freezeSource: start(.freeze)
+        case .cutOver: start(.cutOver)
+        case .findLateWrites: start(.lateWrites)
+        case .thaw: start(.thaw)
+        case .endCutOver: stop([.cutOver, .freeze], because: "the cut-over is stopping")
+        case .endLateWrites: stop([.lateWrites, .remove], because: "the former work on the source is stopping")
+        case .endFormer: endFormer()
+        case .begin(let source, let destination): begin(source: source, destination: destination)
+        case .makeDestination: makeDestination()
+        case .useCopy(let seeding): useCopy(seeding)
+        case .refill(let why): refill(why)
+        case .take(let proof): take(proof)
+        case .advance(let phase): advance(to: phase)
+        case .freeze: freeze()
+        case .frozen(let revision): frozen(at: revision)
+        case .complete(let revision, let pause, let proof): complete(at: revision, pause: pause, proof)
+        case .revertCutOver(let failure): revertCutOver(failure)
+        case .failOver: failOver()
+        case .freezeReturned: freezeReturned()
+        case .thawed: thawed()
+        case .checkFreeze: checkFreeze()
+        case .adoptFreeze: adoptFreeze()
+        case .forgetFreeze: forgetFreeze()
+        case .takeLateWrites(let revision, let writes): take(writes, at: revision)
+        case .remove: status.lacksMovedKeys ? start(.remove) : noteRemoval()
+        case .removed(let count): removed(count)
+        // The end of the job wakes the record.
+        case .idle: .again(after: Self.watchInterval, because: "the source is watched for late writes")
+        case .retry(let failure): retry(failure)
+        case .wait(let why): wait(why)
+        case .end(let phase, let message): giveUp(phase, message)
+        case .rest: restAfterWarning()
+        }
+    }
+
+    // MARK: Jobs
+
+    private func job(_ kind: MigrationJobID.Kind) -> MigrationJobID {
+        MigrationJobID(kind, stored, isOpen: facts.restore?.isOpen ?? false)
+    }
+
+    private mutating func start(_ kind: MigrationJobID.Kind) -> Outcome {
+        step.effects.append(.start(job(kind)))
+        return .again(after: .milliseconds(kind == .cutOver ? 50 : 200), because: "the job has started")
+    }
+
+    private mutating func forget(_ kinds: [MigrationJobID.Kind]) {
+        let names = kinds.map { job($0).name }
+        step.effects += names.map(MigrationEffect.forget)
+    }
+
+    private mutating func stop(_ kinds: [MigrationJobID.Kind], because reason: String) -> Outcome {
+        forget(kinds)
+        return .again(after: .milliseconds(100), because: reason)
+    }
+
+    /// Stops the replication, whichever addresses it uses.
+    private mutating func endFollowing() {
+        step.effects += facts.jobs.keys.filter(MigrationJobID.follows).sorted().map(MigrationEffect.forget)
+        step.effects.append(.forgetProgress)
+    }
+
+    private mutating func endFormer() -> Outcome {
+        forget([.record])
+        endFollowing()
+        return .again(after: .milliseconds(100), because: "the replication to former addresses is stopping")
+    }
+
+    /// Stops all jobs; returns how long to wait for them, or nil if none was running.
+    private mutating func stopJobs() -> Outcome? {
+        step.effects.append(.forgetJobs)
+        guard !facts.jobs.values.contains(.underway) else {
+            return .again(after: Self.pollInterval, because: "its jobs are stopping")
+        }
+        step.effects.append(.forgetProgress)
+        return nil
+    }
+
+    // MARK: Phases
+
+    private mutating func wait(_ why: String) -> Outcome {
+        status.message = why
+        return .again(after: Self.pollInterval, because: why)
+    }
+
+    private mutating func advance(to phase: MigrationPhase) -> Outcome {
+        status.phase = phase
+        status.failures = 0
+        status.message =
+            switch phase {
+            case .seeding: "filling the destination"
+            case .replaying: "copying the changes since the snapshot"
+            case .ready where spec.method == .snapshot: "ready; the destination is filled after the source is frozen"
+            case .ready: "ready; source and destination are equal"
+            case .opening: "restarting the destination at its final addresses"
+            case .cutOver: "copying the last changes"
+            default: status.message
+            }
+        step.normal("Phase", phase.rawValue)
+        return .again(after: .zero, because: "the phase is stored before its work starts")
+    }
+
+    private mutating func retry(_ failure: MigrationFailure) -> Outcome {
+        // Every failure is discarded, so that the jobs start again.
+        let repeated: [MigrationJobID.Kind] = [
+            .check, .record, .follow, .applyRecorded, .prove, .freeze, .cutOver, .remove, .thaw,
+        ]
+        forget(repeated.filter { if case .failed = facts.jobs[job($0).name] { true } else { false } })
+        step.record.count(failure)
+        // A standby that cannot follow is not ready.
+        if spec.cutover.mode == .never, status.phase == .ready, spec.method != .snapshot { status.phase = .replaying }
+        if status.conditions[.ready]?.reason != failure.reason { step.warning(failure.reason, failure.description) }
+        status.message = failure.description
+        set(Condition(.ready, .false, reason: failure.reason, message: failure.description))
+        if step.record.needsLeaseKeeper, !facts.leaseKeeping.isUnderway {
+            step.effects.append(.start(job(.keepLeases)))
+        }
+        let pause = Backoff(first: .seconds(1), cap: .seconds(30)).delay(afterFailures: status.failures + 1)
+        return .again(after: pause, because: failure.description)
+    }
+
+    private mutating func set(_ condition: Condition) {
+        let generation = step.record.metadata.generation
+        step.record.status.conditions.set(condition, at: now, generation: generation)
+    }
+
+    private mutating func end(_ phase: MigrationPhase, _ message: String) -> Outcome {
+        (status.phase, status.message, status.completionTime) = (phase, message, now.wholeSeconds)
+        if phase == .failed { step.warning("MigrationFailed", message) } else { step.normal(phase.rawValue, message) }
+        return .again(after: .zero, because: "the end is stored before anything is removed")
+    }
+
+    /// Ends a migration whose destination is not used.
+    private mutating func giveUp(_ phase: MigrationPhase, _ message: String) -> Outcome {
+        endFollowing()
+        step.effects.append(.forgetJobs)
+        if facts.isSourceServing || step.record.unappliedChanges > 0 && sourceHasChanges() {
+            (status.recorded, status.recordedElsewhere) = (nil, nil)
+        }
+        return end(phase, message + keptChanges)
+    }
+
+    // MARK: Filling and following
+
+    private mutating func begin(source: String, destination: String) -> Outcome {
+        (status.sourceClusterID, status.destinationClusterID) = (source, destination)
+        guard spec.method != .snapshot else { return advance(to: .ready) }
+        // An earlier migration of the same name may have filled it partly.
+        status.seeding = (facts.restore?.seeding ?? 0) + 1
+        return advance(to: .seeding)
+    }
+
+    /// The next step stores the uid of the new record.
+    private mutating func makeDestination() -> Outcome? {
+        question = .destination
+        switch facts.newDestination {
+        case nil: return wait("the destination has not started yet")
+        case .failure(let failure as MigrationFailure): return retry(failure)
+        case .failure(let error):
+            step.failure = error
+            return nil
+        case .success(let cluster):
+            step.effects.append(.create(cluster))
+            let members = cluster.spec.size == 1 ? "1 member" : "\(cluster.spec.size ?? 0) members"
+            step.normal(
+                "DestinationMade",
+                "created EtcdCluster \(cluster.metadata.name) with \(members) of etcd \(cluster.spec.version ?? "")")
+            return .again(after: .zero, because: "the destination is being filled")
+        }
+    }
+
+    private mutating func useCopy(_ seeding: Int64) -> Outcome {
+        (status.seeding, status.nextFillTime) = (seeding, nil)
+        return advance(to: .replaying)
+    }
+
+    private mutating func refill(_ why: String) -> Outcome {
+        endFollowing()
+        forget([.record, .prove, .cutOver])
+        status.seeding += 1
+        status.refills += 1
+        let pause = MigrationRefill.pause(before: status.refills)
+        status.nextFillTime = pause > .zero ? (now + pause).wholeSeconds : nil
+        (status.reseedReason, status.recordedAfter, status.proof) = (why, nil, nil)
+        step.warning("FilledAnew", "refilling the destination: \(why)")
+        return advance(to: .seeding)
+    }
+
+    private mutating func take(_ proof: MigrationProof) -> Outcome {
+        forget([.prove])
+        switch proof.verdict {
+        case .equal where status.proof?.verdict != .equal: step.normal("Proven", proof.message)
+        case .different: step.warning("EndsDiffer", proof.message)
+        case .equal, .unknown: break
+        }
+        status.proof = proof
+        return .again(after: .zero, because: "source and destination were compared")
+    }
+
+    // MARK: Cut-over and failover
+
+    private mutating func freeze() -> Outcome {
+        question = .otherFreeze
+        if let failure = facts.otherFreeze { return retry(failure) }
+        if spec.cutover.freeze == .alarm {
+            guard facts.canHoldSource else {
+                return .again(after: Self.pollInterval, because: "the source is being deleted")
+            }
+            noteFreeze()
+        } else {
+            status.freezeTime = now
+        }
+        status.frozenRevision = nil
+        return advance(to: .cutOver)
+    }
+
+    private mutating func frozen(at revision: Int64) -> Outcome {
+        forget([.freeze])
+        (status.frozenRevision, status.recordedAfter) = (revision, revision)
+        status.seeding = max(status.seeding, facts.restore?.seeding ?? 0) + 1
+        return .again(after: .zero, because: "the source is frozen")
+    }
+
+    private mutating func complete(at revision: Int64, pause: Duration, _ proof: MigrationProof) -> Outcome {
+        endFollowing()
+        forget([.cutOver])
+        (status.frozenRevision, status.pause, status.proof) = (revision, pause.wholeMilliseconds, proof)
+        (status.applied, status.sourceRevision) = (revision, revision)
+        (status.lagRevisions, status.lag) = (0, .zero)
+        if spec.cutover.freeze == .alarm {
+            // The freeze now has this migration's own tag, also if it replaced a shared one.
+            status.freezeTag = step.record.freezeTagText
+        } else {
+            step.record.noteThaw()
+        }
+        status.apiServerFlag =
+            spec.selection.isEmpty ? "" : KubernetesOverride.flag(for: spec.selection, at: facts.destinationEndpoints)
+        let proven = proof.verdict == .equal ? "equal to the source" : "with accepted differences"
+        let frozen = status.freezeTime != nil && spec.cutover.source == .frozen ? Self.frozenNote : ""
+        return end(
+            .completed,
+            "\(spec.destinationRef.name) serves from revision \(revision) on, \(proven); writes were "
+                + "stopped for \(pause.wholeMilliseconds.goText)\(frozen)")
+    }
+
+    /// Leaves a failed cut-over, so that its freeze is lifted; it is retried later.
+    private mutating func revertCutOver(_ failure: MigrationFailure) -> Outcome {
+        forget([.cutOver, .freeze])
+        status.cutoverFailures += 1
+        let pause = Backoff(first: .seconds(5), cap: .seconds(300)).delay(afterFailures: status.cutoverFailures + 1)
+        status.nextCutoverTime = (now + pause).wholeSeconds
+        // Earlier comparisons prove nothing about later changes.
+        status.proof = failure.proof ?? status.proof
+        status.message = "the cut-over failed and is retried: \(failure)"
+        step.warning(failure.reason, status.message)
+        guard spec.method == .snapshot else { return advance(to: .replaying) }
+        (status.frozenRevision, status.recordedAfter) = (nil, nil)
+        status.seeding += 1
+        status.reseedReason = failure.description
+        return advance(to: .ready)
+    }
+
+    private mutating func failOver() -> Outcome {
+        endFollowing()
+        // The leases now belong to the clients of the destination.
+        step.effects.append(.forgetJobs)
+        if !step.record.isSourceFrozen {
+            step.record.noteThaw()
+            // The source of a failover by an earlier version may have been in use for long.
+            status.freezeTag = step.record.freezeTagText
+        }
+        let loss = FailoverLoss(status, keeping: status.applied ?? 0)
+        return end(
+            .completed,
+            "failed over to \(spec.destinationRef.name) at revision \(loss.kept); "
+                + loss.text(loss.seen > loss.kept ? "are missing" : "may be missing") + keptChanges)
+    }
+
+    /// The end of the message of a migration whose recorded changes are kept; empty if they are not needed.
+    private var keptChanges: String {
+        let left = step.record.unappliedChanges
+        return left == 0
+            ? ""
+            : "; \(left) recorded changes are not in \(spec.destinationRef.name), and stay on the "
+                + (status.recordedElsewhere == nil
+                    ? "controller's disk until some days after" : "disk of a former leader until")
+                + " this migration is deleted"
+    }
+
+    /// Whether the source answers and has all recorded changes; after a failover they are kept anyway.
+    private mutating func sourceHasChanges() -> Bool {
+        guard status.phase != .completed else { return false }
+        question = .sourceRevision
+        return facts.confirmedRevision.map { $0 >= status.lastRecorded } ?? false
+    }
+
+    // MARK: Freezes
+
+    /// Stores a freeze, and keeps the source's record for it unless that is already being deleted.
+    private mutating func noteFreeze() {
+        if facts.canHoldSource { step.effects.append(.holdSource) }
+        step.record.noteFreeze(at: now)
+    }
+
+    private mutating func freezeReturned() -> Outcome {
+        forget([.lateWrites])
+        guard facts.canHoldSource else {
+            return .again(after: Self.pollInterval, because: "the source is being deleted")
+        }
+        noteFreeze()
+        step.warning(
+            "SourceReturned",
+            "\(spec.sourceRef.name) answers after the failover; it is frozen, so that only "
+                + "\(spec.destinationRef.name) takes writes")
+        return .again(after: .zero, because: "the freeze is stored before it is made")
+    }
+
+    private mutating func thawed() -> Outcome {
+        forget([.thaw])
+        step.effects += [.forgetFreeze, .releaseSource]
+        step.record.noteThaw()
+        if status.phase == .completed {
+            let message = status.message
+            let rest = message.hasSuffix(Self.frozenNote) ? message.dropLast(Self.frozenNote.count) : message[...]
+            status.message = "\(rest); the source accepts writes"
+        }
+        step.normal("SourceReleased", "the source accepts writes again")
+        return .again(after: .zero, because: "the source accepts writes again")
+    }
+
+    private mutating func checkFreeze() -> Outcome {
+        if facts.freezeLook == .none { step.effects.append(.start(job(.checkFreeze))) }
+        return .again(after: .milliseconds(200), because: "the source is being checked for a freeze")
+    }
+
+    private mutating func adoptFreeze() -> Outcome {
+        forget([.checkFreeze])
+        noteFreeze()
+        step.warning(
+            "LeftoverFreeze",
+            "the migration had frozen the source without a record of it: a delayed request of an earlier cut-over "
+                + "attempt took effect")
+        return .again(after: .zero, because: "the freeze is stored before it is lifted")
+    }
+
+    private mutating func forgetFreeze() -> Outcome {
+        forget([.checkFreeze])
+        step.effects.append(.forgetFreeze)
+        return .again(after: .zero, because: "the source is not frozen, or did not answer")
+    }
+
+    // MARK: After the end
+
+    /// Stores the writes that were found at the source, and watches it again.
+    private mutating func take(_ writes: MigrationLateWrites?, at revision: Int64) -> Outcome {
+        forget([.lateWrites, .remove])
+        let former = status.lateWrites
+        status.lateWrites = writes
+        if step.record.isSourceFrozen || status.hasFailedOver {
+            noteChange(to: revision)
+            return rest()
+        }
+        guard let writes, writes != former else { return rest(for: .zero) }
+        if writes.carried > former?.carried ?? 0 {
+            step.warning(
+                "LateWrites",
+                "clients still write to the source: \(writes.carried - (former?.carried ?? 0)) writes were copied")
+        }
+        if writes.conflictCount > former?.conflictCount ?? 0 {
+            step.warning(
+                "LateWritesConflict",
+                "\(writes.conflictCount) keys differ after late writes, the first is \(writes.conflicts.first ?? "")")
+        }
+        // Before a removal, a person solves the conflicts.
+        return spec.cutover.source == .removed ? rest() : rest(for: .zero)
+    }
+
+    /// Notes a change of a source that should not change any more.
+    private mutating func noteChange(to revision: Int64) {
+        // After a failover, the destination may lack changes that the source had before.
+        let known =
+            status.hasFailedOver ? status.lateWrites?.revision ?? status.applied ?? 0 : status.sourceRevision ?? 0
+        guard revision != known else { return }
+        if status.hasFailedOver {
+            var writes = MigrationLateWrites()
+            writes.revision = revision
+            status.lateWrites = writes
+        } else {
+            status.sourceRevision = revision
+        }
+        step.warning("WritesAfterCutover", "the source changed from revision \(known) to \(revision)")
+    }
+
+    private mutating func noteRemoval() -> Outcome {
+        set(
+            Condition(
+                .keysRemoved, .true, reason: "RemovalBegun",
+                message: "moved keys are removed from the source, so a rollback is not possible any more"))
+        return .again(after: .zero, because: "the removal is stored before it begins")
+    }
+
+    private mutating func removed(_ count: Int64) -> Outcome {
+        forget([.remove])
+        status.removedKeys = count
+        step.normal("Removed", "removed \(count) migrated keys from the source")
+        return .again(after: .zero, because: "the migrated keys are removed")
+    }
+
+    /// Warns if the source cannot be checked for late writes, or not be frozen, although it answers.
+    private mutating func restAfterWarning() -> Outcome {
+        // Without these clusters there are no late writes.
+        let missing = ["ClusterUnavailable", "ClusterMissing", "SourceReplaced"]
+        for case .failed(let failure) in [facts.lateWrites, facts.freeze] where !missing.contains(failure.reason) {
+            step.warning(failure.reason, "late writes to the source are not found and not copied now: \(failure)")
+        }
+        // A source that was lost before a failover is waited for without a pause.
+        return facts.lateWrites == .done(.ended) ? rest(for: .zero) : rest()
+    }
+
+    /// Stops all jobs and removes the temporary files; the source is checked again for late writes after `wait`.
+    private mutating func rest(for wait: Duration = watchInterval) -> Outcome {
+        if let stopping = stopJobs() { return stopping }
+        if step.record.unappliedChanges == 0 { step.effects.append(.removeChanges) }
+        if status.freezeTime == nil { step.effects.append(.releaseSource) }
+        let isRemoving = spec.cutover.source == .removed && status.lateWrites?.conflictCount ?? 0 > 0
+        guard MigrationPlan.watchesSource(spec, status) || isRemoving else { return .settled }
+        return .again(after: wait, because: "clients may still write to the source")
+    }
+
+    // MARK: Deletion
+
+    /// Lifts the freeze in every phase; without the record, its reason would be unknown.
+    private mutating func finalize() -> Outcome {
+        if facts.isSourceServing { (status.recorded, status.recordedElsewhere) = (nil, nil) }
+        // A destination that has not started to serve yet would mistake the deletion for the end of the migration.
+        if [.completed, .rolledBack].contains(status.phase), facts.restore?.isOpen ?? false,
+            facts.restore?.phase == .opening
+        {
+            return .again(after: Self.pollInterval, because: "the destination must serve first")
+        }
+        if let waiting = liftLastFreeze() { return waiting }
+        switch facts.tidying {
+        case .none:
+            endFollowing()
+            step.effects.append(.start(job(.tidy)))
+            fallthrough
+        case .underway:
+            return .again(after: Self.pollInterval, because: "temporary keys are being removed from the destination")
+        // A destination that does not answer keeps one checkpoint key, which does no harm.
+        case .done, .failed: break
+        }
+        if let stopping = stopJobs() { return stopping }
+        let left = step.record.unappliedChanges
+        let reason =
+            "EtcdMigration \(step.record.metadata.name) was deleted, but \(spec.destinationRef.name) lacks "
+            + "\(left) recorded changes of \(spec.sourceRef.name)"
+        let isLastCopy = left > 0 && !sourceHasChanges()
+        step.effects += [
+            isLastCopy ? .quarantineChanges(reason: reason) : .removeChanges, .releaseSource, .forgetMigration,
+        ]
+        step.record.metadata.finalizers.removeAll { $0 == EtcdMigration.finalizer }
+        return .settled
+    }
+
+    /// Returns nil once the deletion need not wait for a freeze.
+    private mutating func liftLastFreeze() -> Outcome? {
+        guard status.freezeTime != nil else {
+            // After the record is deleted, no controller would look for a late freeze.
+            guard facts.seesFreeze, !facts.isFreezing else { return nil }
+            noteFreeze()
+            return .again(after: .zero, because: "the freeze is stored before it is lifted")
+        }
+        guard step.record.metadata.annotations[EtcdMigration.abandonedSource] == nil else {
+            step.warning("SourceAbandoned", "the source may still be frozen; the controller does not lift the freeze")
+            dropFreeze()
+            return nil
+        }
+        switch facts.thaw {
+        case .none where facts.isFreezing: return stop([.cutOver, .freeze], because: "the cut-over is stopping")
+        case .none:
+            endFollowing()
+            step.effects.append(.start(job(.thaw)))
+            fallthrough
+        case .underway: return .again(after: Self.pollInterval, because: "the freeze of the source is being lifted")
+        case .done:
+            forget([.thaw])
+            step.effects.append(.releaseSource)
+            dropFreeze()
+            return nil
+        // A deleted source needs no writers.
+        case .failed(let failure) where failure.reason == "ClusterMissing":
+            forget([.thaw])
+            dropFreeze()
+            return .again(after: .zero, because: "the source is deleted")
+        case .failed(let failure):
+            forget([.thaw])
+            let metadata = step.record.metadata
+            status.message =
+                "the source is still frozen: \(failure); if the source no longer exists, run "
+                + "\(metadata.command("edit em \(metadata.name)")) and set the annotation "
+                + "\(EtcdMigration.abandonedSource) to \"true\""
+            step.warning("DeletionBlocked", status.message)
+            return .again(after: .seconds(5), because: status.message)
+        }
+    }
+
+    private mutating func dropFreeze() {
+        step.effects.append(.forgetFreeze)
+        step.record.noteThaw()
+    }
+}
