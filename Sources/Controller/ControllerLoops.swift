@@ -46,7 +46,7 @@ public enum ControllerLoops {
         (inspections.continuesUnstored, notifiers.continuesUnstored) = (true, true)
         return [
             ControllerLoop(
-                ClusterReconciler(services: services), store: services.store, wakeups: services.wakeups,
+                services.clusterReconciler, store: services.store, wakeups: services.wakeups,
                 options: clusters,
                 related: [
                     .owned(EtcdInspection.kind, by: EtcdCluster.kind, when: verdicts), backups,

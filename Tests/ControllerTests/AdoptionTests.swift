@@ -61,7 +61,7 @@ struct AdoptionTests {
     }
 
     @Test("Members keep the etcd version with which they run, whatever the new record names")
-    func versions() async throws {
+    func versions() throws {
         let list = (0..<3).map { Self.member($0) }
         let candidates = try (0..<3).map { try Self.candidate($0, list: list) }
         var adoption = try Adoption(of: candidates, "true", for: Self.cluster())
@@ -69,13 +69,10 @@ struct AdoptionTests {
         #expect(adoption.members.map(\.version) == ["", "", ""])
         adoption.note(["orders-0": "3.4.23", "orders-2": "3.5.30"])
         #expect(adoption.members.map(\.version) == ["3.4.23", "3.5.30", "3.5.30"])
-        let members = adoption.members
-        try await ControllerParts.run { parts in
-            var cluster = Self.cluster { $0.spec.version = "3.4.23" }
-            (cluster.status.clusterID, cluster.status.members) = ("c1", members)
-            ClusterReconciler(services: parts.services).adoptSettings(&cluster)
-            #expect(cluster.status.members.map(\.settings?.version) == ["3.4.23", "3.5.30", "3.5.30"])
-        }
+        var cluster = Self.cluster { $0.spec.version = "3.4.23" }
+        (cluster.status.clusterID, cluster.status.members) = ("c1", adoption.members)
+        cluster.adoptSettings()
+        #expect(cluster.status.members.map(\.settings?.version) == ["3.4.23", "3.5.30", "3.5.30"])
     }
 
     @Test("A planned member without data is part of the cluster and reported; one that a person added is not planned")

@@ -143,7 +143,7 @@ struct CheckupRecordTests {
             var cluster = try await parts.importCluster("a", at: ["http://127.0.0.1:\(try FreePort.next())"])
             cluster.spec.inspections.checkup.checks["latency"] = CheckSettings()
             cluster.spec.inspections.checkup.checks["latency"]?.limits = ["fsyncMilliseconds": 64]
-            _ = try await ClusterReconciler(services: parts.services).reconcile(&cluster)
+            _ = try await parts.services.clusterReconciler.reconcile(&cluster)
             let inspection = try await parts.store.get(EtcdInspection.self, named: "a-checkup", in: "default")
             #expect(inspection.spec.checks == cluster.spec.inspections.checkup.checks)
             #expect(inspection.spec.interval == .seconds(300))

@@ -28,14 +28,14 @@ struct ClusterEvidenceTests {
             as [(Int?, Bool, Int)])
     func oldest(interval: Int?, enabled: Bool, expected: Int) {
         let cluster = Self.cluster(interval: interval.map { .seconds($0) }, enabled: enabled)
-        #expect(ClusterReconciler.oldestEvidence(for: cluster, at: Self.now) == .seconds(expected))
+        #expect(ClusterEvidence.longestAge(for: cluster, at: Self.now) == .seconds(expected))
         #expect(cluster.lookInterval <= EtcdCluster.longestLookInterval)
     }
 
     @Test("A cluster that is not running is observed more often, whatever the interval")
     func notRunning() {
         let cluster = Self.cluster(interval: .seconds(3600), phase: .unknown)
-        #expect(ClusterReconciler.oldestEvidence(for: cluster, at: Self.now) == .seconds(1))
+        #expect(ClusterEvidence.longestAge(for: cluster, at: Self.now) == .seconds(1))
     }
 
     @Test("A Local member whose process has ended does not serve, whatever an earlier observation shows")
@@ -51,7 +51,7 @@ struct ClusterEvidenceTests {
         var running = ProcessView(newRestarts: 0, message: "")
         running.pid = 1
         let full = ProcessView(phase: .backingOff, newRestarts: 1, message: "its file system is full")
-        let own = ClusterReconciler.own(members, of: cluster, ["a": running, "b": full])
+        let own = ClusterEvidence.own(members, of: cluster, ["a": running, "b": full])
         #expect(own.map(\.isServing) == [true, false])
         #expect(own[1].connection.failure?.message == "its file system is full")
     }
@@ -78,7 +78,7 @@ struct ClusterEvidenceTests {
                 board.put(seen, from: board.begin(key), at: key)
                 // A pass does not wait long for the new observation.
                 try await eventually("Ready is \(status)") {
-                    _ = try await ClusterReconciler(services: parts.services).reconcile(&cluster)
+                    _ = try await parts.services.clusterReconciler.reconcile(&cluster)
                     return cluster.status.conditions[.ready]?.status == status
                 }
             }

@@ -72,7 +72,7 @@ struct InspectionRecordTests {
             var cluster = try await parts.importCluster("a", at: ["http://127.0.0.1:\(try FreePort.next())"])
             for interval in [7, 9] {
                 cluster.spec.inspections.health.interval = .seconds(interval)
-                _ = try await ClusterReconciler(services: parts.services).reconcile(&cluster)
+                _ = try await parts.services.clusterReconciler.reconcile(&cluster)
                 let inspection = try await parts.store.get(EtcdInspection.self, named: "a-health", in: "default")
                 #expect(inspection.spec.interval == .seconds(interval))
             }

@@ -149,7 +149,7 @@ struct JoiningPlanTests {
         ]
         func names() -> [String] { cluster.peers(in: list).map(\.name) }
         #expect(names() == ["m-0", "m-1", "m-2", "ff"])
-        #expect(cluster.peers(in: list).last == MemberSpec.Peer(name: "ff", url: "http://127.0.0.2:1"))
+        #expect(cluster.peers(in: list).last == MemberPeer(name: "ff", url: "http://127.0.0.2:1"))
         list.removeLast()
         #expect(names() == ["m-0", "m-1", "ff"])
         // It joined after the list was read.

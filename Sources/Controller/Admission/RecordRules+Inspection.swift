@@ -1,5 +1,6 @@
 import Inspectors
 import Model
+import Plans
 
 /// The rules for inspections.
 extension RecordRules {
@@ -20,7 +21,7 @@ extension RecordRules {
     private static func managedProblems(_ new: EtcdInspection, _ old: EtcdInspection) -> [FieldProblem] {
         let cluster = old.spec.clusterRef.name
         func isManaged(_ inspection: EtcdInspection) -> Bool {
-            inspection.metadata.name == ClusterReconciler.inspectionName(old.spec.type, ofClusterNamed: cluster)
+            inspection.metadata.name == EtcdCluster.inspectionName(old.spec.type, of: cluster)
                 && inspection.metadata.ownerReferences.contains {
                     $0.kind == EtcdCluster.kind.name && $0.name == cluster
                 }

@@ -1,6 +1,7 @@
 import Etcd
 public import Model
 import Observers
+import Plans
 import Store
 import Synchronization
 
@@ -200,7 +201,7 @@ public final class KeyBrowser: Sendable {
     private func fences(
         of cluster: EtcdCluster, _ members: EtcdEndpoints, below prefix: [UInt8]
     ) async throws -> [[UInt8]] {
-        let name = ClusterReconciler.inspectionName(.checkup, of: cluster)
+        let name = EtcdCluster.inspectionName(.checkup, of: cluster.metadata.name)
         let checkup = try await services.store.find(EtcdInspection.self, named: name, in: cluster.metadata.namespace)
         let reported = checkup?.status.keyspace.map { KeyPlaces.fences(from: $0, below: prefix) } ?? []
         guard prefix.starts(with: Array("/registry/".utf8)) else { return reported + KeyPlaces.kubernetes }

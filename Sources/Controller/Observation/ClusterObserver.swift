@@ -132,7 +132,7 @@ struct ClusterObserver: Sendable {
         parts(of: key).map { namespace, cluster in
             RecordID(
                 EtcdInspection.kind, namespace: namespace,
-                name: ClusterReconciler.inspectionName(type, ofClusterNamed: cluster))
+                name: EtcdCluster.inspectionName(type, of: cluster))
         }
     }
 

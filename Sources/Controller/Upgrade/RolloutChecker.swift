@@ -1,40 +1,45 @@
+import ControllerRuntime
 import Etcd
 import Inspectors
 import Model
 import Observers
 import Plans
+import Transport
 
-/// Makes the comparisons of a change.
-struct RolloutChecker: Sendable {
+/// Compares the members before and during a change of the etcd version, and measures their reads.
+struct RolloutChecker: Job {
+    static let name: String = "check of the members"
     private static let reads = 15
     private static let attempts = 3
 
-    let services: ControllerServices
     let cluster: EtcdCluster
+    /// The time of reads before the change; slower ones are measured again, because a busy moment is no regression.
+    let before: Int64?
+    /// The versions that must accept the flags of the spec.
+    let versions: [String]
+    let access: ClusterAccess
+    let consistency: ConsistencyObserver
+    let finder: MemberFinder
+    let engine: HTTPEngine
+    let installed: InstalledEtcd
 
-    /// Compares the members, and measures reads.
-    ///
-    /// - Parameters:
-    ///   - before: The time of reads before the change. Slower ones are measured again, because a busy moment is no
-    ///     regression.
-    ///   - versions: The versions that must accept the flags of the spec.
-    /// - Returns: The result; its verdict is Unknown if the members cannot be compared.
-    func check(before: Int64?, versions: [String]) async -> RolloutCheck {
+    var name: String { Self.name }
+
+    /// The result, whose verdict is Unknown if the members cannot be compared.
+    @concurrent func run(_ handle: JobHandle<Never>) async -> ChangeResult {
         let start = Timestamp.now
         do {
-            return try await compare(before, versions, at: start)
+            return ChangeResult(check: try await compare(at: start))
         } catch {
-            return RolloutCheck(time: start, verdict: .unknown, message: "\(error)")
+            return ChangeResult(check: RolloutCheck(time: start, verdict: .unknown, message: "\(error)"))
         }
     }
 
-    private func compare(
-        _ before: Int64?, _ versions: [String], at start: Timestamp
-    ) async throws -> RolloutCheck {
-        let objection = try await objection(of: versions)
-        let target = try await services.access.target(for: cluster)
+    private func compare(at start: Timestamp) async throws -> RolloutCheck {
+        let objection = try await objection()
+        let target = try await access.target(for: cluster)
         var budget = ComparisonBudget()
-        let observation = await services.consistency.observe(
+        let observation = await consistency.observe(
             target, named: cluster.displayName, timeout: .seconds(60), budget: &budget)
         let judgement = ConsistencyInspector(
             thresholds: cluster.spec.inspections[.consistency].thresholds, cluster: cluster
@@ -42,8 +47,8 @@ struct RolloutChecker: Sendable {
         var check = RolloutCheck(
             time: start, verdict: judgement.verdict, message: judgement.message, objection: objection)
         for member in observation.members where !member.isLearner {
-            let client = try services.members.client(for: member.endpoint, of: target)
-            check.reads[member.name] = await time(through: client, before)
+            let client = try finder.client(for: member.endpoint, of: target)
+            check.reads[member.name] = await time(through: client)
         }
         if let next = versions.first.flatMap({ EtcdVersion($0) }) {
             check.v2Keys = try await v2Keys(before: next, of: target)
@@ -58,8 +63,8 @@ struct RolloutChecker: Sendable {
         guard let member, let wanted = EtcdVersion(cluster.spec.version ?? ""),
             max(next, wanted) >= EtcdVersion(3, 6, 0)
         else { return [] }
-        let endpoint = try services.members.client(for: member.endpoint, of: target).endpoint
-        let client = EtcdV2Client(engine: services.engine, endpoint)
+        let endpoint = try finder.client(for: member.endpoint, of: target).endpoint
+        let client = EtcdV2Client(engine: engine, endpoint)
         defer { client.close() }
         do {
             return try await client.get(.root).node.children.map { "\($0.path)".inert }
@@ -70,15 +75,15 @@ struct RolloutChecker: Sendable {
         }
     }
 
-    private func objection(of versions: [String]) async throws -> FlagObjection? {
+    private func objection() async throws -> FlagObjection? {
         for version in versions {
-            if let found = try await InstalledEtcd(services).objection(toFlagsOf: cluster, by: version) { return found }
+            if let found = try await installed.objection(toFlagsOf: cluster, by: version) { return found }
         }
         return nil
     }
 
     /// The median time of linearizable reads in microseconds; nil if some fail.
-    private func time(through client: EtcdClient, _ before: Int64?) async -> Int64? {
+    private func time(through client: EtcdClient) async -> Int64? {
         var best: Int64?
         for attempt in 0..<Self.attempts {
             if attempt > 0 { try? await Task.sleep(for: .seconds(1)) }

@@ -1,14 +1,12 @@
-import ControllerRuntime
 import Model
-import Store
 
-/// What the maintenance of databases needs to know: revisions at earlier times, and other readers of the members.
-extension ClusterReconciler {
+/// What the maintenance of databases needs to know and notes: revisions at earlier times, and other readers of the members.
+enum MaintenanceProgress {
     /// How many revisions at earlier times are remembered; they cover twice the time that history is kept.
     private static let rememberedRevisions: Int64 = 24
 
     /// Remembers the revision of the cluster if it changed, so that old revisions can be removed by their age.
-    func rememberRevision(_ cluster: inout EtcdCluster, at now: Timestamp) {
+    static func rememberRevision(_ cluster: inout EtcdCluster, at now: Timestamp) {
         guard let revision = cluster.status.revision, !cluster.isDrill else { return }
         cluster.status.maintenance?.forgetOtherHistory(at: revision)
         var samples = cluster.status.maintenance?.revisions ?? []
@@ -27,8 +25,8 @@ extension ClusterReconciler {
     }
 
     /// The revisions at earlier times, as the record and the backups of the cluster know them.
-    func history(of cluster: EtcdCluster) async throws -> [RevisionSample] {
-        let backups = try await services.store.list(EtcdBackup.self, in: cluster.metadata.namespace).filter {
+    static func history(of cluster: EtcdCluster, _ backups: [EtcdBackup]) -> [RevisionSample] {
+        let backups = backups.filter {
             $0.spec.clusterRef.name == cluster.metadata.name && $0.status.incarnation == cluster.acceptedIncarnation
         }
         return (cluster.status.maintenance?.revisions ?? [])
@@ -41,13 +39,13 @@ extension ClusterReconciler {
     /// The backup or the migration that reads a snapshot of the cluster now; nil if there is none.
     ///
     /// A member that is defragmented waits for the end of its snapshots, and answers nothing meanwhile.
-    func reader(of cluster: EtcdCluster) async throws -> String? {
-        let (name, namespace) = (cluster.metadata.name, cluster.metadata.namespace)
-        let backup = try await services.store.list(EtcdBackup.self, in: namespace).first {
+    static func reader(of cluster: EtcdCluster, _ facts: ChangeFacts) -> String? {
+        let name = cluster.metadata.name
+        let backup = facts.backups.first {
             $0.spec.clusterRef.name == name && $0.status.phase == .running
         }
         if let backup { return "the backup \(backup.metadata.name) must end first" }
-        let migration = try await services.store.list(EtcdMigration.self, in: namespace).first {
+        let migration = facts.migrations.first {
             ($0.spec.sourceRef.name == name || $0.spec.destinationRef.name == name)
                 && [.seeding, .opening, .cutOver].contains($0.status.phase)
         }
@@ -55,7 +53,7 @@ extension ClusterReconciler {
     }
 
     /// Records that maintenance is under way, and in which term of the leader.
-    func beginMaintenance(_ cluster: inout EtcdCluster, at now: Timestamp) {
+    static func begin(_ cluster: inout EtcdCluster, at now: Timestamp) {
         var maintenance = cluster.status.maintenance ?? ClusterMaintenanceStatus()
         if maintenance.startTime == nil || maintenance.completionTime != nil {
             (maintenance.startTime, maintenance.completionTime) = (now.wholeSeconds, nil)
@@ -67,21 +65,21 @@ extension ClusterReconciler {
     }
 
     /// Ends the maintenance, if it is under way; early if there is a reason.
-    func endMaintenance(_ reason: String, _ message: String, _ cluster: inout EtcdCluster, at now: Timestamp) {
-        guard let maintenance = cluster.status.maintenance, maintenance.startTime != nil,
+    static func end(_ reason: String, _ message: String, _ step: inout ChangeStep.Result, at now: Timestamp) {
+        guard let maintenance = step.record.status.maintenance, maintenance.startTime != nil,
             maintenance.completionTime == nil
         else { return }
-        cluster.status.maintenance?.completionTime = now.wholeSeconds
-        cluster.status.maintenance?.stopReason = reason
-        cluster.status.maintenance?.message = message
-        if cluster.status.action?.cause == .maintenance { cluster.status.action = nil }
+        step.record.status.maintenance?.completionTime = now.wholeSeconds
+        step.record.status.maintenance?.stopReason = reason
+        step.record.status.maintenance?.message = message
+        if step.record.status.action?.cause == .maintenance { step.record.status.action = nil }
         if !reason.isEmpty {
-            services.events.warning(cluster, "MaintenanceStopped", "\(message); it continues in the next window")
+            step.warning("MaintenanceStopped", "\(message); it continues in the next window")
         }
     }
 
     /// Records what a change has done to the databases.
-    func noteMaintenance(_ action: ClusterAction, _ cluster: inout EtcdCluster, at now: Timestamp) {
+    static func note(_ action: ClusterAction, _ cluster: inout EtcdCluster, at now: Timestamp) {
         switch action.type {
         case .defragment:
             guard let index = cluster.status.members.firstIndex(where: { $0.name == action.member }) else { return }

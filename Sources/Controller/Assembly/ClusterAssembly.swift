@@ -1,0 +1,38 @@
+import Members
+import Plans
+
+extension ControllerServices {
+    var clusterReconciler: ClusterReconciler {
+        ClusterReconciler(reader: clusterReader, executor: clusterExecutor, events: events, services: self)
+    }
+
+    private var clusterReader: ClusterReader {
+        ClusterReader(
+            store: store, access: access, finder: members, observer: observing, hosts: local.hosts,
+            processes: local.processes, planner: local.planner, installed: InstalledEtcd(self), oldClients: oldClients,
+            restores: restores, changes: changes,
+            areUsersChanging: { await UserKeeper(services: self).isWorking(on: $0) })
+    }
+
+    private var clusterExecutor: ClusterExecutor {
+        ClusterExecutor(
+            store: store, events: events, connections: connections, members: local.executor, processes: local.processes,
+            membership: membership, finder: members, observations: observations, restores: restores, changes: changes,
+            logs: logs, actuator: { actuator(for: $0, $1) },
+            checker: {
+                RolloutChecker(
+                    cluster: $0, before: $1, versions: $2, access: access, consistency: consistency, finder: members,
+                    engine: engine, installed: InstalledEtcd(self))
+            })
+    }
+}
+
+extension InstalledEtcd {
+    /// The binaries that the controller's services use; the services change with the leadership.
+    public init(_ services: @autoclosure @escaping @Sendable () -> ControllerServices) {
+        self.init(parts: {
+            let services = services()
+            return (services.local.hosts, services.store, services.upgradeWatch)
+        })
+    }
+}

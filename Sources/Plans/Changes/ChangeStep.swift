@@ -1,0 +1,262 @@
+import Model
+
+/// How the members of a cluster follow its spec and are repaired.
+///
+/// A change is decided from an observation, stored, and made by a job in a later pass. A change that was stored but not
+/// made is decided again, so a restarted controller repeats nothing.
+struct ChangeStep {
+    typealias Result = Step<EtcdCluster, ChangeEffect>
+
+    static let interval: Duration = .seconds(1)
+
+    private(set) var step: Result
+    /// When the following step is due; nil if there is none.
+    private(set) var wait: Duration?
+    private let now: Timestamp
+
+    init(_ cluster: EtcdCluster, at now: Timestamp) { (step, self.now) = (Result(cluster), now) }
+
+    private var cluster: EtcdCluster {
+        get { step.record }
+        _modify { yield &step.record }
+    }
+
+    /// Remembers the revision, and begins a requested operation.
+    ///
+    /// - Returns: Whether the members may be changed in this pass.
+    mutating func prepare(_ backups: [EtcdBackup]) -> Bool {
+        MaintenanceProgress.rememberRevision(&cluster, at: now)
+        if OperationProgress.begin(&step, backups, at: now) {
+            wait = .zero
+            return false
+        }
+        guard cluster.spec.provider == .local || cluster.isCaredFor, !cluster.status.clusterID.isEmpty else {
+            return false
+        }
+        guard cluster.spec.paused else { return true }
+        MaintenanceProgress.end("Paused", "spec.paused is true", &step, at: now)
+        cluster.status.observedGeneration = cluster.metadata.generation
+        return false
+    }
+
+    // MARK: The stored change
+
+    /// Follows the job of the stored change.
+    ///
+    /// The job of a change that was given up, for example by a pause, is awaited too, and its result is dropped.
+    /// Otherwise the next change would run beside it, or take its result for the own one.
+    mutating func follow(_ job: JobState<Never, ChangeResult>, at time: Timestamp) {
+        if case .absent = job { return }
+        wait = job.isUnderway ? Self.interval : .zero
+        guard !job.isUnderway else { return }
+        step.effects.append(.conclude)
+        guard var action = cluster.status.action else { return }
+        switch job {
+        case .succeeded(let result):
+            settle(action, result, at: time)
+            // The process of a removed member ends a moment later, which is no failure. The next action is its retirement.
+            cluster.status.action = action.type == .remove ? action : nil
+        case .failed(is YoungMembership):
+            // etcd accepts the next change a few seconds after the last one.
+            action.message = "waiting until etcd accepts the next change"
+            action.retryTime = now + .seconds(1)
+            cluster.status.action = action
+        case .failed(let error):
+            action.failures += 1
+            action.message = "\(error)"
+            // A refusal changed nothing, and its cause, such as a slow read, may be over soon.
+            let backoff = Backoff(first: .seconds(2), cap: .seconds(error is ChangeRefusal ? 10 : 60))
+            action.retryTime = now + backoff.delay(afterFailures: action.failures)
+            cluster.status.action = action
+            if action.failures == 3 { step.warning("\(action.type.rawValue)Failed", "\(action.member): \(error)") }
+        default: break
+        }
+    }
+
+    /// Stores what a change has done.
+    private mutating func settle(_ action: ClusterAction, _ result: ChangeResult, at time: Timestamp) {
+        step.normal((action.member.isEmpty ? "" : "Member") + action.type.event, result.message)
+        OperationProgress.note(action, result.message, &cluster)
+        MaintenanceProgress.note(action, &cluster, at: time)
+        guard let index = cluster.status.members.firstIndex(where: { $0.name == action.member }) else { return }
+        let member = cluster.status.members[index]
+        switch action.type {
+        case .join: cluster.status.members[index].id = result.memberID
+        case .promote: cluster.status.members[index].joiningFor = nil
+        case .retire where action.cause == .size || action.cause == .placement:
+            cluster.status.members.remove(at: index)
+            step.effects.append(.retirePorts(member))
+        // A replacement has the name and the addresses of the member, so clients keep their endpoints.
+        case .retire:
+            cluster.status.members[index] = member.joining(for: .repair)
+            cluster.status.members[index].settings = cluster.settingsOfNewMember(member.settings)
+        case .restart:
+            cluster.status.members[index].unhealthyTime = nil
+            if member.formerSettings != nil { cluster.status.rollout?.memberTime = time.wholeSeconds }
+        case .changePeerURL: cluster.status.members[index].move()
+        default: break
+        }
+    }
+
+    // MARK: Decisions
+
+    mutating func decide(_ facts: DecisionFacts, _ observed: ClusterStatusBuilder) -> ClusterPlan.Decision {
+        let suspicion = Suspicion(of: observed.inspections.filter { $0.spec.type == .consistency })
+        // An accusation from before the last start may be about data that was replaced.
+        let compared = observed.inspections.first { $0.spec.type == .consistency }?.status.lastRunTime
+        let accused = cluster.status.members.filter { member in
+            guard let compared, let start = member.startTime, compared > start else { return false }
+            return suspicion.doubt == nil
+                && suspicion.culprits.contains {
+                    $0.isAbout(id: member.id, name: member.name, endpoint: member.endpoint)
+                }
+        }
+        var situation = ClusterSituation(
+            spec: cluster.spec, generation: cluster.metadata.generation, status: cluster.status,
+            health: observed.health, installed: facts.installed, now: now)
+        (situation.processes, situation.accused) = (observed.processes, Set(accused.map(\.name)))
+        situation.isUndecided = situation.voters.count > 1 && situation.voters.allSatisfy(suspicion.accuses)
+        (situation.upgrade, situation.oldClients) = (facts.upgrade, facts.oldClients)
+        (situation.placement, situation.metadata) = (facts.placement, cluster.metadata)
+        situation.upgrade.backups.removeAll { !RolloutProgress.counts($0, for: cluster) }
+        cluster.status.maintenance?.sizeAtAlarm = situation.sizeAtAlarm
+        if situation.needsProposal { step.effects.append(.proposeNothing) }
+        return ClusterPlan(situation: situation).next()
+    }
+
+    mutating func carryOut(_ decision: ClusterPlan.Decision, _ facts: ChangeFacts) {
+        wait = .zero
+        switch decision {
+        case .done:
+            finish()
+            wait = nil
+        case .wait(let reason, let message): pause(reason, message, for: Self.interval * 2)
+        case .hold(let reason, let message): pause(reason, message, for: nil)
+        case .stop(let reason, let message):
+            cluster.status.action = nil
+            if cluster.status.conditions[.progressing]?.reason != reason { step.error(reason, message, at: now) }
+            cluster.showProgress(reason, message, isUnderway: false, at: now)
+            cluster.noteOperation("Error", message, at: now)
+            wait = nil
+        case .extend(let reason):
+            guard var member = facts.newMember else { break }
+            member.settings = cluster.settingsOfNewMember(member.settings)
+            cluster.status.members.append(member)
+            cluster.beginChange(.size, "adding \(member.name): \(reason)", at: now)
+        case .requireTLS(let reason):
+            cluster.requireTLS()
+            cluster.beginChange(
+                .certificates, "the members get TLS before one runs on another machine: \(reason)", at: now)
+        case .configure(let name, _, .version) where facts.areUsersChanging:
+            pause("UsersChanging", "\(name) gets its version when the users are applied", for: Self.interval)
+        case .configure(let name, let settings, let cause):
+            RolloutProgress.configure(name, settings, cause, &cluster, at: now)
+        case .endMaintenance(let reason, let message): MaintenanceProgress.end(reason, message, &step, at: now)
+        case .complete(let state, let message): OperationProgress.end(state, message, &step, at: now)
+        case .accept(let name): cluster.update(member: name) { $0.formerSettings = nil }
+        case .revert(let name, let reason, let message): RolloutProgress.revert(name, reason, message, &step, at: now)
+        case .rollout(let next): wait = RolloutProgress.carryOut(next, &step, at: now)
+        case .act(let action):
+            if action.type == .defragment, let reader = MaintenanceProgress.reader(of: cluster, facts) {
+                return pause("MembersBusy", reader, for: Self.interval * 2)
+            }
+            act(action)
+        }
+    }
+
+    private mutating func pause(_ reason: String, _ message: String, for time: Duration?) {
+        cluster.showProgress(reason, message, at: now)
+        wait = time
+    }
+
+    /// Stores a new change, or makes the one that is stored.
+    private mutating func act(_ action: ClusterAction) {
+        guard let stored = cluster.status.action, stored.isSame(as: action) else {
+            cluster.status.action = action
+            step.record.status.action?.startTime = now.wholeSeconds
+            cluster.beginChange(action.cause, action.reason, at: now)
+            if action.cause == .maintenance { MaintenanceProgress.begin(&cluster, at: now) }
+            return
+        }
+        if let retry = stored.retryTime, now < retry {
+            return pause(
+                stored.cause.rawValue, "\(stored.reason); \(stored.message)", for: min(retry - now, Self.interval * 5))
+        }
+        step.effects.append(.make(stored))
+        wait = Self.interval
+    }
+
+    private mutating func finish() {
+        cluster.status.action = nil
+        cluster.status.observedGeneration = cluster.metadata.generation
+        if cluster.status.rollout != nil, cluster.status.rollout?.completionTime == nil {
+            step.record.status.rollout?.completionTime = now.wholeSeconds
+            if cluster.status.rollout?.stopReason.isEmpty ?? false { cluster.status.rollout?.message = "" }
+        }
+        let former = cluster.status.conditions[.progressing]
+        let message = "the members match the spec"
+        cluster.showProgress("UpToDate", message, isUnderway: false, at: now)
+        guard let former, former.reason != "UpToDate" else { return }
+        cluster.noteOperation("Succeeded", cluster.status.lastOperation?.description ?? message, at: now)
+        step.normal("UpToDate", message)
+    }
+}
+
+/// How a change shows in the status.
+extension EtcdCluster {
+    mutating func beginChange(_ cause: ClusterAction.Cause, _ message: String, at now: Timestamp) {
+        showProgress(cause.rawValue, message, at: now)
+        noteOperation("Processing", message, type: cause.rawValue, at: now)
+    }
+
+    mutating func showProgress(_ reason: String, _ message: String, isUnderway: Bool = true, at now: Timestamp) {
+        status.conditions.set(
+            Condition(.progressing, isUnderway ? .true : .false, reason: reason, message: message), at: now,
+            generation: metadata.generation)
+    }
+
+    fileprivate mutating func noteOperation(_ state: String, _ message: String, type: String? = nil, at now: Timestamp)
+    {
+        let last = status.lastOperation
+        guard last?.description != message || last?.state != state else { return }
+        status.lastOperation = LastOperation(
+            type: type ?? last?.type ?? "", state: state, description: message, at: now)
+    }
+
+    mutating func update(member name: String, _ change: (inout MemberStatus) -> Void) {
+        guard let index = status.members.firstIndex(where: { $0.name == name }) else { return }
+        change(&status.members[index])
+    }
+
+    /// The settings with which a planned member joins: the version, the flags and the quota of those that serve.
+    ///
+    /// It gets what the spec changes together with them. They can return to their former settings if etcd rejects the new
+    /// ones, but a new member could never start.
+    func settingsOfNewMember(_ planned: MemberSettings?) -> MemberSettings? {
+        let present = plannedMembers.filter { !$0.isJoining }.compactMap { member in
+            member.settings.flatMap { settings in EtcdVersion(settings.version).map { ($0, settings) } }
+        }
+        guard var settings = planned, let model = present.min(by: { $0.0 < $1.0 })?.1 else { return planned }
+        (settings.version, settings.args, settings.quota) = (model.version, model.args, model.quota)
+        return settings
+    }
+}
+
+extension ClusterAction.Kind {
+    /// The end of the event's reason: `MemberJoined`.
+    fileprivate var event: String {
+        switch self {
+        case .join: "Joined"
+        case .promote: "Promoted"
+        case .moveLeader: "SteppedDown"
+        case .remove: "Removed"
+        case .retire: "Retired"
+        case .restart: "Restarted"
+        case .changePeerURL: "Moved"
+        case .disarm: "Disarmed"
+        case .compact: "Compacted"
+        case .defragment: "Defragmented"
+        case .stop: "Stopped"
+        }
+    }
+}

@@ -1,0 +1,61 @@
+package import Model
+
+/// Where one pass over a cluster is, and what its stages leave for later ones; nothing of it outlives the pass.
+package struct ClusterPass {
+    /// The present stage; nil before the first one.
+    package private(set) var stage: ClusterStage?
+    /// The observation, the processes, the inspections and the obstacle, as far as they are known.
+    package var observed: ClusterStatusBuilder
+    /// What ``ClusterPlan`` has decided.
+    package var decision: ClusterPlan.Decision = .done
+    /// When the next step of a trial restore is due.
+    package var nextDrill: Timestamp?
+    /// When the next backup is due.
+    package var nextBackup: Timestamp?
+    /// When the next step of a change to the members is due; nil if they match the spec.
+    package var nextChange: Duration?
+    /// Whether the next step for the users follows at once.
+    package var hasNextStep: Bool = false
+    /// The planned restart or defragmentation that explains a missing member.
+    var work: PlannedWork?
+    /// The record when the present stage began.
+    private(set) var stageRecord: EtcdCluster
+    /// The phase when the pass began.
+    let formerPhase: ClusterPhase
+    private let declaredTLS: ClusterTLS?
+    private var stages: [ClusterStage] = []
+    private var isRepeated: Bool = false
+
+    /// Begins a pass.
+    ///
+    /// Only the pass sees the TLS that other hosts need; ``end(_:)`` gives the record its own spec back.
+    package init(over cluster: inout EtcdCluster, at now: Timestamp) {
+        (formerPhase, declaredTLS) = (cluster.status.phase, cluster.spec.tls)
+        if cluster.metadata.deletionTimestamp == nil { cluster.spec.tls = cluster.appliedTLS }
+        (observed, stageRecord) = (ClusterStatusBuilder(now: now), cluster)
+    }
+
+    /// When the pass began; all its steps use this time.
+    package var now: Timestamp { observed.now }
+
+    /// Moves to the next stage of the mode that the cluster has now; nil after the last one.
+    package mutating func next(for cluster: EtcdCluster) -> ClusterStage? {
+        if !isRepeated {
+            // What later stages change, such as a hibernation that begins, must be stored before it has an effect.
+            if stage ?? .restore <= .restore { stages = ClusterMode(of: cluster).stages(for: cluster.spec.provider) }
+            guard let next = stages.first(where: { next in stage.map { next > $0 } ?? true }) else { return nil }
+            stage = next
+        }
+        (isRepeated, stageRecord) = (false, cluster)
+        return stage
+    }
+
+    /// Takes the present stage once more, so that its step sees what its effects have done.
+    package mutating func repeatStage() { isRepeated = true }
+
+    /// Leaves out all stages up to this one.
+    mutating func skip(through last: ClusterStage) { stage = last }
+
+    /// Ends the pass, however far it came.
+    package func end(_ cluster: inout EtcdCluster) { cluster.spec.tls = declaredTLS }
+}

@@ -1,0 +1,41 @@
+import Model
+
+/// The inspections that a cluster owns, one for each enabled type.
+enum OwnedInspections {
+    /// Creates the record of every enabled inspection and deletes those of disabled ones.
+    ///
+    /// - Returns: The enabled inspections.
+    static func keep(_ found: [InspectionType: EtcdInspection], _ step: inout ClusterStep.Result) -> [EtcdInspection] {
+        let cluster = step.record
+        var inspections: [EtcdInspection] = []
+        for type in InspectionType.allCases {
+            let (settings, existing) = (cluster.spec.inspections[type], found[type])
+            let isOwned = existing?.metadata.ownerReferences.contains { $0.uid == cluster.metadata.uid } ?? true
+            // A record of this name that another client created is left unchanged.
+            guard isOwned else { continue }
+            guard settings.enabled else {
+                if let existing { step.effects.append(.delete(existing)) }
+                continue
+            }
+            var wanted = existing ?? EtcdInspection()
+            if existing == nil {
+                wanted.metadata = ObjectMeta(
+                    name: EtcdCluster.inspectionName(type, of: cluster.metadata.name),
+                    namespace: cluster.metadata.namespace)
+                wanted.metadata.ownerReferences = [OwnerReference(to: cluster)]
+                wanted.metadata.labels[EtcdCluster.label] = cluster.metadata.name
+            }
+            wanted.spec.clusterRef = LocalReference(name: cluster.metadata.name)
+            wanted.spec.type = type
+            wanted.spec.interval = settings.interval
+            wanted.spec.timeout = settings.timeout
+            wanted.spec.thresholds = settings.thresholds
+            wanted.spec.checks = type == .checkup ? cluster.spec.inspections.checkup.checks : [:]
+            wanted.spec.suspend = cluster.status.phase == .hibernated
+            wanted.applyDefaults()
+            if wanted != existing { step.effects.append(.apply(wanted)) }
+            inspections.append(wanted)
+        }
+        return inspections
+    }
+}
