@@ -195,9 +195,9 @@ struct DrillJudgeTests {
         var run = DrillRun()
         run.cluster = "orders-drill-1"
         run.version = "3.4.23"
-        #expect(DrillRunner.copy(for: run, of: backup, cluster) == nil)
+        #expect(DrillStep.copy(for: run, of: backup, cluster) == nil)
         backup.status.storage = BackupStorageSpec()
-        let copy = try #require(DrillRunner.copy(for: run, of: backup, cluster))
+        let copy = try #require(DrillStep.copy(for: run, of: backup, cluster))
         #expect(copy.isDrill && !cluster.isDrill && copy.validate().isEmpty)
         #expect(copy.spec.size == 1 && copy.spec.backup == nil && copy.spec.deletionPolicy == .delete)
         #expect(copy.spec.restore?.cluster?.incarnation == "i1")

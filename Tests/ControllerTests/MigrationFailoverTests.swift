@@ -132,8 +132,10 @@ struct MigrationFailoverTests {
             cluster.status.members = [member]
             var restore = ClusterRestoreStatus()
             (restore.phase, restore.seeding, restore.isOpen) = (.opening, 1, true)
-            _ = try await ClusterRestorer(services: parts.services).followMigration(&restore, &cluster, at: .now)
-            #expect(restore.phase == .opening && restore.isOpen)
+            cluster.status.restore = restore
+            _ = try await parts.services.restorer.advance(&cluster, at: .now)
+            #expect(cluster.status.restore?.phase == .opening && cluster.status.restore?.isOpen == true)
+            #expect(cluster.status.restore?.message == "waiting for the cut-over")
         }
     }
 

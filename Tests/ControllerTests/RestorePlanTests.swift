@@ -109,7 +109,7 @@ struct RestorePlanTests {
             cluster.spec.restore = ClusterRestore()
             cluster.spec.restore?.latest = true
             cluster.status.clusterID = "7"
-            let outcome = try await ClusterRestorer(services: parts.services).advance(&cluster, at: .now)
+            let outcome = try await parts.services.restorer.advance(&cluster, at: .now)
             #expect(outcome == nil)
             #expect(cluster.status.restore?.phase == .succeeded)
         }
@@ -234,7 +234,7 @@ struct RestorePlanTests {
             (user.name, user.hasPassword) = ("user\(index)", hasPassword)
             return user
         }
-        let failure = RestoreWork.loginProblem(users, of: "first")
+        let failure = RestoreFetch.loginProblem(users, of: "first")
         #expect((failure != nil) == isRejected)
         #expect(failure.map { $0.reason == "UsersNeedCertificates" && $0.description.contains("(user0") } ?? true)
     }

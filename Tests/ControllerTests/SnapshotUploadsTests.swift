@@ -19,7 +19,7 @@ struct SnapshotUploadsTests {
             cluster.spec.restore = ClusterRestore()
             cluster.spec.restore?.snapshot = snapshot
             cluster = try await parts.store.create(cluster)
-            let uploads = SnapshotUploads(parts.services)
+            let uploads = parts.services.uploads
             func send(_ bytes: [UInt8], _ offset: Int64, to name: String = "copy") async -> SnapshotReceipt {
                 await uploads.take(bytes, at: offset, for: name, in: "default")
             }

@@ -129,7 +129,7 @@ struct SuccessionTests {
         var spec = EtcdClusterSpec()
         spec.restore = ClusterRestore()
         spec.restore?.inherit = inherit
-        #expect(Succession.takesAuthority(spec, without: without, isLate: isLate) == takes)
+        #expect(SuccessionStep.takesAuthority(spec, without: without, isLate: isLate) == takes)
     }
 
     @Test("Inherited TLS is removed only by naming it", arguments: [[], ["tls"]])

@@ -23,7 +23,7 @@ extension ClusterReconciler {
                 if try await planAdoption(&cluster, at: builder.now) {
                     return .again(after: .zero, because: "the adoption is stored before it is made")
                 }
-                if let outcome = try await Succession(services: services).prepare(&cluster, at: builder.now) {
+                if let outcome = try await succession.prepare(&cluster, at: builder.now) {
                     return outcome
                 }
                 let plan = try await services.local.planner.plan(cluster)

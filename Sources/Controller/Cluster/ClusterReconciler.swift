@@ -10,6 +10,9 @@ import Plans
 public struct ClusterReconciler: Reconciler {
     let reader: ClusterReader
     let executor: ClusterExecutor
+    let succession: SuccessionExecutor
+    let restorer: RestoreExecutor
+    let drills: DrillExecutor
     let events: EventRecorder
     let services: ControllerServices
 
@@ -38,11 +41,11 @@ public struct ClusterReconciler: Reconciler {
         case .recovery: return try await ClusterRecovery(services: services).advance(&cluster, at: now)
         case .creation: return try await plan(&cluster, &pass.observed)
         case .undeletion: try await finishUndeletion(&cluster)
-        case .succession: return try await Succession(services: services).follow(&cluster)
+        case .succession: return try await succession.follow(&cluster)
         case .certificates: try await CertificateKeeper(services: services).advance(&cluster, at: now)
-        case .restore: return try await ClusterRestorer(services: services).advance(&cluster, at: now)
+        case .restore: return try await restorer.advance(&cluster, at: now)
         case .adoption: try await finishAdoption(&cluster)
-        case .drill: pass.nextDrill = try await DrillRunner(services: services).advance(&cluster, at: now)
+        case .drill: pass.nextDrill = try await drills.advance(&cluster, at: now)
         case .backups: pass.nextBackup = try await BackupScheduler(services: services).advance(&cluster, at: now)
         case .search:
             guard await MemberSearch(services: services).advance(&cluster, pass.observed) else { break }

@@ -170,7 +170,7 @@ struct ClusterRecovery {
         try await CertificateKeeper(services: services).advance(&cluster, at: now)
         var restored = cluster
         restored.spec = cluster.recoveringSpec
-        let outcome = try await ClusterRestorer(services: services).advance(&restored, at: now)
+        let outcome = try await services.restorer.advance(&restored, at: now)
         restored.spec = cluster.spec
         cluster = restored
         let message = cluster.status.restore?.message ?? ""

@@ -71,28 +71,6 @@ struct RecoveryWork: Sendable {
         return RestoreResult(choices: evidence.choices, damagedMembers: damaged)
     }
 
-    /// Makes a snapshot of the approved member's data, from which the new members are created.
-    ///
-    /// - Throws: `RestoreFailure` if the data is not what the user approved.
-    func extract(_ choice: RecoveryChoice, _ report: RestoreWork.Report) async throws -> RestoreResult {
-        guard let member = cluster.plannedMembers.first(where: { $0.name == choice.name }) else {
-            throw RestoreFailure("MemberMissing", "the record has no member \(choice.name)", .over)
-        }
-        report(0, "applying the write-ahead log to a copy of the data of \(choice.name), and making a snapshot")
-        try await services.local.executor.perform(.removeStaging, for: cluster)
-        let (snapshot, bumped, version) = try await services.local.remains.extract(
-            member, of: cluster, bumpedBy: cluster.spec.restore?.revisionBump ?? 0)
-        let content = snapshot.content
-        guard content.revision == choice.revision, content.hashKV == choice.hashKV else {
-            throw RestoreFailure(
-                "DataChanged",
-                "the data of \(choice.name) has revision \(content.revision) and HashKV \(content.hashKV), but revision "
-                    + "\(choice.revision ?? 0) and HashKV \(choice.hashKV ?? 0) were approved",
-                .over)
-        }
-        return RestoreResult(seed: DataFigures(snapshot, etcdVersion: version), replayed: DataFigures(bumped))
-    }
-
     // MARK: Evidence
 
     private enum Finding {

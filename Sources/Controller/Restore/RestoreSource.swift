@@ -13,42 +13,6 @@ struct RestoreSource {
     /// The keys of the backup, if it is encrypted.
     var encryption: BackupEncryption?
 
-    /// Finds the backup that a record names.
-    ///
-    /// - Throws: `RestoreFailure`, `ArchiveError`, `StoreError`.
-    static func find(for cluster: EtcdCluster, services: ControllerServices) async throws -> RestoreSource {
-        guard let wish = cluster.spec.restore else {
-            throw RestoreFailure("NothingToRestore", "the record names no backup", .over)
-        }
-        try await services.reach.require(cluster)
-        if let reference = wish.backupRef { return try await find(reference, of: cluster, services) }
-        guard let storage = wish.storage.map({ services.archives.resolved($0) }), let owner = wish.cluster else {
-            throw RestoreFailure("NothingToRestore", "the record names no backup", .over)
-        }
-        let archive = try await services.archives.archive(storage, with: services.access.secrets(of: cluster))
-        let namespace = owner.namespace ?? cluster.metadata.namespace
-        let listing =
-            if let incarnation = owner.incarnation {
-                try await archive.backups(
-                    of: ClusterIncarnation(namespace: namespace, name: owner.name, incarnation: incarnation))
-            } else {
-                try await archive.backups(namespace: namespace, cluster: owner.name)
-            }
-        let place = "\(archive.location), cluster \(namespace)/\(owner.name)"
-        var manifest = try choose(from: listing, wish, place)
-        if wish.latest, let sound = soundBackup(before: manifest, in: listing.backups) {
-            let log = ChangeLog(
-                of: manifest.id.cluster,
-                in: try await services.archives.storage(storage, with: services.access.secrets(of: cluster)))
-            // The changes since an older backup give the same state without the doubtful data.
-            if try await log.reach(behind: sound.content.revision) >= manifest.content.revision { manifest = sound }
-        }
-        if !manifest.doubt.isEmpty {
-            services.events.warning(cluster, "BackupInDoubt", "the backup \(manifest.name) was \(manifest.doubt)")
-        }
-        return RestoreSource(storage: storage, id: manifest.id, encryption: wish.encryption)
-    }
-
     /// The newest backup without doubt that is older than a doubtful one; nil if that one is not doubtful.
     static func soundBackup(before backup: BackupManifest, in backups: [BackupManifest]) -> BackupManifest? {
         guard !backup.doubt.isEmpty else { return nil }
@@ -82,11 +46,72 @@ struct RestoreSource {
         return try wish.base(among: named, place) ?? newest
     }
 
-    private static func find(
-        _ reference: LocalReference, of cluster: EtcdCluster, _ services: ControllerServices
-    ) async throws -> RestoreSource {
+    /// Rejects a revision at once if the names of the log's segments show that it is missing.
+    ///
+    /// - Throws: `RestoreFailure`, `ArchiveError`.
+    func requireLog(_ log: ChangeLog, _ point: PointInTime, behind manifest: BackupManifest) async throws {
+        let own = manifest.content.revision
+        guard case .revision(let wanted) = point, wanted > own else { return }
+        // Changes that were stored before the backup was made belong to data that was replaced.
+        let isFormer = wanted <= manifest.replaced?.log ?? own
+        let reach = isFormer ? own : try await log.reach(behind: own)
+        guard reach < wanted else { return }
+        let extent = reach == own ? "no change log follows it" : "its change log ends at revision \(reach)"
+        throw RestoreFailure(
+            "NotRecoverable",
+            "revision \(wanted) cannot be restored: \(id.name) has revision \(own), and \(extent); restore "
+                + "an earlier revision into a new EtcdCluster",
+            .over)
+    }
+}
+
+/// Finds the backups that records name.
+struct RestoreSources: Sendable {
+    let store: RecordStore
+    let access: ClusterAccess
+    let reach: ReachControl
+    let archives: BackupArchives
+    let events: EventRecorder
+
+    /// Finds the backup that a record names.
+    ///
+    /// - Throws: `RestoreFailure`, `ArchiveError`, `StoreError`.
+    func find(for cluster: EtcdCluster) async throws -> RestoreSource {
+        guard let wish = cluster.spec.restore else {
+            throw RestoreFailure("NothingToRestore", "the record names no backup", .over)
+        }
+        try await reach.require(cluster)
+        if let reference = wish.backupRef { return try await find(reference, of: cluster) }
+        guard let storage = wish.storage.map({ archives.resolved($0) }), let owner = wish.cluster else {
+            throw RestoreFailure("NothingToRestore", "the record names no backup", .over)
+        }
+        let archive = try await archives.archive(storage, with: access.secrets(of: cluster))
+        let namespace = owner.namespace ?? cluster.metadata.namespace
+        let listing =
+            if let incarnation = owner.incarnation {
+                try await archive.backups(
+                    of: ClusterIncarnation(namespace: namespace, name: owner.name, incarnation: incarnation))
+            } else {
+                try await archive.backups(namespace: namespace, cluster: owner.name)
+            }
+        let place = "\(archive.location), cluster \(namespace)/\(owner.name)"
+        var manifest = try RestoreSource.choose(from: listing, wish, place)
+        if wish.latest, let sound = RestoreSource.soundBackup(before: manifest, in: listing.backups) {
+            let log = ChangeLog(
+                of: manifest.id.cluster,
+                in: try await archives.storage(storage, with: access.secrets(of: cluster)))
+            // The changes since an older backup give the same state without the doubtful data.
+            if try await log.reach(behind: sound.content.revision) >= manifest.content.revision { manifest = sound }
+        }
+        if !manifest.doubt.isEmpty {
+            events.warning(cluster, "BackupInDoubt", "the backup \(manifest.name) was \(manifest.doubt)")
+        }
+        return RestoreSource(storage: storage, id: manifest.id, encryption: wish.encryption)
+    }
+
+    private func find(_ reference: LocalReference, of cluster: EtcdCluster) async throws -> RestoreSource {
         guard
-            let backup = try await services.store.find(
+            let backup = try await store.find(
                 EtcdBackup.self, named: reference.name, in: cluster.metadata.namespace)
         else {
             throw RestoreFailure(
@@ -120,5 +145,11 @@ struct RestoreSource {
         return RestoreSource(
             storage: storage, id: backup.storedID,
             encryption: cluster.spec.restore?.encryption ?? backup.status.encryption)
+    }
+
+    /// The change log of a backup.
+    func log(of source: RestoreSource, _ keys: BackupKeyring?, for cluster: EtcdCluster) async throws -> ChangeLog {
+        let storage = try await archives.storage(source.storage, with: access.secrets(of: cluster))
+        return ChangeLog(of: source.id.cluster, in: storage, keys: keys)
     }
 }

@@ -7,12 +7,18 @@ import Nodes
 import Observers
 import Plans
 import Replication
+import Store
 
-/// The work of each phase of a restore; it can be repeated from the start at any time.
-struct RestoreWork: Sendable {
-    let services: ControllerServices
+/// The work of a phase of a restore; it can be repeated from the start at any time.
+struct RestoreWork: Job {
+    let name: String
     let cluster: EtcdCluster
     let restore: ClusterRestoreStatus
+    let local: LocalProvider
+    let sources: RestoreSources
+    let origins: BackupOrigins
+    let finder: MemberFinder
+    let observer: HealthObserver
 
     /// Reports the completed part of the phase and the current activity.
     typealias Report = @Sendable (Double, String) -> Void
@@ -21,19 +27,13 @@ struct RestoreWork: Sendable {
     private static let patience = Duration.seconds(180)
 
     /// Does the work of the stored phase.
-    func run(_ report: @escaping Report) async throws -> RestoreResult {
-        switch restore.phase {
-        case .fetching where cluster.isRaised(restore):
-            try await FailoverRaise(services: services).snapshot(self, report)
-        case .fetching where cluster.spec.restore?.migrationRef != nil: try await seed(report)
-        case .fetching:
-            if let choice = cluster.recoveredChoice, !choice.isBackup {
-                try await RecoveryWork(services: services, cluster: cluster).extract(choice, report)
-            } else if let snapshot = cluster.spec.restore?.snapshot {
-                try await takeSnapshot(snapshot, report)
-            } else {
-                try await fetch(report)
-            }
+    func run(_ handle: JobHandle<RestoreProgress>) async throws -> RestoreResult {
+        let report: Report = { handle.report(RestoreProgress(part: $0, message: $1)) }
+        let fetch = RestoreFetch(cluster: cluster, restore: restore, local: local, sources: sources, origins: origins)
+        return switch restore.phase {
+        case .fetching where cluster.isRaised(restore): try await raise(report)
+        case .fetching where cluster.spec.restore?.migrationRef != nil: try await fetch.seed(for: migration(), report)
+        case .fetching: try await fetch.stage(report)
         case .restoring: try await makeDirectories(report)
         case .starting: try await start(report)
         case .proving: try await prove(report)
@@ -42,66 +42,26 @@ struct RestoreWork: Sendable {
         }
     }
 
-    private func fetch(_ report: @escaping Report) async throws -> RestoreResult {
-        guard let storage = restore.storage, let owner = restore.cluster, let namespace = owner.namespace,
-            let incarnation = owner.incarnation
-        else { throw RestoreFailure("BackupUnusable", "the status does not name the chosen backup", .over) }
-        let id = BackupID(
-            cluster: ClusterIncarnation(namespace: namespace, name: owner.name, incarnation: incarnation),
-            name: restore.backup)
-        let keys = try await BackupKeys(store: services.store).keyring(
-            restore.encryption, in: cluster.metadata.namespace)
-        let place = try await services.archives.place(storage, with: services.access.secrets(of: cluster))
-        let share = cluster.spec.restore?.isRewritten ?? false ? 0.4 : 0.7
-        let staged = try await services.local.staging.stage(.backup(id, in: place, keys: keys), for: cluster) {
-            received, expected in
-            let isWhole = received >= expected
-            report(
-                share * Double(received) / Double(max(1, expected)),
-                isWhole ? "verifying \(restore.backup)" : "fetching \(restore.backup)")
-        }
-        try requireLogin(staged.users, of: restore.backup)
-        guard let manifest = staged.manifest else { return RestoreResult() }
-        let source = RestoreSource(storage: storage, id: id, encryption: restore.encryption)
-        var replayed = try await replay(source, in: place, manifest, keys) { part in
-            report(share + (1 - share) * part, "replaying the change log")
-        }
-        // The changes are replayed first: they can bring the first keys of Kubernetes, and a raise would compact the
-        // versions by which changes of another history are recognized.
-        let revision = replayed?.content.revision ?? manifest.content.revision
-        let isKubernetes = replayed.map(\.isKubernetes) ?? staged.isKubernetes
-        guard let bump = await defaultBump(of: source, at: revision, isKubernetes: isKubernetes) else {
-            return RestoreResult(backup: DataFigures(manifest), replayed: DataFigures(replayed))
-        }
-        report(0.9, "raising the revision by \(bump)")
-        replayed = try await services.local.staging.replay(
-            SnapshotChanges(
-                of: id.cluster, in: place, keys: keys, to: .revision(revision), etcdVersion: manifest.etcdVersion,
-                revisionBump: bump), for: cluster
-        ) { _ in }
-        return RestoreResult(backup: DataFigures(manifest), replayed: DataFigures(replayed), revisionBump: bump)
-    }
-
-    /// Creates and verifies the members' data directories.
+    /// Creates and verifies the members' data directories; each gets its final name by one rename after that.
     private func makeDirectories(_ report: @escaping Report) async throws -> RestoreResult {
         report(0, "creating the data directories")
         let count = cluster.plannedMembers.count
-        try await services.local.staging.createData(of: cluster, matching: restore.figures) { made in
+        try await local.staging.createData(of: cluster, matching: restore.figures) { made in
             report(Double(made) / Double(count), "\(made) of \(count) data directories created and verified")
         }
         return RestoreResult()
     }
 
     /// Runs the members at private addresses until all of them serve.
-    func serveFenced(_ report: @escaping Report) async throws -> (HealthObservation, ClusterTarget) {
-        var target = try await services.access.target(for: cluster)
+    private func serveFenced(_ report: @escaping Report) async throws -> (HealthObservation, ClusterTarget) {
+        var target = try await sources.access.target(for: cluster)
         target.knownMembers = restore.fence.sorted { $0.key < $1.key }.map { .init(name: $0.key, endpoint: $0.value) }
         target.expectedClusterID = nil
         let name = "\(cluster.displayName) (fenced)"
-        defer { services.members.forget(name) }
+        defer { finder.forget(name) }
         let isFailover = try await isFailover()
         let health = try await waitUntilServing(target, named: name, isFailover: isFailover, report) {
-            try await services.local.executor.perform(.runFenced(restore.fence), for: cluster)
+            try await local.executor.perform(.runFenced(restore.fence), for: cluster)
         }
         return (health, target)
     }
@@ -121,17 +81,17 @@ struct RestoreWork: Sendable {
         guard let own = health.members.first(where: { $0.id == leader }),
             let next = health.members.first(where: { $0.id != leader })?.id
         else { return }
-        try await services.members.client(for: own.endpoint, of: target).moveLeader(to: next)
+        try await finder.client(for: own.endpoint, of: target).moveLeader(to: next)
     }
 
     /// A snapshot or backup of a frozen cluster contains the alarm, which no record here would lift.
     private func liftFreezes(_ health: HealthObservation, _ target: ClusterTarget) async throws {
-        let clients = try health.members.map { try services.members.client(for: $0.endpoint, of: target) }
+        let clients = try health.members.map { try finder.client(for: $0.endpoint, of: target) }
         guard let first = clients.first else { return }
         for tag in health.freezes.sorted() {
             try await SourceFreeze(EtcdEndpoints(first, Array(clients.dropFirst())), tag: tag).deactivate()
             let origin = cluster.spec.restore?.migrationRef == nil ? "backup" : "snapshot"
-            services.events.normal(
+            sources.events.normal(
                 cluster, "FreezeLifted",
                 "the \(origin) comes from a cluster that a migration had frozen; the freeze was lifted here")
         }
@@ -143,7 +103,7 @@ struct RestoreWork: Sendable {
     }
 
     /// Keeps the members running until all of them serve, or enough for a failover.
-    func waitUntilServing(
+    private func waitUntilServing(
         _ target: ClusterTarget, named name: String, isFailover: Bool = false, _ report: Report,
         _ run: () async throws -> Void
     ) async throws -> HealthObservation {
@@ -154,8 +114,8 @@ struct RestoreWork: Sendable {
             } catch  where isFailover && !(error is CancellationError) {
                 // The other members were started.
             }
-            services.members.refresh(name)
-            let health = await services.health.observe(target, named: name, timeout: .seconds(3))
+            finder.refresh(name)
+            let health = await observer.observe(target, named: name, timeout: .seconds(3))
             try Task.checkCancellation()
             let serving = health.members.filter(serves)
             report(
@@ -165,7 +125,7 @@ struct RestoreWork: Sendable {
                 serving.count, of: restore.fence.count, after: ContinuousClock.now - start, isFailover: isFailover)
             if areEnough, health.members.count == restore.fence.count { return health }
             if ContinuousClock.now - start >= Self.patience {
-                let views = try await services.local.processes.views(of: cluster).sorted { $0.key < $1.key }
+                let views = try await local.processes.views(of: cluster).sorted { $0.key < $1.key }
                 // A member that reads its data accepts connections, but does not answer yet.
                 let areReading =
                     views.allSatisfy { $0.value.pid != nil } && health.members.contains { $0.status.answer == nil }
@@ -236,7 +196,7 @@ struct RestoreWork: Sendable {
         for member in health.members.sorted(by: {
             ($0.id == leader ? 1 : 0, $0.name) < ($1.id == leader ? 1 : 0, $1.name)
         }) {
-            let client = try services.members.client(for: member.endpoint, of: target)
+            let client = try finder.client(for: member.endpoint, of: target)
             let hash = try await client.hashKV(revision: revision, timeout: .seconds(300))
             let keys = try await client.count(.all, revision: revision, isSerializable: true, timeout: .seconds(60))
             guard Int64(hash.hash) == restore.hashKV, hash.compactRevision == restore.compactRevision ?? -1,
@@ -257,13 +217,88 @@ struct RestoreWork: Sendable {
     private func prove(_ report: @escaping Report) async throws -> RestoreResult {
         report(0, "stopping the members")
         // Clients do not know the members yet, so a handover of the leadership is not necessary.
-        try await services.local.executor.perform(.stop(grace: .milliseconds(200)), for: cluster)
+        try await local.executor.perform(.stop(grace: .milliseconds(200)), for: cluster)
         guard cluster.status.clusterID.isEmpty || !membersAnswer else { return RestoreResult() }
         let members = cluster.plannedMembers
         for (index, member) in members.enumerated() {
             report(Double(index) / Double(members.count), "verifying the database of \(member.name)")
-            try await services.local.staging.verifyData(of: member, in: cluster, matching: restore.figures)
+            try await local.staging.verifyData(of: member, in: cluster, matching: restore.figures)
         }
         return RestoreResult()
+    }
+
+    /// Stages a snapshot of the members, which run at private addresses meanwhile, with a higher revision.
+    private func raise(_ report: @escaping Report) async throws -> RestoreResult {
+        let bump = restore.revisionBump ?? 0
+        let (health, target) = try await serveFenced(report)
+        let newest = health.members.max {
+            $0.status.answer?.answer.revision ?? 0 < $1.status.answer?.answer.revision ?? 0
+        }
+        guard let newest, let version = newest.status.answer?.answer.version else {
+            throw RestoreFailure("MembersDoNotServe", "no member reports its revision", .again)
+        }
+        report(0.8, "raising the revision by \(bump)")
+        let client = try finder.client(for: newest.endpoint, of: target)
+        let own = try await local.staging.stage(
+            .member(
+                client.endpoint, target.credentials, etcdVersion: version, subject: "the snapshot of \(newest.name)"),
+            for: cluster)
+        let raised = try await local.staging.raiseStaged(of: cluster, by: bump, etcdVersion: version)
+        try await local.executor.perform(.stop(grace: FailoverRaise.grace), for: cluster)
+        return RestoreResult(
+            seed: DataFigures(own.figures, etcdVersion: version), replayed: DataFigures(raised), revisionBump: bump)
+    }
+
+    /// Restarts the members with their own flags and final addresses, and waits until all of them serve.
+    ///
+    /// A failover needs only a quorum: a machine of the destination may be lost together with the source.
+    private func open(_ report: @escaping Report) async throws -> RestoreResult {
+        report(0, "restarting the members at their final addresses")
+        let isFailover = try await isFailover()
+        let views = try await local.processes.views(of: cluster)
+        // Until all members serve again, the destination falls behind. What a killed member lacks is replayed.
+        if views.values.contains(where: { $0.pid != nil }) {
+            if isFailover, views.values.contains(where: \.isUnknown) {
+                try await local.executor.perform(.stopReachable, for: cluster)
+            } else {
+                try await local.executor.perform(.stop(grace: .milliseconds(200)), for: cluster)
+            }
+        }
+        let target = try await sources.access.target(for: cluster)
+        let name = "\(cluster.displayName) (opening)"
+        defer { finder.forget(name) }
+        let health = try await waitUntilServing(target, named: name, isFailover: isFailover, report) {
+            try await local.executor.perform(.run(), for: cluster)
+        }
+        return RestoreResult(clusterID: health.members.compactMap { $0.status.answer?.answer.clusterID }.first)
+    }
+
+    /// Whether the cluster replaces a lost source.
+    private func isFailover() async throws -> Bool {
+        // The migration may be deleted while the revision is raised.
+        guard cluster.spec.restore?.migrationRef != nil, !cluster.isRaised(restore) else { return false }
+        return try await migration().spec.goal == .failedOver
+    }
+
+    private func migration() async throws -> EtcdMigration {
+        try await sources.store.get(
+            EtcdMigration.self, named: cluster.spec.restore?.migrationRef?.name ?? "", in: cluster.metadata.namespace)
+    }
+}
+
+/// Asks the destination of a migration whether it has keys of Kubernetes.
+struct KubernetesSearch: Job {
+    /// Finds the members of the destination that serve.
+    typealias Destination = @Sendable (EtcdMigration) async throws -> EtcdEndpoints
+
+    let name: String
+    let migration: EtcdMigration
+    let destination: Destination
+
+    func run(_ handle: JobHandle<RestoreProgress>) async throws -> RestoreResult {
+        let isKubernetes = try await destination(migration).perform { (client) async throws(EtcdError) in
+            try await KubernetesKeys.areIn(client, timeout: .seconds(10))
+        }
+        return RestoreResult(isKubernetes: isKubernetes)
     }
 }

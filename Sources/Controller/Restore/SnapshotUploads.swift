@@ -7,29 +7,26 @@ import Store
 ///
 /// A piece can be sent again, so a client continues after an interruption where the file on this machine ends.
 public struct SnapshotUploads: Sendable {
-    private let services: ControllerServices
-
-    /// Creates the receiver.
-    public init(_ services: ControllerServices) {
-        self.services = services
-    }
+    let store: RecordStore
+    let staging: SnapshotStaging
+    let installed: InstalledEtcd
 
     /// The etcd versions for new clusters that are installed on this machine.
-    public func installedVersions() async -> [String] { await InstalledEtcd(services).versionsOfFleet() }
+    public func installedVersions() async -> [String] { await installed.versionsOfFleet() }
 
     /// Stores the bytes of a snapshot that begin at `offset`.
     public func take(
         _ bytes: [UInt8], at offset: Int64, for name: String, in namespace: String
     ) async -> SnapshotReceipt {
         do {
-            guard let cluster = try await services.store.find(EtcdCluster.self, named: name, in: namespace) else {
+            guard let cluster = try await store.find(EtcdCluster.self, named: name, in: namespace) else {
                 return .unknownCluster
             }
             guard let snapshot = cluster.spec.restore?.snapshot, cluster.metadata.deletionTimestamp == nil else {
                 return .refused(
                     "EtcdCluster \"\(name)\" expects no snapshot; set spec.restore.snapshot in a new record")
             }
-            let received = try await services.local.staging.receivedBytes(of: cluster)
+            let received = try await staging.receivedBytes(of: cluster)
             let end = offset + Int64(bytes.count)
             guard offset >= 0, end <= snapshot.size else {
                 return .refused("the snapshot has \(snapshot.size) bytes, and this piece ends at \(end)")
@@ -42,11 +39,11 @@ public struct SnapshotUploads: Sendable {
                 return .refused("the next piece must begin at \(received), not at \(offset)")
             }
             if offset == 0 {
-                try await services.local.staging.requireRoom(
+                try await staging.requireRoom(
                     for: cluster, backupSize: Int(snapshot.size),
                     isReplayed: cluster.spec.restore?.isRewritten ?? false)
             }
-            return .received(try await services.local.staging.receive(bytes, at: offset, for: cluster))
+            return .received(try await staging.receive(bytes, at: offset, for: cluster))
         } catch {
             return .failed("\(error)")
         }

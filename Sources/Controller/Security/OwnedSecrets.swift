@@ -1,5 +1,6 @@
 import Model
 import Observers
+import Plans
 import Store
 
 /// The Secrets that the controller writes for a cluster.
@@ -45,16 +46,4 @@ struct OwnedSecrets {
     func remove(_ name: String) async throws {
         if let secret = try await find(name) { try await store.delete(secret) }
     }
-}
-
-extension EtcdCluster {
-    /// The Secret with everything that a client needs.
-    var clientSecret: String { "\(metadata.name)-client" }
-    /// The Secret with the authority and the certificates of the members.
-    var authoritySecret: String { "\(metadata.name)-authority" }
-    /// The Secret that contains which users and passwords were applied.
-    var usersSecret: String { "\(metadata.name)-users" }
-
-    /// The Secret with the certificate of a user without a password.
-    func clientSecret(of user: String) -> String { user.isEmpty ? clientSecret : "\(clientSecret)-\(user)" }
 }

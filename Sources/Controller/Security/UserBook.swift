@@ -1,6 +1,7 @@
 import Crypto
 import Etcd
 import Model
+import Plans
 import Store
 
 /// The users and roles that the controller has applied to a cluster, as its Secret contains them.

@@ -1,5 +1,6 @@
 import Crypto
 import Model
+import Plans
 import Store
 
 /// The certificates of a source, from which a copy gets the trust of the same clients.

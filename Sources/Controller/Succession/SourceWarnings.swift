@@ -1,4 +1,5 @@
 import Model
+import Plans
 import Store
 
 /// Warns the writer of a record that gives the data of a cluster less protection than it has.
@@ -54,8 +55,13 @@ struct SourceWarnings {
 
     private func source(of cluster: EtcdCluster) async throws -> EtcdCluster? {
         guard let restore = cluster.spec.restore else { return nil }
-        if restore.migrationRef != nil { return try await CopySource.migrated(to: cluster, store)?.record }
         let namespace = cluster.metadata.namespace
+        if restore.migrationRef != nil {
+            let migrations = try await store.list(EtcdMigration.self, in: namespace)
+            guard let migration = CopySource.migration(to: cluster, among: migrations) else { return nil }
+            let record = try await find(migration.spec.sourceRef.name, beside: cluster.metadata)
+            return CopySource(of: migration, record: record)?.record
+        }
         if let reference = restore.backupRef {
             let backup = try await store.find(EtcdBackup.self, named: reference.name, in: namespace)
             return try await find(backup?.spec.clusterRef.name, beside: cluster.metadata)

@@ -22,4 +22,7 @@ package struct RestoreFailure: Error, Equatable, CustomStringConvertible {
         self.description = description
         self.course = course
     }
+
+    /// The failure for an error that says nothing about the backup.
+    package init(delayedBy error: any Error) { self.init("RestoreDelayed", "\(error)", .again) }
 }

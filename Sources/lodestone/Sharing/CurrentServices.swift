@@ -32,7 +32,7 @@ final class CurrentServices: Sendable {
     var findings: [Finding] { content.withLock { $0.services.findings + $0.copied } }
     var logs: MemberLogReader { content.withLock { $0.logs } }
     var keys: KeyBrowser { content.withLock { $0.keys } }
-    var uploads: SnapshotUploads { SnapshotUploads(services) }
+    var uploads: SnapshotUploads { services.uploads }
     var deleted: DeletedClusters { DeletedClusters(services, keptFor: quarantineAge) }
 
     func replace(by services: ControllerServices) {

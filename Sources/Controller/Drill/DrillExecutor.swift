@@ -1,0 +1,49 @@
+import ControllerRuntime
+import Members
+import Model
+import Plans
+import Store
+
+/// Does what `DrillStep` decides, and reads what it asks for.
+struct DrillExecutor: RoundExecutor {
+    let store: RecordStore
+    let hosts: HostBoard
+    /// Limits how many trial restores run at once, so that they do not overload the host.
+    let turns: DrillTurns
+    let events: EventRecorder
+
+    /// Takes the next step of the cluster's trial restores; returns when the following one is due.
+    func advance(_ cluster: inout EtcdCluster, at now: Timestamp) async throws -> Timestamp? {
+        var due: Timestamp?
+        _ = try await rounds(&cluster, from: DrillFacts()) { cluster, facts in
+            let round = DrillStep.step(cluster, facts, now: now)
+            due = round.due
+            return round.step
+        }
+        return due
+    }
+
+    func perform(_ effect: DrillEffect, for cluster: EtcdCluster, noting facts: inout DrillFacts) async throws {
+        let (uid, namespace) = (cluster.metadata.uid, cluster.metadata.namespace)
+        switch effect {
+        case .readBackups:
+            let labels = [EtcdCluster.label: cluster.metadata.name]
+            facts.backups = try await store.list(EtcdBackup.self, in: namespace, labels: labels)
+        case .readCopy(let name): facts.copy = try await store.find(EtcdCluster.self, named: name, in: namespace)
+        case .readBackup(let name): facts.backup = try await store.find(EtcdBackup.self, named: name, in: namespace)
+        case .readVersions: facts.installed = await hosts.installedVersions()
+        case .readDrills: facts.drills = try await store.list(EtcdCluster.self, labels: [EtcdCluster.drillKey: "true"])
+        case .takeTurn: facts.hasTurn = turns.take(uid)
+        case .keepTurn: turns.keep(uid)
+        case .releaseTurn: turns.release(uid)
+        case .create(let copy):
+            do throws(StoreError) {
+                try await store.create(copy)
+                facts.creationTime = .now
+            } catch {
+                guard case .alreadyExists = error else { throw error }
+            }
+        case .delete(let copy): try await store.delete(copy)
+        }
+    }
+}

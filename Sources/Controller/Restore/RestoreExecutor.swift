@@ -1,0 +1,64 @@
+import ControllerRuntime
+import Members
+import Model
+import Nodes
+import Observers
+import Plans
+
+/// Does what `RestoreStep` decides.
+struct RestoreExecutor: RoundExecutor {
+    let reader: RestoreReader
+    let origins: BackupOrigins
+    let destination: KubernetesSearch.Destination
+    let finder: MemberFinder
+    let observer: HealthObserver
+    let events: EventRecorder
+
+    private var local: LocalProvider { reader.local }
+
+    /// Takes the next step of the restore; nil if the cluster has none, or if it is complete.
+    func advance(_ cluster: inout EtcdCluster, at now: Timestamp) async throws -> Outcome? {
+        try await rounds(&cluster, from: RestoreFacts(ownHost: local.hosts.own.name)) {
+            RestoreStep.step($0, $1, now: now)
+        }
+    }
+
+    /// Ends or delays the restore of a cluster whose source cannot be read.
+    func refuse(_ cluster: inout EtcdCluster, for error: any Error, at now: Timestamp) async throws -> Outcome? {
+        try await rounds(&cluster, from: RestoreFacts(ownHost: local.hosts.own.name)) {
+            RestoreStep.step($0, refusedBy: RestoreFailure(error), $1, now: now)
+        }
+    }
+
+    func perform(_ effect: RestoreEffect, for cluster: EtcdCluster, noting facts: inout RestoreFacts) async throws {
+        // New members are planned for a cluster that has not formed.
+        var unformed = cluster
+        unformed.status.clusterID = ""
+        switch effect {
+        case .read(let question): try await reader.answer(question, of: cluster, in: &facts)
+        case .members(let effect): try await local.executor.perform(effect, for: cluster)
+        case .planFence: facts.fence = try await local.planner.planFence(of: cluster)
+        case .planAgain:
+            facts.incarnation = MemberPlanner.newIncarnation(of: cluster.metadata)
+            unformed.status.incarnation = facts.incarnation
+            facts.members = try await local.planner.planMembers(of: unformed)
+        case .replan: facts.members = try await local.planner.replan(unformed)?.members
+        case .choose(let plansFence):
+            do {
+                facts.backup = try await reader.checkedBackup(of: cluster)
+                if plansFence { facts.fence = try await local.planner.planFence(of: cluster) }
+            } catch  where !(error is CancellationError) {
+                facts.failure = RestoreFailure(error)
+            }
+        case .start(let job, let restore):
+            let work = RestoreWork(
+                name: job, cluster: cluster, restore: restore, local: local, sources: reader.sources, origins: origins,
+                finder: finder, observer: observer)
+            await reader.jobs.start(work, for: cluster)
+        case .askForKubernetes(let job, let migration):
+            await reader.jobs.start(
+                KubernetesSearch(name: job, migration: migration, destination: destination), for: cluster)
+        case .endJobs: facts.areJobsGone = await reader.jobs.forget(cluster)
+        }
+    }
+}

@@ -1,0 +1,65 @@
+import Archive
+import ControllerRuntime
+import Members
+import Model
+import Plans
+import Store
+
+/// Reads the facts for which `RestoreStep` asks.
+struct RestoreReader: Sendable {
+    let local: LocalProvider
+    let sources: RestoreSources
+    let jobs: JobBoard<RestoreProgress, RestoreResult>
+
+    func answer(_ question: RestoreQuestion, of cluster: EtcdCluster, in facts: inout RestoreFacts) async throws {
+        switch question {
+        case .migration(let name):
+            facts.migration = try await sources.store.find(
+                EtcdMigration.self, named: name, in: cluster.metadata.namespace)
+        case .receivedBytes: facts.receivedBytes = try await local.staging.receivedBytes(of: cluster)
+        case .processes: facts.processes = Array(try await local.processes.views(of: cluster).values)
+        case .startedProcesses: facts.startedProcesses = Array(try await local.processes.views(of: cluster).values)
+        case .job(let name):
+            facts.job = await jobs.collect(name, for: cluster)
+            if case .failed(let error) = facts.job { facts.job = .failed(RestoreFailure(error)) }
+        }
+    }
+
+    /// Checks that the cluster can be restored, and returns its backup; nil if a client sends the snapshot.
+    func checkedBackup(of cluster: EtcdCluster) async throws -> ChosenBackup? {
+        guard cluster.spec.restore?.snapshot == nil else {
+            try await local.staging.requireRestoreTool(for: cluster)
+            return nil
+        }
+        let source = try await sources.find(for: cluster)
+        let keys = try await BackupKeys(store: sources.store).keyring(source.encryption, in: cluster.metadata.namespace)
+        let archive = try await sources.archives.archive(
+            source.storage, with: sources.access.secrets(of: cluster), keys: keys)
+        let manifest = try await archive.confirm(source.id)
+        try Self.requireVersion(of: manifest, cluster)
+        if let point = cluster.spec.restore?.point {
+            try await source.requireLog(sources.log(of: source, keys, for: cluster), point, behind: manifest)
+        }
+        try await local.staging.requireRoom(
+            for: cluster, backupSize: Int(manifest.file.size), isReplayed: cluster.spec.restore?.isRewritten ?? false)
+        var owner = BackedUpCluster()
+        owner.namespace = source.id.cluster.namespace
+        owner.name = source.id.cluster.name
+        owner.incarnation = source.id.cluster.incarnation
+        return ChosenBackup(
+            name: source.id.name, owner: owner, storage: source.storage, encryption: source.encryption,
+            figures: DataFigures(manifest))
+    }
+
+    /// An older etcd cannot read the data of a newer one.
+    private static func requireVersion(of manifest: BackupManifest, _ cluster: EtcdCluster) throws(RestoreFailure) {
+        guard let old = EtcdVersion(manifest.etcdVersion), let new = cluster.spec.version.flatMap({ EtcdVersion($0) }),
+            (new.major, new.minor) < (old.major, old.minor)
+        else { return }
+        throw RestoreFailure(
+            "VersionTooOld",
+            "the backup was taken from etcd \(manifest.etcdVersion), whose data etcd \(new) cannot read; create a new "
+                + "EtcdCluster with spec.version \(old.major).\(old.minor) or newer",
+            .over)
+    }
+}

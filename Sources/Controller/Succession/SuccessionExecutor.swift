@@ -1,0 +1,75 @@
+import ControllerRuntime
+import Members
+import Model
+import Plans
+import Store
+
+/// Does what `SuccessionStep` decides.
+struct SuccessionExecutor: RoundExecutor {
+    let reader: SuccessionReader
+    let restorer: RestoreExecutor
+    let reach: ReachControl
+    let store: RecordStore
+    let events: EventRecorder
+
+    /// Completes the record of a new cluster; nil if its members can be planned.
+    func prepare(_ cluster: inout EtcdCluster, at now: Timestamp) async throws -> Outcome? {
+        do {
+            return try await rounds(&cluster, from: SuccessionFacts(), SuccessionStep.prepare)
+        } catch  where cluster.spec.restore != nil && !(error is CancellationError || error is StoreError) {
+            return try await restorer.refuse(&cluster, for: error, at: now)
+        }
+    }
+
+    /// Keeps the destination of a migration informed of its source; nil if the pass continues.
+    func follow(_ cluster: inout EtcdCluster) async throws -> Outcome? {
+        try await rounds(&cluster, from: SuccessionFacts(toleratesFailure: true), SuccessionStep.follow)
+    }
+
+    func perform(_ effect: SuccessionEffect, for cluster: EtcdCluster, noting facts: inout SuccessionFacts) async throws
+    {
+        do {
+            switch effect {
+            case .findSource:
+                facts.source = try await reader.source(of: cluster)
+                guard cluster.spec.restore?.inherit == true else { return }
+                facts.untrusted = facts.source?.untrustedFields(for: cluster) ?? []
+            case .readHeritage(let source): facts.heritage = try await reader.heritage(of: source, for: cluster)
+            case .store(let copy, let old, let source): try await admit(copy, replacing: old, from: source)
+            case .passAuthority(let source, let settings):
+                let certificates = try await SourceCertificates.read(
+                    of: source, settings, in: cluster.metadata.namespace, store)
+                let secrets = OwnedSecrets(store: store, cluster: cluster)
+                let before =
+                    try await secrets.find(cluster.authoritySecret).map(CertificateBook.init) ?? CertificateBook()
+                var book = before
+                certificates.pass(to: &book)
+                if book != before { try await secrets.put(cluster.authoritySecret, book.texts) }
+                facts.needsNewAuthority = certificates.authority == nil && before.authority == nil
+            case .passUsers(let source): try await passUsers(of: source, to: cluster)
+            }
+        } catch  where facts.toleratesFailure && (error is RestoreFailure || error is AccessProblem) {
+            facts.failure = RestoreFailure(error)
+        }
+    }
+
+    private func admit(_ completed: EtcdCluster, replacing old: EtcdCluster, from source: String) async throws {
+        let (copy, outside) = await reach.admit(copy: completed, replacing: old)
+        if let problem = (outside + copy.validate() + RecordRules.problems(ofCluster: copy, replacing: nil)).first {
+            throw RestoreFailure(
+                "SettingsInvalid",
+                "the settings of \(source) cannot be inherited: \(problem); name the field in spec.restore.without",
+                .again)
+        }
+        _ = try await store.update(copy)
+    }
+
+    private func passUsers(of source: EtcdCluster, to cluster: EtcdCluster) async throws {
+        guard try await UserBook.read(of: cluster, store) == nil, var book = try await UserBook.read(of: source, store)
+        else { return }
+        // No comparison covers passwords, so they are set again.
+        book.applied = ""
+        book.users = book.users.mapValues { $0.isEmpty || $0 == UserBook.unknown ? $0 : UserBook.unconfirmed }
+        try await book.write(for: cluster, store)
+    }
+}

@@ -1,0 +1,72 @@
+import Model
+
+/// Raises the revision of a standby after a failover, where ``RevisionRaise`` asks for it.
+///
+/// A running etcd cannot skip revisions. So the members return to private addresses, and the restore goes through its
+/// phases once more, from a snapshot of the standby itself. The former data is quarantined.
+package enum FailoverRaise {
+    private static let job: String = "failover-raise"
+    /// How long a member may take to stop: all of them stop, so a handover of the leadership would only delay clients.
+    package static let grace: Duration = .milliseconds(200)
+
+    /// Decides about the raise, and begins it.
+    ///
+    /// - Returns: When the next step is due; nil if the cluster serves with the revision that it has.
+    static func begin(
+        _ draft: inout RestoreDraft, after migration: EtcdMigration
+    ) throws(Awaited<RestoreEffect>) -> Outcome? {
+        guard migration.status.hasFailedOver, migration.spec.failoverRevisionBump != 0 else { return nil }
+        let facts = draft.facts
+        try facts.after(.read(.job(job)))
+        // Data that cannot be asked may be that of Kubernetes.
+        var isKubernetes = true
+        switch facts.job {
+        case .absent, .waiting, .running:
+            try facts.after(.askForKubernetes(job: job, migration))
+            return .again(after: .milliseconds(100), because: "the members are asked for keys of Kubernetes")
+        case .succeeded(let result): isKubernetes = result.isKubernetes ?? true
+        case .failed, .cancelled: break
+        }
+        guard let amount = rule(for: migration, isKubernetes: isKubernetes).amount else { return nil }
+        // A member that returned later would bring the former revisions back, and a failover must not wait for it.
+        try facts.after(.read(.processes))
+        guard !facts.isHostSilent else {
+            warn(&draft, "a machine of the cluster does not answer")
+            return nil
+        }
+        try facts.after(.members(.stop(grace: grace)))
+        try draft.planFence()
+        (draft.restore.phase, draft.restore.isOpen) = (.fetching, false)
+        (draft.restore.revisionBump, draft.restore.failures) = (amount, 0)
+        draft.restore.message = "raising the revision by \(amount), so that clients read everything again"
+        draft.step.normal("RaisingRevision", draft.restore.message)
+        return .again(after: .zero, because: "the phase is stored before its work starts")
+    }
+
+    /// Gives up a raise that fails while the former data is still in place, because the clients wait for the cluster.
+    ///
+    /// - Returns: When the next step is due; nil if the raise continues.
+    static func abandon(_ draft: inout RestoreDraft) throws(Awaited<RestoreEffect>) -> Outcome? {
+        guard draft.restore.phase == .fetching, draft.restore.failures >= 2, try draft.endJobs() else { return nil }
+        try draft.facts.after(.members(.stopReachable))
+        warn(&draft, draft.restore.message)
+        (draft.restore.revisionBump, draft.restore.isOpen) = (nil, true)
+        return try draft.enter(.succeeded)
+    }
+
+    private static func warn(_ draft: inout RestoreDraft, _ why: String) {
+        draft.step.warning(
+            "RevisionNotRaised",
+            "the revision is not raised (\(why)); restart all clients that watch, such as kube-apiserver and its "
+                + "controllers")
+    }
+
+    /// The situation of a destination after a failover: the source may have served more than it was seen to have.
+    static func rule(for migration: EtcdMigration, isKubernetes: Bool) -> RevisionRaise {
+        RevisionRaise(
+            mayBeBehind: true, keepsEndpoints: false,
+            isKubernetes: isKubernetes || migration.spec.verification.kubernetesPrefix != nil,
+            knownGap: (migration.status.sourceRevision ?? 0) - (migration.status.applied ?? 0),
+            wish: migration.spec.failoverRevisionBump)
+    }
+}

@@ -1,0 +1,79 @@
+package import Model
+
+/// What a restore needs done or read; the answers are in ``RestoreFacts``.
+package enum RestoreEffect: Equatable, Sendable {
+    case read(RestoreQuestion)
+    case members(MemberEffect)
+    /// Plans private client URLs (`fence`).
+    case planFence
+    /// Plans another incarnation with other members (`incarnation`, `members`).
+    case planAgain
+    /// Plans other ports if another process listens on them and no member has held data (`members`).
+    case replan
+    /// Finds and checks the backup or the sent snapshot (`backup`), and may plan the fence; `failure` says why not.
+    case choose(plansFence: Bool)
+    /// Starts the job that does the work of the phase of this status.
+    case start(job: String, ClusterRestoreStatus)
+    /// Starts the job that asks the destination of a migration for keys of Kubernetes.
+    case askForKubernetes(job: String, EtcdMigration)
+    /// Cancels and removes all jobs of the restore (`areJobsGone`).
+    case endJobs
+}
+
+/// A reading for a restore.
+package enum RestoreQuestion: Equatable, Sendable {
+    case migration(String)
+    case receivedBytes
+    /// The processes before the pass starts any.
+    case processes
+    case startedProcesses
+    /// The state of a job; one that has ended is reported once.
+    case job(String)
+}
+
+/// What a pass has learned for a restore; a field has a meaning only after its effect.
+package struct RestoreFacts: RoundFacts {
+    package var done: [RestoreEffect] = []
+    /// The name of the host of this controller.
+    package var ownHost: String
+    /// The record that `spec.restore.migrationRef` names.
+    package var migration: EtcdMigration?
+    /// How much of its snapshot the client has sent.
+    package var receivedBytes: Int64 = 0
+    package var processes: [ProcessView] = []
+    package var startedProcesses: [ProcessView] = []
+    /// The state of the job; its error is a ``RestoreFailure``.
+    package var job: JobState<RestoreProgress, RestoreResult> = .absent
+    /// False while a job is still stopping.
+    package var areJobsGone: Bool = false
+    package var backup: ChosenBackup?
+    /// Why the source of the data could not be chosen.
+    package var failure: RestoreFailure?
+    package var fence: [String: String] = [:]
+    package var incarnation: String = ""
+    /// The members that were planned; nil if the present ones stay.
+    package var members: [MemberStatus]?
+
+    package init(ownHost: String) { self.ownHost = ownHost }
+
+    /// Whether a host of the members does not answer.
+    var isHostSilent: Bool { processes.contains(where: \.isUnknown) }
+}
+
+/// A backup that exists, that the wanted etcd can read, and for which the hosts have room.
+package struct ChosenBackup: Sendable {
+    package var name: String
+    package var owner: BackedUpCluster
+    package var storage: BackupStorageSpec
+    package var encryption: BackupEncryption?
+    package var figures: DataFigures
+
+    package init(
+        name: String, owner: BackedUpCluster, storage: BackupStorageSpec, encryption: BackupEncryption?,
+        figures: DataFigures
+    ) {
+        (self.name, self.owner, self.storage, self.encryption, self.figures) = (
+            name, owner, storage, encryption, figures
+        )
+    }
+}

@@ -1,0 +1,38 @@
+package import Model
+
+/// The cluster whose data a new cluster receives, as far as its record or its backup describes it.
+package struct CopySource: Equatable, Sendable {
+    /// The name of the source.
+    package var name: String
+    /// What the source passes on.
+    package var settings: SourceSettings
+    /// Its record; nil if it is lost, or is in another namespace than the copy.
+    package var record: EtcdCluster?
+    /// Whether the Secrets that the settings name are in the namespace of the copy.
+    package var sharesSecrets: Bool = true
+    /// The fields that the migration does not pass on.
+    package var dropped: [String] = []
+    /// The storage in which the backup was found; nil if the data comes from elsewhere.
+    package var storage: BackupStorageSpec?
+
+    package init(name: String, settings: SourceSettings, record: EtcdCluster? = nil) {
+        (self.name, self.settings, self.record) = (name, settings, record)
+    }
+
+    /// The migration that fills a cluster from another one.
+    package static func migration(to cluster: EtcdCluster, among migrations: [EtcdMigration]) -> EtcdMigration? {
+        let named = cluster.spec.restore?.migrationRef?.name
+        let migration = migrations.first {
+            $0.spec.destinationRef.name == cluster.metadata.name
+                && (named == nil ? !$0.status.phase.isOver : $0.metadata.name == named)
+        }
+        return migration?.spec.sourceRef.name == cluster.metadata.name ? nil : migration
+    }
+
+    /// The source of a migration; nil if its record is lost, or belongs to another cluster now.
+    package init?(of migration: EtcdMigration, record: EtcdCluster?) {
+        guard let record, ["", record.status.clusterID].contains(migration.status.sourceClusterID) else { return nil }
+        self.init(name: record.metadata.name, settings: SourceSettings(of: record), record: record)
+        dropped = migration.spec.destination?.without ?? []
+    }
+}
