@@ -6,6 +6,7 @@ public import Model
 import Observers
 import Plans
 public import Store
+import System
 public import Telemetry
 public import Transport
 
@@ -42,7 +43,7 @@ public struct ControllerServices: Sendable {
     let engine: HTTPEngine
     let events: EventRecorder
     let wakeups: Wakeups
-    let drillTurns: DrillTurns
+    let drillTurns: Limiter
     /// The rule that a namespace reaches only its own data.
     public let reach: ReachControl
     /// How long the first member with a new etcd version is watched before the next one gets it.
@@ -92,7 +93,7 @@ public struct ControllerServices: Sendable {
         watches = JobBoard("watches of writes", limit: 32, wakeups: wakeups, logger: logger)
         migrations = JobBoard("migrations", limit: 5000, wakeups: wakeups, logger: logger)
         self.engine = engine
-        drillTurns = DrillTurns(limit: 1)
+        drillTurns = Limiter(limit: 1)
         self.upgradeWatch = upgradeWatch
         self.events = events
         self.wakeups = wakeups

@@ -115,18 +115,4 @@ struct DrillPlanTests {
         #expect(status.proof?.verdict == .failed && status.lastSuccess?.verdict == .passed)
         #expect(status.history.first?.completionTime == Self.start + .seconds(39 * 60))
     }
-
-    @Test("Trial restores run one at a time")
-    func turns() {
-        let turns = DrillTurns(limit: 1)
-        #expect(turns.take("a") && turns.take("a") && !turns.take("b"))
-        turns.release("a")
-        #expect(turns.take("b") && !turns.take("a"))
-        // A stored one continues even if another cluster has the turn.
-        turns.keep("c")
-        turns.release("b")
-        #expect(!turns.take("a"))
-        turns.release("c")
-        #expect(turns.take("a"))
-    }
 }

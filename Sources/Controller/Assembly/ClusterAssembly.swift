@@ -3,7 +3,9 @@ import Plans
 
 extension ControllerServices {
     var clusterReconciler: ClusterReconciler {
-        ClusterReconciler(reader: clusterReader, executor: clusterExecutor, succession: succession, restorer: restorer, drills: drills, events: events, services: self)
+        ClusterReconciler(
+            reader: clusterReader, executor: clusterExecutor, succession: succession, restorer: restorer,
+            drills: drills, events: events, services: self)
     }
 
     private var clusterReader: ClusterReader {

@@ -1,3 +1,5 @@
+import System
+
 /// Lets two complete verifications of backups run at a time, because each needs space for a whole database.
 ///
 /// Otherwise many could start at once, for example when the key of all backups is back in its Secret. With two, a storage
@@ -5,7 +7,7 @@
 enum VerificationTurns {
     /// The resource that the jobs need, so that they do not stop the other checks of backups.
     static let resource = "complete verification"
-    private static let turns = DrillTurns(limit: 2)
+    private static let turns = Limiter(limit: 2)
 
     /// Waits for a place, then runs the verification.
     ///

@@ -3,6 +3,7 @@ import Members
 import Model
 import Observers
 import Store
+import System
 import Telemetry
 
 /// Frees the memory of deleted clusters: observations, connections and unused ports.

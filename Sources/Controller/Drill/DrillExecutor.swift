@@ -3,13 +3,14 @@ import Members
 import Model
 import Plans
 import Store
+import System
 
 /// Does what `DrillStep` decides, and reads what it asks for.
 struct DrillExecutor: RoundExecutor {
     let store: RecordStore
     let hosts: HostBoard
     /// Limits how many trial restores run at once, so that they do not overload the host.
-    let turns: DrillTurns
+    let turns: Limiter
     let events: EventRecorder
 
     /// Takes the next step of the cluster's trial restores; returns when the following one is due.

@@ -2,10 +2,8 @@ package import Model
 
 /// Decides when the next trial restore of a cluster is due, and what the earlier ones prove: a pure function.
 package struct DrillPlan {
-    /// The delay after the first trial restore that was not possible; each further one doubles it.
-    static let firstRetry = Duration.seconds(300)
-    /// The maximum delay after trial restores that were not possible.
-    static let longestRetry = Duration.seconds(3600)
+    /// The delays after trial restores that were not possible.
+    static let retries: Backoff = Backoff(first: .seconds(300), cap: .seconds(3600))
     /// The delay after a failed trial restore, before a newer backup is tried.
     static let afterFailure = Duration.seconds(60)
     /// How long a result remains valid if no trial restores are scheduled.
@@ -37,7 +35,7 @@ package struct DrillPlan {
             return isNewer ? end + Self.afterFailure : next(after: end, by: policy)
         case .unknown:
             let inARow = status.history.prefix { $0.verdict == .unknown }.count
-            return end + min(Self.firstRetry * (1 << min(inARow - 1, 8)), Self.longestRetry)
+            return end + Self.retries.delay(afterFailures: inARow)
         }
     }
 

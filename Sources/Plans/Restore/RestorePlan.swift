@@ -69,7 +69,9 @@ package enum RestorePlan {
     }
 
     /// The delay doubles after each failure, up to a minute.
-    package static func wait(after failures: Int64) -> Duration { .seconds(min(60, 1 << min(max(0, failures), 6))) }
+    package static func wait(after failures: Int64) -> Duration {
+        Backoff(first: .seconds(1), cap: .seconds(60)).delay(afterFailures: failures + 1)
+    }
 
     /// The progress of the whole restore in percent, from the completed part of a phase.
     package static func percent(_ phase: RestorePhase, _ part: Double) -> Int64 {
