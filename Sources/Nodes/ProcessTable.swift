@@ -14,8 +14,7 @@ enum ProcessTable {
             return noted
         }
         // Without /proc no process is found. A second start then fails because of etcd's own locks.
-        let names = (try? LocalFiles.names(in: "/proc")) ?? []
-        for pid in names.compactMap(Int32.init) {
+        for pid in candidates() {
             guard let process = ProcessIdentity.current(pid), uses(directory, process.commandLine) else { continue }
             return process
         }
@@ -33,8 +32,7 @@ enum ProcessTable {
     /// All etcd processes with a data directory below `root`, by the path of their home.
     static func processes(below root: MemberDirectory) -> [String: (pid: Int32, addresses: MemberAddresses)] {
         var found: [String: (pid: Int32, addresses: MemberAddresses)] = [:]
-        let names = (try? LocalFiles.names(in: "/proc")) ?? []  // Without /proc no process is found.
-        for pid in names.compactMap(Int32.init) {
+        for pid in candidates() {
             guard let process = ProcessIdentity.current(pid) else { continue }
             let commandLine = process.commandLine
             guard isEtcd(commandLine), let path = dataDirectory(commandLine), path.hasPrefix("\(root.path)/"),
@@ -56,6 +54,23 @@ enum ProcessTable {
             else { return nil }
             return process
         }
+    }
+
+    /// The processes whose program may be etcd, at the cost of one read for each process of the host.
+    private static func candidates() -> [Int32] {
+        guard let directory = opendir("/proc") else { return [] }
+        defer { closedir(directory) }
+        var found: [Int32] = []
+        var start = [CChar](repeating: 0, count: Int(PATH_MAX) + 1)
+        while let entry = readdir(directory) {
+            let pid = withUnsafePointer(to: &entry.pointee.d_name.0) { atoi($0) }
+            let file = pid > 0 ? open("/proc/\(pid)/cmdline", O_RDONLY | O_CLOEXEC) : -1
+            guard file >= 0 else { continue }
+            defer { close(file) }
+            start[max(0, read(file, &start, Int(PATH_MAX)))] = 0
+            if strstr(start, "etcd") != nil { found.append(pid) }
+        }
+        return found
     }
 
     private static func isEtcd(_ commandLine: [String]) -> Bool {

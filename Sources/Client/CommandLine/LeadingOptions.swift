@@ -69,8 +69,9 @@ extension CommandShape {
         let names = Set(ConnectionOptions.options.map(\.name) + CommonOptions.options.map(\.name))
         name = ""
         summary = ""
-        options =
+        let common =
             commands.lazy.map { $0.options.filter { names.contains($0.name) } }.first { $0.count == names.count } ?? []
+        readOptions = { common }
         operands = []
         repeatsLast = false
     }

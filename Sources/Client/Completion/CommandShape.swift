@@ -13,16 +13,18 @@ struct CommandShape: Sendable {
 
     let name: String
     let summary: String
-    let options: [Option]
+    var options: [Option] { readOptions() }
     /// The possible values of the positional arguments, in order.
     let operands: [ArgumentSource]
     /// Whether the last positional argument can be repeated.
     let repeatsLast: Bool
+    /// The options of all commands take longer to build than most commands take to run.
+    let readOptions: @Sendable () -> [Option]
 
     init<Root: Command>(_ command: Root.Type) {
         name = Root.name
         summary = Root.summary
-        options =
+        readOptions = {
             Invocation<Root>.options.map { option in
                 Option(
                     name: option.name, short: option.short, summary: option.summary, takesWord: option.implied == nil,
@@ -32,6 +34,7 @@ struct CommandShape: Sendable {
                     name: "help", short: "h", summary: "Show the help of the command", takesWord: false,
                     isRepeatable: false, source: .nothing)
             ]
+        }
         operands = Root.operands.map(\.source)
         repeatsLast = Root.operands.last?.isRepeatable ?? false
     }
