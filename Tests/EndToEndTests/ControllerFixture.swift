@@ -79,15 +79,17 @@ final class ControllerFixture: Sendable {
             + "/lodestone"
     }()
 
+    /// Where etcd 3.4 is; /usr/bin is searched anyway, but if it is named, so is each of its thousands of entries.
+    static let etcdArguments = RealEtcd.Version.v3_4.directory.map { $0 == "/usr/bin" ? [] : ["--etcd-dir", $0] } ?? []
+
     /// Starts a controller on the data directory; there may only be one at a time.
     func start() async throws -> ChildProcess {
         try await ChildProcess.start(
             Self.executable,
             [
                 "controller", "--data-dir", data, "--listen", "127.0.0.1:\(port)", "--member-ports",
-                "\(memberPorts.lowerBound)-\(memberPorts.upperBound)", "--etcd-dir",
-                RealEtcd.Version.v3_4.directory ?? "/usr/bin",
-            ] + extraArguments, output: directory.file("controller.log"))
+                "\(memberPorts.lowerBound)-\(memberPorts.upperBound)",
+            ] + Self.etcdArguments + extraArguments, output: directory.file("controller.log"))
     }
 
     /// Kills the controller and starts another one on its data.
@@ -197,10 +199,9 @@ final class ControllerFixture: Sendable {
     ) async throws -> ChildProcess {
         try await ChildProcess.start(
             Self.executable,
-            [
-                "host", "--data-dir", file("host"), "--member-ports", "\(ports.lowerBound)-\(ports.upperBound)",
-                "--etcd-dir", RealEtcd.Version.v3_4.directory ?? "/usr/bin",
-            ] + arguments, environment: environment.merging(["PATH": "/usr/bin:/bin"]) { $1 }, output: file("host.log"))
+            ["host", "--data-dir", file("host"), "--member-ports", "\(ports.lowerBound)-\(ports.upperBound)"]
+                + Self.etcdArguments + arguments, environment: environment.merging(["PATH": "/usr/bin:/bin"]) { $1 },
+            output: file("host.log"))
     }
 
     /// Lets `rack2` join on loopback, with the label `rack: "2"`, and returns its agent.

@@ -11,7 +11,7 @@ struct EtcdReleaseTests {
         arguments: RealEtcd.availableReleases)
     func everything(release: RealEtcd.Version) async throws {
         let binaries = try #require(release.directory)
-        try await withRealEtcd(members: 3, version: release, extraArguments: ["--bcrypt-cost", "4"]) { etcd in
+        try await withRealEtcd(members: 3, version: release) { etcd in
             for number in 0..<20 { try await etcd.etcdctl("put", "key-\(number)", "value") }
             try await etcd.etcdctl("user", "add", "root:secret")
             try await etcd.etcdctl("user", "grant-role", "root", "root")

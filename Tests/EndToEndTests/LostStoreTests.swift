@@ -104,10 +104,8 @@ struct LostStoreTests {
                 let copy = fixture.file(name)
                 let other = try await ChildProcess.start(
                     ControllerFixture.executable,
-                    [
-                        "controller", "--data-dir", copy, "--listen", "127.0.0.1:\(try FreePort.next())",
-                        "--etcd-dir", RealEtcd.Version.v3_4.directory ?? "/usr/bin",
-                    ], output: fixture.file("\(name).log"))
+                    ["controller", "--data-dir", copy, "--listen", "127.0.0.1:\(try FreePort.next())"]
+                        + ControllerFixture.etcdArguments, output: fixture.file("\(name).log"))
                 func run(_ arguments: String...) async throws -> ChildProcess.Output {
                     try await ChildProcess.run(
                         ControllerFixture.executable, arguments,

@@ -47,7 +47,7 @@ struct AccessRightsTests {
 
     @Test("A user without the role root, and one with it", arguments: RealEtcd.availableReleases)
     func user(release: RealEtcd.Version) async throws {
-        try await withRealEtcd(version: release, extraArguments: ["--bcrypt-cost", "4"]) { etcd in
+        try await withRealEtcd(version: release) { etcd in
             try await secure(etcd)
             var target = ClusterTarget(
                 endpoints: etcd.endpoints, credentials: EtcdCredentials(user: "weak", password: "secret"))
@@ -62,7 +62,7 @@ struct AccessRightsTests {
     func certificate(release: RealEtcd.Version) async throws {
         let certificates = try TLSFixture()
         try await withRealEtcd(
-            version: release, tls: certificates.server, extraArguments: ["--bcrypt-cost", "4"]
+            version: release, tls: certificates.server
         ) { etcd in
             try await secure(etcd)
             await expectMissingRight(ClusterTarget(endpoints: etcd.endpoints, tls: certificates.client), release)

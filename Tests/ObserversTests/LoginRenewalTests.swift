@@ -28,7 +28,7 @@ struct LoginRenewalTests {
             try writeTextFile(files.authority, authority.certificatePEM)
             try writeTextFile(files.certificate, server.certificatePEM)
             try writeTextFile(files.key, server.privateKeyPEM, mode: 0o600)
-            try await withRealEtcd(tls: files, extraArguments: ["--bcrypt-cost", "4"]) { etcd in
+            try await withRealEtcd(tls: files) { etcd in
                 let engine = HTTPEngine()
                 defer { engine.shutdown() }
                 let tls = TLSOptions(
@@ -49,7 +49,7 @@ struct LoginRenewalTests {
 
     @Test("A client whose token is from the cluster before a restore reads again")
     func restored() async throws {
-        try await withRealEtcd(extraArguments: ["--bcrypt-cost", "4"]) { etcd in
+        try await withRealEtcd { etcd in
             let engine = HTTPEngine()
             defer { engine.shutdown() }
             let endpoint = try Endpoint(url: etcd.endpoints[0])

@@ -43,6 +43,8 @@ public final class RealEtcd: Sendable {
         if !extraArguments.contains(where: { $0.hasPrefix("--unsafe-no-fsync") }) {
             defaults["ETCD_UNSAFE_NO_FSYNC"] = "true"
         }
+        // At the default cost, clients that repeat a former password occupy a member.
+        if !extraArguments.contains(where: { $0.hasPrefix("--bcrypt-cost") }) { defaults["ETCD_BCRYPT_COST"] = "4" }
         self.environment = environment.merging(defaults) { given, _ in given }
         initialCluster = members.map { "\($0.name)=\($0.peerURL)" }.joined(separator: ",")
         state = Mutex(members)

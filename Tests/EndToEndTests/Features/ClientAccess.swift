@@ -34,6 +34,7 @@ struct ClientAccess: Equatable, Sendable {
         defer { withExtendedLifetime(directory) {} }
         var flags = try flags(authority: "cacert", certificate: "cert", key: "key", in: directory)
         flags.append("--endpoints=\(endpoints.joined(separator: ","))")
+        flags += ["--dial-timeout=10s", "--command-timeout=10s"]
         if !password.isEmpty { flags.append("--user=root:\(password)") }
         return try await ChildProcess.run("\(RealEtcd.Version.v3_5_30.directory ?? "")/etcdctl", flags + arguments)
     }

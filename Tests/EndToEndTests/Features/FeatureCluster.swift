@@ -14,7 +14,9 @@ struct FeatureCluster {
 
     /// Runs `body` with a controller and a cluster that is ready.
     static func run(_ features: FeatureCase, _ body: (FeatureCluster) async throws -> Void) async throws {
-        let versions = RealEtcd.availableReleases.compactMap(\.directory).flatMap { ["--etcd-dir", $0] }
+        let versions = RealEtcd.availableReleases.compactMap(\.directory).filter { $0 != "/usr/bin" }.flatMap {
+            ["--etcd-dir", $0]
+        }
         try await ControllerFixture.run(extraArguments: versions + ["--upgrade-watch", "1s"]) { controller, _ in
             let agent = features.provider == .hosts ? try await controller.addHost(arguments: versions) : nil
             let imported = features.provider == .imported ? try await startMembers(features, controller) : nil
@@ -119,6 +121,7 @@ struct FeatureCluster {
             spec["maintenance"] = ["compaction": ["keep": "1h"]]
         } else {
             (spec["version"], spec["size"]) = (.string(features.etcd.number), features.size == 3 ? 3 : 1)
+            if features.hasUsers { spec["args"] = ["bcrypt-cost": "4"] }
             if features.provider == .hosts { spec["placement"] = ["hostSelector": ["rack": "2"]] }
             if features.operation == .fillQuota { spec["storage"] = ["quota": "64Mi"] }
         }

@@ -63,7 +63,9 @@ struct FeatureOperation {
         for endpoint in verifier.access.endpoints {
             access.endpoints = [endpoint]
             try await eventually("\(endpoint) takes the new password", timeout: .seconds(90), poll: .seconds(1)) {
-                try await access.etcdctl("get", "x").status == 0
+                let result = try await access.etcdctl("get", "x")
+                guard result.status == 0 else { throw TestSupportError(result.errors) }
+                return true
             }
         }
         try verifier.update { $0.password = "second" }

@@ -14,7 +14,7 @@ struct AuthTests {
     private func withSecuredEtcd(
         _ version: RealEtcd.Version = .v3_4, _ body: (RealEtcd) async throws -> Void
     ) async throws {
-        try await withRealEtcd(version: version, extraArguments: ["--bcrypt-cost", "4"]) { etcd in
+        try await withRealEtcd(version: version) { etcd in
             let client = try etcd.client()
             try await client.put("public/a", "1")
             try await client.put("private/a", "2")

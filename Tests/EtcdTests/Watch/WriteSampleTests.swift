@@ -59,7 +59,7 @@ struct WriteSampleTests {
 
     @Test("Without the right to read all keys, a sample fails instead of showing no writes")
     func refused() async throws {
-        try await withRealEtcd(extraArguments: ["--bcrypt-cost", "4"]) { etcd in
+        try await withRealEtcd { etcd in
             let client = try etcd.client()
             for user in ["root", "guest"] { try await client.userAdd(user, password: "secret") }
             try await client.userGrantRole("root", role: "root")
