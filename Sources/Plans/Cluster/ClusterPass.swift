@@ -24,7 +24,6 @@ package struct ClusterPass {
     let formerPhase: ClusterPhase
     private let declaredTLS: ClusterTLS?
     private var stages: [ClusterStage] = []
-    private var isRepeated: Bool = false
 
     /// Begins a pass.
     ///
@@ -40,18 +39,12 @@ package struct ClusterPass {
 
     /// Moves to the next stage of the mode that the cluster has now; nil after the last one.
     package mutating func next(for cluster: EtcdCluster) -> ClusterStage? {
-        if !isRepeated {
-            // What later stages change, such as a hibernation that begins, must be stored before it has an effect.
-            if stage ?? .restore <= .restore { stages = ClusterMode(of: cluster).stages(for: cluster.spec.provider) }
-            guard let next = stages.first(where: { next in stage.map { next > $0 } ?? true }) else { return nil }
-            stage = next
-        }
-        (isRepeated, stageRecord) = (false, cluster)
+        // What later stages change, such as a hibernation that begins, must be stored before it has an effect.
+        if stage ?? .restore <= .restore { stages = ClusterMode(of: cluster).stages(for: cluster.spec.provider) }
+        guard let next = stages.first(where: { next in stage.map { next > $0 } ?? true }) else { return nil }
+        (stage, stageRecord) = (next, cluster)
         return stage
     }
-
-    /// Takes the present stage once more, so that its step sees what its effects have done.
-    package mutating func repeatStage() { isRepeated = true }
 
     /// Leaves out all stages up to this one.
     mutating func skip(through last: ClusterStage) { stage = last }
