@@ -64,7 +64,7 @@ public enum ControllerLoops {
                 services.migrationReconciler, store: services.store, wakeups: services.wakeups,
                 related: [destinations, sources(services)], clock: ContinuousClock(), logger: logger, metrics: metrics),
             ControllerLoop(
-                HostReconciler(services: services), store: services.store, wakeups: services.wakeups, options: hosts,
+                services.hostReconciler, store: services.store, wakeups: services.wakeups, options: hosts,
                 clock: ContinuousClock(), logger: logger, metrics: metrics),
             ControllerLoop(
                 services.makeNotifierReconciler(), store: services.store, wakeups: services.wakeups,
@@ -73,10 +73,11 @@ public enum ControllerLoops {
             services.observer, services.jobs, services.presence, services.chores, services.logs, services.restores,
             services.migrations, services.changes, services.readings, services.watches,
             services.events,
-            MemberWatch(services: services),
-            DeletionWatch(services: services, logger: logger), OrphanWatch(services: services, logger: logger),
+            services.memberWatch,
+            services.deletionWatch(logger: logger),
+            OrphanWatch(store: services.store, hosts: services.local.hosts, orphans: services.orphans, logger: logger),
             QuarantineKeeper(
-                store: services.store, local: services.local, age: options.quarantineAge, logger: logger),
+                store: services.store, hosts: services.local.hosts, age: options.quarantineAge, logger: logger),
         ]
     }
 
@@ -134,41 +135,5 @@ public enum ControllerLoops {
         RelatedRecords(Secret.kind, when: ChangeFilter { $0["data"] != $1["data"] }) { record in
             services.secretUsers.records(of: kind, using: record.id.name, in: record.id.namespace)
         }
-    }
-}
-
-/// Deletes data directories that have been in quarantine long enough.
-struct QuarantineKeeper: Component {
-    let name = "quarantine"
-    let store: RecordStore
-    let local: LocalProvider
-    let age: Duration
-    let logger: Logger
-
-    func run() async {
-        while !Task.isCancelled {
-            do {
-                let clusters = try await store.list(EtcdCluster.self)
-                for entry in try await local.hosts.purgeQuarantine(
-                    olderThan: Self.limit(age, sparing: clusters, at: .now))
-                {
-                    logger.info("Deleted from quarantine", ["entry": .text(entry)])
-                }
-            } catch {
-                logger.warning("The quarantine could not be cleaned up", ["error": .text("\(error)")])
-            }
-            // Ends early only if the controller stops.
-            try? await Task.sleep(for: .seconds(600))
-        }
-    }
-
-    /// How old data in quarantine must be before it is deleted.
-    ///
-    /// A recovery that began and has not succeeded may need data that was in quarantine at its start. Until it ends, no
-    /// data gets closer to its deletion, on any machine. An abandoned recovery counts for a month.
-    static func limit(_ age: Duration, sparing clusters: [EtcdCluster], at now: Timestamp) -> Duration {
-        let begun = clusters.compactMap(\.status.recovery).filter(\.isBegun).compactMap(\.startTime).min()
-        // Data is not deleted at the very moment when it is old enough.
-        return begun.map { age + min(max(.zero, now - $0), .seconds(30 * 86400)) + .seconds(86400) } ?? age
     }
 }

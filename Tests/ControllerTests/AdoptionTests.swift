@@ -28,7 +28,7 @@ struct AdoptionTests {
                 pid: pid, clientURL: pid == nil ? "" : own.client, peerURL: pid == nil ? "" : own.peer, holdsData: data),
             identity: data ? RaftIdentity(member: UInt64(index + 1), cluster: cluster) : nil,
             addresses: addresses ? own : nil, stored: data ? stored : nil
-        ).facts
+        ).facts(on: "")
     }
 
     private static func member(_ index: Int, client: Bool = true) -> EtcdMember {

@@ -11,7 +11,7 @@ struct HostRecordTests {
     /// Takes one pass over the record of a machine, without the loops.
     private func observe(_ name: String, in parts: ControllerParts) async throws -> EtcdHost {
         var record = try await parts.store.get(EtcdHost.self, named: name)
-        _ = try await HostReconciler(services: parts.services).reconcile(&record)
+        _ = try await parts.services.hostReconciler.reconcile(&record)
         return try await parts.store.updateStatus(record)
     }
 

@@ -16,7 +16,7 @@ struct OrphanBoardTests {
         let board = OrphanBoard()
         #expect(board.metrics.isEmpty && board.findings.isEmpty)
         let homes = [try Self.home("default/orders/x/orders-0", pid: 7), try Self.home("default/orders/x/orders-1")]
-        let search = OrphanBoard.Search(machine: "local", homes: homes)
+        let search = OrphanBoard.Search(host: "local", homes: homes)
         #expect(board.put([search]).map(\.home) == homes)
         #expect(board.put([search]).isEmpty)
         #expect(board.metrics.count == 1)
@@ -26,11 +26,11 @@ struct OrphanBoardTests {
     func machines() throws {
         let board = OrphanBoard()
         let homes = [try Self.home("default/orders/x/orders-0", pid: 7)]
-        _ = board.put([OrphanBoard.Search(machine: "rack2", homes: homes)])
-        #expect(board.put([OrphanBoard.Search(machine: "rack2", homes: nil)]).isEmpty)
+        _ = board.put([OrphanBoard.Search(host: "rack2", homes: homes)])
+        #expect(board.put([OrphanBoard.Search(host: "rack2", homes: nil)]).isEmpty)
         let finding = try #require(board.findings.first)
         #expect(finding.message.contains("cluster default/orders on machine \"rack2\"; running processes: 7"))
-        _ = board.put([OrphanBoard.Search(machine: "local", homes: [])])
+        _ = board.put([OrphanBoard.Search(host: "local", homes: [])])
         #expect(board.findings.isEmpty, "the record of the machine was deleted")
     }
 
@@ -54,7 +54,7 @@ struct OrphanBoardTests {
             try Self.home("default/a/x/a-0"), try Self.home("default/b/x/b-0", pid: 7),
             try Self.home("default/b/x/b-1", pid: 8),
         ]
-        _ = board.put([OrphanBoard.Search(machine: "local", homes: homes)])
+        _ = board.put([OrphanBoard.Search(host: "local", homes: homes)])
         let findings = board.findings
         #expect(findings.map(\.severity) == [.critical, .warning])
         #expect(findings[0].message.contains("2 members of cluster default/b; running processes: 7, 8"))

@@ -48,7 +48,7 @@ struct ProblemBoardTests {
         try await ControllerParts.run { parts in
             let early = try await parts.services.makeProblemBoard().current()
             #expect(early?.isUncertain(Problem.ID(code: .orphanMembers)) == true)
-            _ = parts.services.orphans.put([OrphanBoard.Search(machine: "local", homes: [])])
+            _ = parts.services.orphans.put([OrphanBoard.Search(host: "local", homes: [])])
             let late = try await parts.services.makeProblemBoard().current()
             #expect(late?.unknown == [])
         }

@@ -34,14 +34,13 @@ struct UnrecordedMembersTests {
         }
         let identity = MemberIdentity(
             cluster: "default/orders", clusterUID: owner, incarnation: incarnation, member: name)
-        var found = FoundMember(
+        let found = FoundMember(
             home: MemberHome(
                 place: ["default", "orders", incarnation, name], below: "/data", owner: identity, pid: runs ? 9 : nil,
                 clientURL: "", holdsData: true),
             identity: RaftIdentity(member: UInt64(number + 1), cluster: 0xc1),
             addresses: MemberAddresses(client: "http://h\(number):1", peer: "http://h\(number):2"), stored: stored)
-        found.machine = "h\(number)"
-        return found.facts
+        return found.facts(on: "h\(number)")
     }
 
     @Test(

@@ -1,34 +1,33 @@
 import ControllerRuntime
-import Etcd
 import Members
 import Model
 import Nodes
 import Plans
 import Store
 
-/// The members that were replaced while their machine was away, and are still there when it answers again.
+/// Retires the members that were replaced while their host was away, and are still there when it answers again.
 ///
-/// A member is retired only if its cluster has a record, and a quorum of this cluster answers. The member's ID must be
-/// missing in the member list, or the cluster must have been created again since (`ClusterRecovery`). Everything else
-/// belongs to a person.
-struct FormerMembers {
-    let services: ControllerServices
-    let host: any MemberHost
+/// A member is retired only if its cluster has a record, and a quorum of this cluster answers; see `FormerMember`.
+struct FormerMembers: Sendable {
+    let store: RecordStore
+    let reader: MembershipReader
+    let executor: MemberExecutor
+    let events: EventRecorder
 
-    /// Stops these members and moves their data into quarantine.
+    /// Stops these members on a host and moves their data into quarantine.
     ///
     /// - Returns: Whether all of them were retired. Without a quorum, nothing confirms the member list.
-    /// - Throws: the error of the machine or of the store.
-    func retire() async throws -> Bool {
+    /// - Throws: the error of the host or of the store.
+    func retire(on host: any MemberHost) async throws -> Bool {
         // A record is stored before its members' homes are created, so the homes are listed first.
         let owners = Set(try await host.homes().compactMap(\.owner))
         guard !owners.isEmpty else { return true }
         var isDone = true
-        for cluster in try await services.store.list(EtcdCluster.self) where !cluster.status.clusterID.isEmpty {
-            let own = owners.filter { Self.isFormer($0, of: cluster, on: host.name) }
+        for cluster in try await store.list(EtcdCluster.self) where !cluster.status.clusterID.isEmpty {
+            let own = owners.filter { FormerMember.isUnrecorded($0.facts, in: cluster, on: host.name) }
             guard !own.isEmpty else { continue }
             do {
-                try await retire(own, of: cluster)
+                try await retire(own, of: cluster, on: host)
             } catch  where !(error is CancellationError) {
                 isDone = false
             }
@@ -36,27 +35,15 @@ struct FormerMembers {
         return isDone
     }
 
-    /// Whether the record has no such member on the machine.
-    static func isFormer(_ owner: MemberIdentity, of cluster: EtcdCluster, on host: String) -> Bool {
-        guard owner.clusterUID == cluster.metadata.uid else { return false }
-        return owner.incarnation != cluster.status.incarnation
-            || !cluster.plannedMembers.contains { $0.name == owner.member && $0.host == host }
-    }
-
-    private func retire(_ owners: Set<MemberIdentity>, of cluster: EtcdCluster) async throws {
-        let membership = try await services.membership.membership(of: cluster)
-        let present = Set(membership.members.map(\.id))
+    private func retire(_ owners: Set<MemberIdentity>, of cluster: EtcdCluster, on host: any MemberHost) async throws {
+        let list = try await reader.membership(of: cluster).list
         for found in try await host.examine(cluster.displayName) {
-            guard let owner = found.home.owner, owners.contains(owner), let identity = found.identity else { continue }
-            let isOwn = String(identity.cluster, radix: 16) == cluster.status.clusterID
-            guard isOwn ? !present.contains(identity.member) : owner.incarnation != cluster.status.incarnation else {
-                continue
-            }
-            let member = FormerMember(
-                name: owner.member, incarnation: owner.incarnation, host: host.name, ports: found.addresses?.ports ?? []
-            )
-            let message = try await services.local.executor.outcome(of: .retireFormer(member), for: cluster)
-            services.events.normal(cluster, "MemberRetired", message)
+            // A home that was created after the record was read is not judged by this record.
+            guard let owner = found.home.owner, owners.contains(owner),
+                let member = FormerMember(
+                    found.facts(on: host.name), of: cluster, among: list, ports: found.addresses?.ports ?? [])
+            else { continue }
+            events.normal(cluster, "MemberRetired", try await executor.outcome(of: .retireFormer(member), for: cluster))
         }
     }
 }

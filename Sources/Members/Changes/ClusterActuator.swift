@@ -8,7 +8,7 @@ package import Transport
 
 /// Makes one stored change to a cluster's members.
 ///
-/// Each change can be repeated: what an interrupted attempt has done already is found by the member's ID or peer URL.
+/// `ChangeCalls` decides what is called for the member list and the processes.
 package struct ClusterActuator: Job {
     /// The name of this job; a cluster has one change at a time.
     package static let name: String = "change"
@@ -36,14 +36,9 @@ package struct ClusterActuator: Job {
     /// - Throws: `ChangeRefusal` if the quorum would be at risk; errors of etcd and of the member's host.
     @concurrent package func run(_ handle: JobHandle<Never>) async throws -> ChangeResult {
         switch action.type {
-        case .join: try await join()
-        case .promote: try await promote()
-        case .moveLeader: try await moveLeader()
-        case .remove: try await remove()
-        case .retire: try await retire()
-        case .restart: try await restart()
+        case .moveLeader where action.cause == .operation: try await moveLeaderOnRequest()
+        case .join, .promote, .moveLeader, .remove, .retire, .restart, .changePeerURL: try await changeMembers()
         case .disarm: try await disarm()
-        case .changePeerURL: try await changePeerURL()
         case .compact: try await compact()
         case .defragment: try await defragment()
         case .stop:
@@ -51,88 +46,39 @@ package struct ClusterActuator: Job {
         }
     }
 
-    // MARK: Membership
-
-    private func join() async throws -> ChangeResult {
-        let member = try planned(action.member)
-        let membership = try await membership()
-        if let known = membership.members.first(where: { $0.peerURLs.contains(member.peerURL) }) {
-            return ChangeResult(memberID: known.idText, message: "\(member.name) was added already")
-        }
-        try await requireRightLeader(in: membership)
-        let added = try await membership.client.memberAdd(peerURLs: [member.peerURL], isLearner: true)
-        return ChangeResult(memberID: added.member.idText, message: "added \(member.name) as a learner")
-    }
-
-    private func promote() async throws -> ChangeResult {
-        let membership = try await membership()
-        guard let member = membership.members.first(where: { $0.idText == action.memberID }) else {
-            throw ChangeRefusal(reason: "MemberMissing", description: "\(action.member) is not in the member list")
-        }
-        if member.isLearner {
-            // A follower forwards the call without the token, so with users only the leader can answer it.
-            guard let leader = membership.clients[membership.leader] else {
-                throw ChangeRefusal(reason: "NoLeader", description: "the leader does not answer")
-            }
-            try await leader.memberPromote(member.id)
-        }
-        return ChangeResult(message: "\(action.member) has a vote")
-    }
-
-    private func remove() async throws -> ChangeResult {
-        let membership = try await membership()
-        if let member = membership.members.first(where: { $0.idText == action.memberID }) {
-            if !member.isLearner { try QuorumGuard.checkRemoval(of: member.id, among: membership.voters) }
-            try await membership.client.memberRemove(member.id)
-        }
-        return ChangeResult(message: "removed \(action.member) from the member list")
-    }
-
-    private func moveLeader() async throws -> ChangeResult {
-        if action.cause == .operation { return try await moveLeaderOnRequest() }
-        let membership = try await membership()
-        guard let target = try await handOver(from: UInt64(action.memberID, radix: 16), in: membership) else {
-            return ChangeResult(message: "\(action.member) is not the leader")
-        }
-        return ChangeResult(message: "\(target) leads instead of \(action.member)")
-    }
-
-    // MARK: Processes
-
-    private func retire() async throws -> ChangeResult {
-        let member = try planned(action.member)
-        let membership = try await membership()
-        if member.id.isEmpty {
-            // An interrupted attempt may have added it as a learner.
-            if let added = membership.members.first(where: { $0.peerURLs.contains(member.peerURL) }) {
-                try await membership.client.memberRemove(added.id)
-            }
-        } else if membership.members.contains(where: { $0.idText == member.id }) {
-            // A member that loses its data must not return under its ID: it would have forgotten its votes.
-            throw ChangeRefusal(
-                reason: "StillMember", description: "\(member.name) is still in the member list, so its data stays")
-        }
-        return ChangeResult(
-            message: try await executor.outcome(
-                of: .retire(member, for: action.cause, reason: action.reason), for: cluster))
-    }
-
-    private func restart() async throws -> ChangeResult {
-        if isRestartRepeated() { return ChangeResult(message: "restarted \(action.member)") }
-        // The only member has no others to ask, and may not serve because of the settings that it loses now.
-        if cluster.status.members.count > 1 {
-            let membership = try await membership()
-            if let id = UInt64(action.memberID, radix: 16) {
-                try QuorumGuard.checkStop(of: id, among: membership.voters)
-                _ = try await handOver(from: id, in: membership)
+    private func changeMembers() async throws -> ChangeResult {
+        let membership = ChangeCalls.needsList(for: action, in: cluster) ? try await membership() : nil
+        let culprits = action.type == .join ? try await culprits().map(\.id) : []
+        let change = try ChangeCalls(for: action, in: cluster, among: membership?.list, culprits: culprits)
+        var result = change.result
+        for call in change.calls {
+            // Without a list, a change has no calls to etcd.
+            if case .member(let effect) = call {
+                let outcome = try await executor.outcome(of: effect, for: cluster)
+                if case .retire = effect { result.message = outcome }
+                if case .restart(let member, _) = effect { try await confirmBothWays(member) }
+            } else if let membership, let added = try await send(call, to: membership) {
+                result.memberID = added
             }
         }
-        let member = try planned(action.member)
-        let isHanging = action.cause == .repair
-        try await executor.perform(.restart(member, capturingStack: isHanging), for: cluster)
-        try await confirmBothWays(member)
-        return ChangeResult(message: "restarted \(action.member): \(action.reason)")
+        return result
     }
+
+    /// Sends a call to etcd, and returns the ID of a member that it has added.
+    private func send(_ call: ChangeCalls.Call, to membership: Membership) async throws -> String? {
+        switch call {
+        case .add(let url): return try await membership.client.memberAdd(peerURLs: [url], isLearner: true).member.idText
+        case .promote(let id): try await membership.leader.memberPromote(id)
+        case .remove(let id): try await membership.client.memberRemove(id)
+        case .update(let id, let url): try await membership.client.memberUpdate(id, peerURLs: [url])
+        case .moveLeader(let id, let next):
+            try await withMember(id, at: membership.leader) { try await $0.moveLeader(to: next) }
+        case .member: break
+        }
+        return nil
+    }
+
+    // MARK: Databases
 
     private func disarm() async throws -> ChangeResult {
         guard let id = UInt64(action.memberID, radix: 16) else { return ChangeResult() }
@@ -143,21 +89,12 @@ package struct ClusterActuator: Job {
             message: "\(isFreeze ? "ended the freeze" : "disarmed the alarm NOSPACE"): \(action.reason)")
     }
 
-    private func planned(_ name: String) throws(ChangeRefusal) -> MemberStatus {
-        guard let member = cluster.plannedMembers.first(where: { $0.name == name }) else {
-            throw ChangeRefusal(reason: "MemberMissing", description: "the record has no member \(name)")
-        }
-        return member
-    }
-
-    // MARK: Databases
-
     /// Rewrites a member's database without its free pages, and proves that the member serves again.
     private func defragment() async throws -> ChangeResult {
         let (membership, client) = try await connect()
         guard let id = UInt64(action.memberID, radix: 16) else { return ChangeResult() }
         // A member answers nothing while it is defragmented.
-        try QuorumGuard.checkDefragmentation(of: id, among: membership.voters, isFull: membership.isFull)
+        try QuorumGuard.checkDefragmentation(of: id, among: membership.list.voters, isFull: membership.list.isFull)
         let before = try await withMember(id, at: client) { try await $0.status() }
         // The disk of a member that others run is unknown.
         if let member = cluster.plannedMembers.first(where: { $0.name == action.member }) {
@@ -201,7 +138,7 @@ package struct ClusterActuator: Job {
             message = "the revisions before \(revision) were removed earlier"
         }
         // A defragmentation may follow at once. Each member rejects the repeated request when it has done the first.
-        for voter in membership.voters where voter.isServing && action.cause == .operation {
+        for voter in membership.list.voters where voter.isServing && action.cause == .operation {
             _ = try? await membership.clients[voter.id]?.compact(at: revision, isPhysical: true, timeout: .seconds(600))
         }
         return ChangeResult(message: message)
@@ -215,7 +152,7 @@ package struct ClusterActuator: Job {
             return ChangeResult(
                 message: next.map { "\($0) leads instead of \(action.member)" } ?? "the leader changed already")
         }
-        guard let target = membership.voters.first(where: { $0.name == name }), target.isServing else {
+        guard let target = membership.list.voters.first(where: { $0.name == name }), target.isServing else {
             throw ChangeRefusal(reason: "MemberMissing", description: "\(name) does not serve, so it cannot lead")
         }
         try await withMember(UInt64(action.memberID, radix: 16) ?? 0, at: leader) {
@@ -224,19 +161,11 @@ package struct ClusterActuator: Job {
         return ChangeResult(message: "\(name) leads instead of \(action.member)")
     }
 
-    /// Whether the member was already restarted for this action, before the controller itself was restarted.
-    private func isRestartRepeated() -> Bool {
-        guard action.cause == .operation, let decided = action.startTime,
-            let member = cluster.plannedMembers.first(where: { $0.name == action.member }), let start = member.startTime
-        else { return false }
-        return start > decided
-    }
-
     /// The confirmed members, and a connection to the one that a change is about.
     private func connect() async throws -> (Membership, EtcdClient) {
         let membership = try await membership()
         guard let id = UInt64(action.memberID, radix: 16), let client = membership.clients[id],
-            membership.members.contains(where: { $0.id == id })
+            membership.list.members.contains(where: { $0.id == id })
         else {
             throw ChangeRefusal(
                 reason: "MemberMissing", description: "\(action.member) is not in the member list, or does not answer")
@@ -259,22 +188,6 @@ package struct ClusterActuator: Job {
 
     /// How often a member is restarted until it accepts both ways.
     private static let attempts: Int = 6
-
-    /// Makes the other members connect to the second URL of a member, at which it listens already.
-    private func changePeerURL() async throws -> ChangeResult {
-        let planned = try planned(action.member)
-        let membership = try await membership()
-        guard let member = membership.members.first(where: { $0.idText == action.memberID }) else {
-            throw ChangeRefusal(reason: "MemberMissing", description: "\(action.member) is not in the member list")
-        }
-        guard !member.isLearner, !planned.otherPeerURL.isEmpty else {
-            throw ChangeRefusal(reason: "NotReady", description: "\(action.member) cannot change its address yet")
-        }
-        if member.peerURLs != [planned.otherPeerURL] {
-            try await membership.client.memberUpdate(member.id, peerURLs: [planned.otherPeerURL])
-        }
-        return ChangeResult(message: "the members reach \(action.member) at \(planned.otherPeerURL)")
-    }
 
     /// Restarts a member again until it accepts connections with and without TLS.
     ///
@@ -303,7 +216,7 @@ package struct ClusterActuator: Job {
             // A member that does not serve at all has another problem, which the plan handles.
             guard answers.contains(true) else { return }
             if let id = UInt64(member.id, radix: 16) {
-                try QuorumGuard.checkStop(of: id, among: try await membership().voters)
+                try QuorumGuard.checkStop(of: id, among: try await membership().list.voters)
             }
             try await executor.perform(.restart(member), for: cluster)
         }
@@ -327,35 +240,12 @@ package struct ClusterActuator: Job {
 
     private func membership() async throws -> Membership { try await reader.membership(of: cluster) }
 
-    /// Makes sure that the leader has the right data, because a new member copies it.
-    ///
-    /// The plan replaces wrong members before, but not those that have started since the last comparison, nor those
-    /// that others run.
-    ///
-    /// - Throws: `ChangeRefusal` if no member with the right data can lead.
-    private func requireRightLeader(in membership: Membership) async throws {
-        guard membership.voters.count > 1, membership.leader != 0 else { return }
-        let culprits = try await culprits()
-        func isWrong(_ id: UInt64) -> Bool { culprits.contains { $0.id == String(id, radix: 16) } }
-        guard isWrong(membership.leader) else { return }
-        var right = membership
-        right.voters.removeAll { isWrong($0.id) }
-        guard try await handOver(from: membership.leader, in: right) == nil else { return }
-        throw ChangeRefusal(
-            reason: "MembersDiffer",
-            description: "no member is added, because the leader has wrong data and no other member can lead")
-    }
-
     /// Transfers the leadership from a member to the one with the newest data.
     ///
     /// - Returns: The name of the new leader; nil if the member does not lead or no other member can.
     private func handOver(from member: UInt64?, in membership: Membership) async throws -> String? {
-        guard let member, membership.leader == member, let leader = membership.clients[member] else { return nil }
-        let others = membership.voters.filter { $0.id != member && $0.isServing }
-        guard let next = others.max(by: { membership.applied[$0.id] ?? 0 < membership.applied[$1.id] ?? 0 }) else {
-            return nil
-        }
-        try await withMember(member, at: leader) { try await $0.moveLeader(to: next.id) }
+        guard let next = membership.list.successor(of: member) else { return nil }
+        _ = try await send(.moveLeader(from: membership.list.leader, to: next.id), to: membership)
         return next.name
     }
 

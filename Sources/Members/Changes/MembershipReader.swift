@@ -1,24 +1,24 @@
-package import Etcd
+import Etcd
 package import Model
 package import Observers
-import Plans
+package import Plans
 
-/// The member list of a cluster, which a quorum has just confirmed, and which members serve.
+/// The confirmed member list of a cluster, with connections to its members.
 package struct Membership: Sendable {
-    /// The list.
-    package var members: [EtcdMember]
-    /// The members with a vote.
-    var voters: [QuorumGuard.Voter]
-    /// The ID of the leader; 0 if it is unknown.
-    var leader: UInt64
-    /// The applied log index of each member.
-    var applied: [UInt64: UInt64]
-    /// Whether the cluster rejects all writes because a database is full.
-    var isFull: Bool
+    package let list: ConfirmedMembers
     /// A member that serves.
-    var client: EtcdClient
+    let client: EtcdClient
     /// The clients of all members that answer.
-    var clients: [UInt64: EtcdClient]
+    let clients: [UInt64: EtcdClient]
+
+    var leader: EtcdClient {
+        get throws(ChangeRefusal) {
+            guard let client = clients[list.leader] else {
+                throw ChangeRefusal(reason: "NoLeader", description: "the leader does not answer")
+            }
+            return client
+        }
+    }
 }
 
 /// Asks the members of a cluster who belongs to it, immediately before a change.
@@ -59,14 +59,16 @@ package struct MembershipReader: Sendable {
         let list = try await client.memberList(linearizable: true, timeout: Self.patience)
         let serving = Set(health.members.filter(\.isServing).compactMap(\.id))
         let samples = health.members.compactMap { $0.status.answer?.answer }
+        let members = list.members.map { member in
+            ConfirmedMembers.Entry(
+                id: member.id, name: member.name, peerURLs: member.peerURLs, isLearner: member.isLearner,
+                answers: clients[member.id] != nil, isServing: serving.contains(member.id),
+                applied: samples.first { $0.memberID == member.id }?.raftAppliedIndex ?? 0)
+        }
         return Membership(
-            members: list.members,
-            voters: list.members.filter { !$0.isLearner }.map {
-                QuorumGuard.Voter(id: $0.id, name: $0.name, isServing: serving.contains($0.id))
-            },
-            leader: samples.first { $0.memberID == id }?.leader ?? 0,
-            applied: Dictionary(samples.map { ($0.memberID, $0.raftAppliedIndex) }) { first, _ in first },
-            isFull: samples.contains { sample in sample.alarms.contains { $0.kind == .noSpace } },
+            list: ConfirmedMembers(
+                members: members, leader: samples.first { $0.memberID == id }?.leader ?? 0,
+                isFull: samples.contains { sample in sample.alarms.contains { $0.kind == .noSpace } }),
             client: client, clients: clients)
     }
 

@@ -1,19 +1,16 @@
 import Etcd
-import Nodes
-import Plans
+package import Nodes
+package import Plans
 
 extension FoundMember {
     /// What decisions need of it.
-    var facts: FoundHome {
+    package func facts(on host: String) -> FoundHome {
         var found = FoundHome(
-            host: machine, path: home.path, incarnation: home.place.dropFirst(2).first ?? "",
+            host: host, path: home.path, incarnation: home.place.dropFirst(2).first ?? "",
             name: home.place.last ?? "")
         (found.isRunning, found.holdsData, found.lastWrite) = (home.pid != nil, home.holdsData, home.lastWrite)
         (found.clientURL, found.peerURL) = (addresses?.client, addresses?.peer)
-        found.owner = home.owner.map {
-            FoundHome.Owner(
-                cluster: $0.cluster, clusterUID: $0.clusterUID, incarnation: $0.incarnation, member: $0.member)
-        }
+        found.owner = home.owner?.facts
         found.identity = identity.map { FoundHome.Identity(member: $0.member, cluster: $0.cluster) }
         found.stored = stored.map { stored in
             let entries = stored.members.map {
@@ -24,5 +21,12 @@ extension FoundMember {
             return FoundHome.MemberList(members: entries, index: stored.index)
         }
         return found
+    }
+}
+
+extension MemberIdentity {
+    /// The same for decisions.
+    package var facts: FoundHome.Owner {
+        FoundHome.Owner(cluster: cluster, clusterUID: clusterUID, incarnation: incarnation, member: member)
     }
 }

@@ -123,11 +123,7 @@ extension HostBoard {
         var found: [FoundHome] = []
         for host in all {
             let here = try await reach(host.name) { try await $0.examine(cluster.displayName) } ?? []
-            found += here.map { member in
-                var member = member
-                member.machine = host.name
-                return member.facts
-            }
+            found += here.map { $0.facts(on: host.name) }
         }
         return found
     }

@@ -10,8 +10,6 @@ public struct FoundMember: Sendable, Equatable {
     public var addresses: MemberAddresses?
     /// The members in the database; nil if it cannot be read.
     public var stored: StoredMembers?
-    /// The name of its machine in records, which the controller adds.
-    public var machine = ""
 
     /// Creates the description of a found member.
     public init(

@@ -85,8 +85,23 @@ package struct FormerMember: Equatable, Sendable {
     package var host: String
     package var ports: [Int]
 
-    package init(name: String, incarnation: String, host: String, ports: [Int]) {
-        (self.name, self.incarnation, self.host, self.ports) = (name, incarnation, host, ports)
+    /// Whether a home on a host is one of the cluster, whose record has no such member there.
+    package static func isUnrecorded(_ owner: FoundHome.Owner, in cluster: EtcdCluster, on host: String) -> Bool {
+        guard owner.clusterUID == cluster.metadata.uid else { return false }
+        return owner.incarnation != cluster.status.incarnation
+            || !cluster.plannedMembers.contains { $0.name == owner.member && $0.host == host }
+    }
+
+    /// The member of a home if it may be retired; everything else belongs to a person.
+    ///
+    /// Its ID must be missing in the list that a quorum has confirmed, or the cluster must have been created again since.
+    package init?(_ home: FoundHome, of cluster: EtcdCluster, among list: ConfirmedMembers, ports: [Int] = []) {
+        guard let owner = home.owner, Self.isUnrecorded(owner, in: cluster, on: home.host), let identity = home.identity
+        else { return nil }
+        let isOwn = String(identity.cluster, radix: 16) == cluster.status.clusterID
+        let isListed = list.members.contains { $0.id == identity.member }
+        guard isOwn ? !isListed : owner.incarnation != cluster.status.incarnation else { return nil }
+        (name, incarnation, host, self.ports) = (owner.member, owner.incarnation, home.host, ports)
     }
 
     /// Why it is retired.

@@ -7,57 +7,57 @@ import Store
 import Synchronization
 import Telemetry
 
-/// The members' homes and processes on all machines that belong to no record.
+/// The members' homes and processes on all hosts that belong to no record.
 ///
 /// They exist if records were lost or the store was replaced by an older copy. The controller reports them and leaves
 /// them unchanged, because only a person knows whether they are still needed.
 final class OrphanBoard: Sendable {
-    /// The homes on one machine; nil if it did not answer.
+    /// The homes on one host; nil if it did not answer.
     struct Search: Sendable {
-        var machine: String
+        var host: String
         var homes: [MemberHome]?
     }
 
-    /// The homes by machine; empty before the first search.
+    /// The homes by host; empty before the first search.
     private let homes = Mutex<[String: [MemberHome]]>([:])
 
-    /// Stores the result of a search on all machines; those that did not answer keep their last one.
+    /// Stores the result of a search on all hosts; those that did not answer keep their last one.
     ///
     /// - Returns: The homes that are new.
-    func put(_ searches: [Search]) -> [(machine: String, home: MemberHome)] {
+    func put(_ searches: [Search]) -> [(host: String, home: MemberHome)] {
         homes.withLock { known in
             let former = known
             known = [:]
-            var news: [(machine: String, home: MemberHome)] = []
+            var news: [(host: String, home: MemberHome)] = []
             for search in searches {
-                let old = former[search.machine]
-                known[search.machine] = search.homes ?? old
+                let old = former[search.host]
+                known[search.host] = search.homes ?? old
                 for home in search.homes ?? [] where !(old ?? []).contains(where: { $0.path == home.path }) {
-                    news.append((search.machine, home))
+                    news.append((search.host, home))
                 }
             }
             return news
         }
     }
 
-    /// A finding for each cluster that the homes on a machine seem to belong to, clusters with running processes first.
+    /// A finding for each cluster that the homes on a host seem to belong to, clusters with running processes first.
     var findings: [Finding] {
         var all: [Finding] = []
-        for (machine, homes) in homes.withLock(\.self).sorted(by: { $0.key < $1.key }) {
+        for (host, homes) in homes.withLock(\.self).sorted(by: { $0.key < $1.key }) {
             let clusters = Dictionary(grouping: homes) { $0.place.prefix(3).joined(separator: "/") }
-            all += clusters.sorted { $0.key < $1.key }.map { Self.finding($0.value, below: $0.key, on: machine) }
+            all += clusters.sorted { $0.key < $1.key }.map { Self.finding($0.value, below: $0.key, on: host) }
         }
         return all.filter { $0.severity == .critical } + all.filter { $0.severity != .critical }
     }
 
-    private static func finding(_ homes: [MemberHome], below place: String, on machine: String) -> Finding {
+    private static func finding(_ homes: [MemberHome], below place: String, on host: String) -> Finding {
         let parts = place.split(separator: "/").map(String.init)
         let name = parts.prefix(2).joined(separator: "/")
         let running = homes.filter { $0.pid != nil }
         let paths = homes.map(\.path).joined(separator: ", ")
         let what = homes.count == 1 ? "1 member" : "\(homes.count) members"
-        // The controller's own machine needs no name.
-        let there = HostName.isController(machine) ? "" : " on machine \"\(machine)\""
+        // The controller's own host needs no name.
+        let there = HostName.isController(host) ? "" : " on machine \"\(host)\""
         let metadata = ObjectMeta(name: parts.count > 1 ? parts[1] : "", namespace: parts.first ?? "")
         let adoption: Remedy =
             "Restore the controller's record store, or apply the manifest of the cluster again and run "
@@ -99,7 +99,9 @@ final class OrphanBoard: Sendable {
 /// Searches for members that belong to no record, at the start and every minute.
 struct OrphanWatch: Component {
     let name = "orphan watch"
-    let services: ControllerServices
+    let store: RecordStore
+    let hosts: HostBoard
+    let orphans: OrphanBoard
     let logger: Logger
 
     private static let interval = Duration.seconds(60)
@@ -107,11 +109,11 @@ struct OrphanWatch: Component {
     func run() async {
         while !Task.isCancelled {
             do {
-                for (machine, home) in services.orphans.put(try await find()) {
+                for (host, home) in orphans.put(try await find()) {
                     logger.warning(
                         "A member belongs to no record; it is left unchanged",
                         [
-                            "host": .text(machine),
+                            "host": .text(host),
                             "directory": .text(home.path),
                             "process": .text(home.pid.map { "\($0)" } ?? "none"),
                             "owner": .text(home.owner?.description ?? "unknown"),
@@ -125,49 +127,49 @@ struct OrphanWatch: Component {
         }
     }
 
-    /// The homes on all machines that belong to no record.
+    /// The homes on all hosts that belong to no record.
     ///
     /// A record is stored before its members' homes are created, so the homes are listed first. A home may be
     /// quarantined before its record is deleted, so the result is checked again.
     private func find() async throws -> [OrphanBoard.Search] {
         var searches: [OrphanBoard.Search] = []
-        for host in services.local.hosts.all {
-            searches.append(OrphanBoard.Search(machine: host.name, homes: await homes(on: host.name)))
+        for host in hosts.all {
+            searches.append(OrphanBoard.Search(host: host.name, homes: await homes(on: host.name)))
         }
         guard searches.contains(where: { !($0.homes ?? []).isEmpty }) else { return searches }
-        let records = Claims(of: try await services.store.list(EtcdCluster.self))
+        let records = Claims(of: try await store.list(EtcdCluster.self))
         for index in searches.indices {
-            let machine = searches[index].machine
-            let unclaimed = Self.unclaimed(searches[index].homes ?? [], on: machine, by: records)
+            let host = searches[index].host
+            let unclaimed = Self.unclaimed(searches[index].homes ?? [], on: host, by: records)
             guard !unclaimed.isEmpty else {
                 if searches[index].homes != nil { searches[index].homes = [] }
                 continue
             }
-            searches[index].homes = await homes(on: machine)?.filter { home in
+            searches[index].homes = await homes(on: host)?.filter { home in
                 unclaimed.contains { $0.path == home.path }
             }
         }
         return searches
     }
 
-    /// The homes on a machine; nil if it does not answer, or cannot read them.
-    private func homes(on machine: String) async -> [MemberHome]? {
+    /// The homes on a host; nil if it does not answer, or cannot read them.
+    private func homes(on host: String) async -> [MemberHome]? {
         do {
-            return try await services.local.hosts.homes(on: machine)
+            return try await hosts.homes(on: host)
         } catch {
             logger.warning(
                 "The search for members without a record failed",
-                ["host": .text(machine), "error": .text("\(error)")])
+                ["host": .text(host), "error": .text("\(error)")])
             return nil
         }
     }
 
-    /// The homes on a machine that belong to no record.
+    /// The homes on a host that belong to no record.
     ///
-    /// On another machine, a cluster can have members that were replaced while the machine was away. `FormerMembers`
+    /// On another host, a cluster can have members that were replaced while the host was away. `FormerMembers`
     /// retires them.
-    static func unclaimed(_ homes: [MemberHome], on machine: String, by claims: Claims) -> [MemberHome] {
-        let isOwn = HostName.isController(machine)
+    static func unclaimed(_ homes: [MemberHome], on host: String, by claims: Claims) -> [MemberHome] {
+        let isOwn = HostName.isController(host)
         return homes.filter { home in
             !claims.places.contains(home.place)
                 && (isOwn || !(home.owner.map { claims.owners.contains($0.clusterUID) } ?? false))

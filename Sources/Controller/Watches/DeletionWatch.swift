@@ -3,7 +3,6 @@ import Members
 import Model
 import Observers
 import Store
-import System
 import Telemetry
 
 /// Frees the memory of deleted clusters: observations, connections and unused ports.
@@ -12,13 +11,19 @@ import Telemetry
 /// deletion.
 struct DeletionWatch: Component {
     let name = "deletion watch"
-    let services: ControllerServices
+    let store: RecordStore
+    let planner: MemberPlanner
+    let observing: ClusterObserver
+    let secretUsers: SecretUsers
+    let finder: MemberFinder
+    /// Ends what runs or waits for the record with a uid.
+    let endWork: @Sendable (String) async -> Void
     let logger: Logger
 
     func run() async {
         while !Task.isCancelled {
             do throws(StoreError) {
-                for try await event in services.store.watch(RecordQuery(EtcdCluster.kind), from: .present) {
+                for try await event in store.watch(RecordQuery(EtcdCluster.kind), from: .present) {
                     if case .deleted(let record) = event { await forget(record) }
                 }
                 return  // Cancelled, or the store was closed.
@@ -34,15 +39,14 @@ struct DeletionWatch: Component {
     private func forget(_ record: Record) async {
         if let uid = record.document[path: "metadata", "uid"]?.string {
             // Ports that cannot be released now stay reserved until the next start.
-            try? await services.local.planner.forgetPlan(ofClusterWith: uid)
-            await services.logs.forget(recordWith: uid)
-            services.drillTurns.release(uid)
+            try? await planner.forgetPlan(ofClusterWith: uid)
+            await endWork(uid)
         }
         let key = "\(record.id.namespace)/\(record.id.name)"
-        services.observing.forget(key)
+        observing.forget(key)
         // A new record of the same name may already use the connections.
-        guard (try? await services.store.get(record.id)) == nil else { return }
-        services.secretUsers.forget(record.id)
-        for name in [key, MigrationEnds.listName(of: key)] { services.members.forget(name) }
+        guard (try? await store.get(record.id)) == nil else { return }
+        secretUsers.forget(record.id)
+        for name in [key, MigrationEnds.listName(of: key)] { finder.forget(name) }
     }
 }

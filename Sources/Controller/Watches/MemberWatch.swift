@@ -1,4 +1,4 @@
-public import ControllerRuntime
+import ControllerRuntime
 import Members
 import Model
 import Nodes
@@ -6,26 +6,25 @@ import Observers
 import Store
 
 /// Reports changes of members' processes: wakes the cluster and its health inspection, and records an event.
-public struct MemberWatch: Component {
-    /// The name in logs.
-    public let name = "member watch"
-    private let services: ControllerServices
+struct MemberWatch: Component {
+    let name: String = "member watch"
+    let store: RecordStore
+    let hosts: HostBoard
+    let processes: MemberProcesses
+    let observations: ObservationBoard
+    let finder: MemberFinder
+    let wakeups: Wakeups
+    let events: EventRecorder
 
-    /// Creates a watch.
-    public init(services: ControllerServices) {
-        self.services = services
-    }
-
-    /// Runs until the task is cancelled.
-    public func run() async {
+    func run() async {
         await withDiscardingTaskGroup { group in
-            for await arrival in services.local.hosts.arrivals {
+            for await arrival in hosts.arrivals {
                 group.addTask { await follow(arrival) }
             }
         }
     }
 
-    /// Watches the members on a machine until its record is deleted.
+    /// Watches the members on a host until its record is deleted.
     private func follow(_ arrival: HostBoard.Arrival) async {
         await withTaskGroup { group in
             group.addTask { await arrival.host.run() }
@@ -42,24 +41,24 @@ public struct MemberWatch: Component {
         guard parts.count == 2 else { return }
         let id = RecordID(EtcdCluster.kind, namespace: parts[0], name: parts[1])
         // A deleted record needs no event.
-        let cluster = try? await services.store.get(EtcdCluster.self, named: parts[1], in: parts[0])
+        let cluster = try? await store.get(EtcdCluster.self, named: parts[1], in: parts[0])
         // The end of a process that the controller removes or restarts is no failure.
         let isIntended = cluster?.status.action?.member == change.identity.member && !change.state.isRunning
-        if !(isIntended && change.state.hasLeftCluster) { services.local.processes.noteExit(change) }
-        services.observations.invalidate(change.identity.cluster)
+        if !(isIntended && change.state.hasLeftCluster) { processes.noteExit(change) }
+        observations.invalidate(change.identity.cluster)
         // A process also ends when its member is removed from the cluster; it must not count as down then.
-        services.members.refresh(change.identity.cluster)
+        finder.refresh(change.identity.cluster)
         if case .running = change.state {
-            services.observations.noteStart(of: change.identity.member, in: change.identity.cluster)
+            observations.noteStart(of: change.identity.member, in: change.identity.cluster)
         }
-        services.wakeups.wake(id)
+        wakeups.wake(id)
         guard let cluster, !isIntended else { return }
         let member = change.identity.member
         switch change.state {
-        case .running(let pid, _): services.events.normal(cluster, "MemberStarted", "\(member) runs as process \(pid)")
-        case .exited(let exit): services.events.warning(cluster, "MemberFailed", "\(member): \(exit)")
-        case .backingOff(_, _, let exit): services.events.warning(cluster, "MemberExited", "\(member): \(exit)")
-        case .blocked(let error): services.events.warning(cluster, "MemberBlocked", error.description)
+        case .running(let pid, _): events.normal(cluster, "MemberStarted", "\(member) runs as process \(pid)")
+        case .exited(let exit): events.warning(cluster, "MemberFailed", "\(member): \(exit)")
+        case .backingOff(_, _, let exit): events.warning(cluster, "MemberExited", "\(member): \(exit)")
+        case .blocked(let error): events.warning(cluster, "MemberBlocked", error.description)
         case .stopping, .stopped: break
         }
     }

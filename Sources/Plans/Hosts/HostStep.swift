@@ -1,0 +1,123 @@
+package import Model
+
+/// What a host has answered in one pass over its record.
+package struct HostFacts: Sendable {
+    /// The answer, or why there is none.
+    package enum Answer: Sendable {
+        /// What the host has, and how many milliseconds its clock is ahead of the controller's.
+        case status(EtcdHostStatus, clockOffset: Int64?)
+        case silence(String)
+    }
+
+    package var answer: Answer
+    /// Whether it is the controller's own host.
+    package var isOwn: Bool
+    /// Whether the controller has other hosts than its own.
+    package var hasChoice: Bool
+    /// All clusters; needed only if the host is drained or silent.
+    package var clusters: [EtcdCluster]
+
+    package init(answer: Answer, isOwn: Bool = false, hasChoice: Bool = true, clusters: [EtcdCluster] = []) {
+        (self.answer, self.isOwn, self.hasChoice, self.clusters) = (answer, isOwn, hasChoice, clusters)
+    }
+}
+
+/// What follows from the answer of a host.
+package enum HostEffect: Equatable, Sendable {
+    /// Shows the record to the passes over clusters; for a silent host, with the reason and its members.
+    case publish(silence: String? = nil, missing: [String] = [])
+    /// Wakes all Local clusters, because their members may belong elsewhere now.
+    case wakeClusters
+    /// Retires the members that were replaced while the host was away, if a search is due.
+    case retireFormerMembers
+}
+
+/// Writes the answer of a host into its record.
+package enum HostStep {
+    /// How often a host is asked.
+    private static let interval: Duration = .seconds(10)
+    /// A larger difference between two clocks is worth an event, in milliseconds.
+    ///
+    /// Leases and certificates depend on the time.
+    private static let clockLimit: Int64 = 5000
+
+    /// The step of one pass.
+    package static func step(_ record: EtcdHost, _ facts: HostFacts, now: Timestamp) -> Step<EtcdHost, HostEffect> {
+        var step = Step<EtcdHost, HostEffect>(record)
+        let (old, members) = (record.status, members(on: record.metadata.name, of: facts.clusters))
+        let ready: Condition
+        switch facts.answer {
+        case .status(var status, let offset):
+            status.observedTime = now.wholeSeconds
+            // The clock of the controller's own host is the same one.
+            status.clockOffset = facts.isOwn ? nil : offset
+            status.certificateExpires = status.certificateExpires ?? old.certificateExpires
+            status.conditions = old.conditions
+            step.record.status = status
+            ready = readiness(isDrained: record.spec.drained, members)
+            step.effects = [.publish()]
+        case .silence(let problem):
+            // The members on a silent host may still serve, so their state is unknown.
+            let count = members.count
+            let what = count == 0 ? "" : "; the state of its \(count == 1 ? "member" : "\(count) members") is unknown"
+            ready = Condition(.ready, .unknown, reason: "NoAnswer", message: problem + what)
+            step.effects = [.publish(silence: problem, missing: members)]
+        }
+        step.record.status.conditions.set(ready, at: now, generation: record.metadata.generation)
+        step.record.status.observedGeneration = record.metadata.generation
+        report(&step, since: old)
+        if facts.hasChoice, isNews(step.record.status, since: old) { step.effects.append(.wakeClusters) }
+        step.effects.append(.retireFormerMembers)
+        step.next = .again(
+            after: ready.reason == "Draining" ? .seconds(2) : interval, because: "the machine is asked again")
+        return step
+    }
+
+    private static func readiness(isDrained: Bool, _ members: [String]) -> Condition {
+        let (reason, message) =
+            if !isDrained {
+                ("Answers", "the machine answers")
+            } else if members.isEmpty {
+                ("Drained", "the machine has no members")
+            } else {
+                ("Draining", "members that still have to move: \(members.joined(separator: ", "))")
+            }
+        return Condition(.ready, .true, reason: reason, message: message)
+    }
+
+    /// The members that records place on a host, as `orders-1 of default/orders`.
+    private static func members(on name: String, of clusters: [EtcdCluster]) -> [String] {
+        clusters.flatMap { cluster in
+            let obstacle = cluster.status.conditions[.placed].flatMap {
+                $0.reason == "NoMachineFits" ? $0.message : nil
+            }
+            return cluster.plannedMembers.filter { $0.machine == name }.map { member in
+                "\(member.name) of \(cluster.displayName)" + (obstacle.map { " (\($0))" } ?? "")
+            }
+        }
+    }
+
+    private static func isNews(_ status: EtcdHostStatus, since old: EtcdHostStatus) -> Bool {
+        status.observedGeneration != old.observedGeneration
+            || status.conditions[.ready]?.status != old.conditions[.ready]?.status
+            || status.etcdVersions != old.etcdVersions
+    }
+
+    private static func report(_ step: inout Step<EtcdHost, HostEffect>, since before: EtcdHostStatus) {
+        let (old, new) = (before.conditions[.ready], step.record.status.conditions[.ready])
+        if let offset = step.record.status.clockOffset, abs(offset) > clockLimit,
+            abs(before.clockOffset ?? 0) <= clockLimit
+        {
+            step.warning(
+                "ClockDiffers",
+                "the clock is \(abs(offset) / 1000)s \(offset > 0 ? "ahead of" : "behind") the controller's; synchronize "
+                    + "both, for example with chrony")
+        }
+        guard old?.status != new?.status, let new else { return }
+        if new.status != .true {
+            step.warning("HostSilent", new.message)
+        } else if old != nil {
+            step.normal("HostAnswers", new.message)
+        }
+    }
+}

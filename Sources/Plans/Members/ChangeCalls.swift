@@ -1,0 +1,167 @@
+package import Model
+
+/// The calls that make a stored change of a cluster's members, decided with a member list that was just confirmed.
+///
+/// Each change can be repeated: what an interrupted attempt has done already is found by the member's ID or peer URL.
+package struct ChangeCalls: Equatable, Sendable {
+    /// One request to etcd, or an effect on a member's host.
+    package enum Call: Equatable, Sendable {
+        /// Adds a learner; its ID belongs into the result.
+        case add(peerURL: String)
+        /// Gives a learner a vote. A follower forwards the call without the token, so only the leader is asked.
+        case promote(UInt64)
+        case remove(UInt64)
+        case update(UInt64, peerURL: String)
+        case moveLeader(from: UInt64, to: UInt64)
+        /// The outcome of a retirement is the message of the result.
+        case member(MemberEffect)
+    }
+
+    /// What is done, in this order.
+    package private(set) var calls: [Call] = []
+    /// The result if all calls succeed.
+    package private(set) var result: ChangeResult = ChangeResult()
+
+    /// Whether the members must be asked for their list before a change.
+    ///
+    /// The only member has no others to ask, and may not serve because of the settings that it loses now.
+    package static func needsList(for action: ClusterAction, in cluster: EtcdCluster) -> Bool {
+        action.type != .restart || cluster.status.members.count > 1 && !isRestartRepeated(action, in: cluster)
+    }
+
+    /// Decides the calls.
+    ///
+    /// - Parameters:
+    ///   - action: A change of the member list, the leader or a process; work on databases is not decided here.
+    ///   - cluster: The record with the stored change.
+    ///   - confirmed: The members; nil if ``needsList(for:in:)`` is false.
+    ///   - culprits: For a member that joins, the IDs of those that are accused of wrong data, in hexadecimal.
+    /// - Throws: `ChangeRefusal` if the quorum or data would be at risk.
+    package init(
+        for action: ClusterAction, in cluster: EtcdCluster, among confirmed: ConfirmedMembers?, culprits: [String] = []
+    ) throws(ChangeRefusal) {
+        let id = UInt64(action.memberID, radix: 16)
+        if action.type == .restart, !Self.needsList(for: action, in: cluster) {
+            guard !Self.isRestartRepeated(action, in: cluster) else {
+                result.message = "restarted \(action.member)"
+                return
+            }
+            try restart(action, in: cluster)
+            return
+        }
+        guard let list = confirmed else {
+            throw ChangeRefusal(reason: "NoQuorum", description: "no member of \(cluster.displayName) serves")
+        }
+        switch action.type {
+        case .join: try join(try Self.planned(action, in: cluster), list, culprits: culprits)
+        case .promote:
+            let member = try Self.listed(action, in: list)
+            guard !member.isLearner || list.leaderAnswers else {
+                throw ChangeRefusal(reason: "NoLeader", description: "the leader does not answer")
+            }
+            if member.isLearner { calls = [.promote(member.id)] }
+            result.message = "\(action.member) has a vote"
+        case .moveLeader:
+            let next = handOver(to: list.successor(of: id), in: list)
+            result.message =
+                next.map { "\($0) leads instead of \(action.member)" } ?? "\(action.member) is not the leader"
+        case .remove:
+            if let member = list.members.first(where: { $0.idText == action.memberID }) {
+                if !member.isLearner { try QuorumGuard.checkRemoval(of: member.id, among: list.voters) }
+                calls = [.remove(member.id)]
+            }
+            result.message = "removed \(action.member) from the member list"
+        case .retire: try retire(try Self.planned(action, in: cluster), for: action, list)
+        case .restart:
+            if let id { try QuorumGuard.checkStop(of: id, among: list.voters) }
+            handOver(to: list.successor(of: id), in: list)
+            try restart(action, in: cluster)
+        case .changePeerURL:
+            // The member listens at its second URL already.
+            let (url, member) = (try Self.planned(action, in: cluster).otherPeerURL, try Self.listed(action, in: list))
+            guard !member.isLearner, !url.isEmpty else {
+                throw ChangeRefusal(reason: "NotReady", description: "\(action.member) cannot change its address yet")
+            }
+            if member.peerURLs != [url] { calls = [.update(member.id, peerURL: url)] }
+            result.message = "the members reach \(action.member) at \(url)"
+        case .stop, .disarm, .compact, .defragment:
+            throw ChangeRefusal(reason: "NotSupported", description: "\(action.type.rawValue) is not supported")
+        }
+    }
+
+    /// Adds a learner, after making sure that the leader has the right data, because the new member copies it.
+    ///
+    /// The plan replaces wrong members before, but not those that have started since the last comparison, nor those
+    /// that others run.
+    private mutating func join(
+        _ member: MemberStatus, _ list: ConfirmedMembers, culprits: [String]
+    ) throws(ChangeRefusal) {
+        if let known = list.members.first(where: { $0.peerURLs.contains(member.peerURL) }) {
+            result = ChangeResult(memberID: known.idText, message: "\(member.name) was added already")
+            return
+        }
+        if list.voters.count > 1, list.leader != 0, culprits.contains(String(list.leader, radix: 16)),
+            handOver(to: list.successor(of: list.leader, except: culprits), in: list) == nil
+        {
+            throw ChangeRefusal(
+                reason: "MembersDiffer",
+                description: "no member is added, because the leader has wrong data and no other member can lead")
+        }
+        calls.append(.add(peerURL: member.peerURL))
+        result.message = "added \(member.name) as a learner"
+    }
+
+    private mutating func retire(
+        _ member: MemberStatus, for action: ClusterAction, _ list: ConfirmedMembers
+    ) throws(ChangeRefusal) {
+        if member.id.isEmpty {
+            // An interrupted attempt may have added it as a learner.
+            if let added = list.members.first(where: { $0.peerURLs.contains(member.peerURL) }) {
+                calls = [.remove(added.id)]
+            }
+        } else if list.members.contains(where: { $0.idText == member.id }) {
+            // A member that loses its data must not return under its ID: it would have forgotten its votes.
+            throw ChangeRefusal(
+                reason: "StillMember", description: "\(member.name) is still in the member list, so its data stays")
+        }
+        calls.append(.member(.retire(member, for: action.cause, reason: action.reason)))
+    }
+
+    private mutating func restart(_ action: ClusterAction, in cluster: EtcdCluster) throws(ChangeRefusal) {
+        let isHanging = action.cause == .repair
+        calls.append(.member(.restart(try Self.planned(action, in: cluster), capturingStack: isHanging)))
+        result.message = "restarted \(action.member): \(action.reason)"
+    }
+
+    /// Transfers the leadership if there is a successor, and returns its name.
+    @discardableResult
+    private mutating func handOver(to next: ConfirmedMembers.Entry?, in list: ConfirmedMembers) -> String? {
+        if let next { calls.append(.moveLeader(from: list.leader, to: next.id)) }
+        return next?.name
+    }
+
+    /// Whether the member was already restarted for this action, before the controller itself was restarted.
+    private static func isRestartRepeated(_ action: ClusterAction, in cluster: EtcdCluster) -> Bool {
+        guard action.cause == .operation, let decided = action.startTime,
+            let start = cluster.plannedMembers.first(where: { $0.name == action.member })?.startTime
+        else { return false }
+        return start > decided
+    }
+
+    private static func planned(_ action: ClusterAction, in cluster: EtcdCluster) throws(ChangeRefusal) -> MemberStatus
+    {
+        guard let member = cluster.plannedMembers.first(where: { $0.name == action.member }) else {
+            throw ChangeRefusal(reason: "MemberMissing", description: "the record has no member \(action.member)")
+        }
+        return member
+    }
+
+    private static func listed(
+        _ action: ClusterAction, in list: ConfirmedMembers
+    ) throws(ChangeRefusal) -> ConfirmedMembers.Entry {
+        guard let member = list.members.first(where: { $0.idText == action.memberID }) else {
+            throw ChangeRefusal(reason: "MemberMissing", description: "\(action.member) is not in the member list")
+        }
+        return member
+    }
+}

@@ -1,0 +1,106 @@
+import Model
+import Plans
+import Testing
+
+/// What a stored change calls, for each member list that a quorum may have confirmed.
+struct ChangeCallsTests {
+    /// Members `m-1` to `m-4` with their number as ID.
+    private static var cluster: EtcdCluster {
+        var cluster = EtcdCluster()
+        (cluster.metadata.uid, cluster.status.incarnation, cluster.status.clusterID) = ("u", "one", "c")
+        cluster.status.members = (1...4).map { number in
+            var member = MemberStatus()
+            (member.name, member.id, member.host, member.peerURL) = ("m-\(number)", "\(number)", "a", "peer-\(number)")
+            return member
+        }
+        return cluster
+    }
+
+    /// One letter for each member: it serves, is down, or is a learner.
+    ///
+    /// The first one leads, and later ones have newer data.
+    private static func list(_ states: String) -> ConfirmedMembers {
+        let members = zip(UInt64(1)..., states).map { id, state in
+            ConfirmedMembers.Entry(
+                id: id, name: "m-\(id)", peerURLs: ["peer-\(id)"], isLearner: state == "l", answers: state != "d",
+                isServing: state != "d", applied: id)
+        }
+        return ConfirmedMembers(members: members, leader: 1)
+    }
+
+    private static func calls(
+        _ type: ClusterAction.Kind, _ number: Int, _ states: String, culprits: [String] = []
+    ) -> String {
+        let action = ClusterAction(type, "m-\(number)", id: "\(number)", for: .size, because: "test")
+        do throws(ChangeRefusal) {
+            let change = try ChangeCalls(for: action, in: cluster, among: list(states), culprits: culprits)
+            return change.calls.map { call in
+                switch call {
+                case .add(let url): "add \(url)"
+                case .promote(let id): "promote \(id)"
+                case .remove(let id): "remove \(id)"
+                case .update(let id, _): "update \(id)"
+                case .moveLeader(_, let id): "lead \(id)"
+                case .member(.restart(let member, _)): "restart \(member.name)"
+                case .member(.retire(let member, _, _)): "retire \(member.name)"
+                case .member(let effect): "\(effect)"
+                }
+            }.joined(separator: ", ")
+        } catch {
+            return error.reason
+        }
+    }
+
+    @Test(
+        "A change keeps the quorum, and repeats nothing that was done",
+        arguments: [
+            (.join, 4, "sss", "add peer-4"), (.join, 4, "sssl", ""), (.join, 5, "sss", "MemberMissing"),
+            (.promote, 4, "sssl", "promote 4"), (.promote, 4, "ssss", ""), (.promote, 4, "dssl", "NoLeader"),
+            (.promote, 4, "sss", "MemberMissing"),
+            (.moveLeader, 1, "sssl", "lead 3"), (.moveLeader, 1, "ssd", "lead 2"), (.moveLeader, 2, "sss", ""),
+            (.remove, 3, "sss", "remove 3"), (.remove, 3, "sds", "QuorumAtRisk"), (.remove, 4, "sdsl", "remove 4"),
+            (.remove, 4, "sss", ""),
+            (.retire, 4, "sss", "retire m-4"), (.retire, 3, "ssd", "StillMember"),
+            (.restart, 1, "sss", "lead 3, restart m-1"), (.restart, 3, "ssd", "restart m-3"),
+            (.restart, 2, "ssd", "QuorumAtRisk"), (.changePeerURL, 2, "sss", "NotReady"),
+        ] as [(ClusterAction.Kind, Int, String, String)])
+    func table(type: ClusterAction.Kind, member: Int, states: String, expected: String) {
+        #expect(Self.calls(type, member, states) == expected)
+    }
+
+    @Test("A new member never copies the data of an accused leader")
+    func wrongLeader() {
+        #expect(Self.calls(.join, 4, "sss", culprits: ["2"]) == "add peer-4")
+        #expect(Self.calls(.join, 4, "sss", culprits: ["1", "3"]) == "lead 2, add peer-4")
+        #expect(Self.calls(.join, 4, "sds", culprits: ["1", "3"]) == "MembersDiffer")
+    }
+
+    @Test("A requested restart is made once, and the only member is restarted without a list")
+    func restarts() throws {
+        var (cluster, action) = (Self.cluster, ClusterAction(.restart, "m-1", id: "1", for: .operation, because: "x"))
+        action.startTime = Timestamp(secondsSinceEpoch: 10)
+        #expect(throws: ChangeRefusal.self) { try ChangeCalls(for: action, in: cluster, among: nil) }
+        cluster.status.members.removeLast(3)
+        let restart = ChangeCalls.Call.member(.restart(cluster.status.members[0]))
+        #expect(try ChangeCalls(for: action, in: cluster, among: nil).calls == [restart])
+        cluster.status.members[0].startTime = Timestamp(secondsSinceEpoch: 11)
+        #expect(try ChangeCalls(for: action, in: cluster, among: nil).calls.isEmpty)
+    }
+
+    @Test("A home on a host that returns is retired only if its member has left this cluster")
+    func formerMembers() {
+        func isRetired(
+            on host: String = "b", uid: String = "u", in incarnation: String = "one", _ ids: (UInt64, UInt64)?
+        )
+            -> Bool
+        {
+            var home = FoundHome(host: host, path: "", incarnation: incarnation, name: "m-3")
+            home.owner = FoundHome.Owner(cluster: "m", clusterUID: uid, incarnation: incarnation, member: "m-3")
+            home.identity = ids.map { FoundHome.Identity(member: $0.0, cluster: $0.1) }
+            return FormerMember(home, of: Self.cluster, among: Self.list("sss")) != nil
+        }
+        #expect(isRetired((9, 0xc)) && isRetired(in: "zero", (3, 0xd)))
+        #expect(!isRetired((3, 0xc)) && !isRetired((9, 0xd)) && !isRetired(nil))
+        #expect(!isRetired(on: "a", (9, 0xc)) && !isRetired(uid: "other", (9, 0xc)))
+    }
+}
