@@ -3,6 +3,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Plans
 
 /// The certificates of a cluster over many years, without waiting for them.
 struct CertificateIssuerTests {
@@ -25,7 +26,7 @@ struct CertificateIssuerTests {
         mutating func advance(clientFollows: Bool = false) throws {
             for _ in 0..<20 {
                 let members = names.map {
-                    CertificateIssuer.Subject(name: $0, hosts: ["127.0.0.1"], trust: trusted[$0]?.fingerprint)
+                    CertificateSubject(name: $0, hosts: ["127.0.0.1"], trust: trusted[$0]?.fingerprint)
                 }
                 let issuer = CertificateIssuer(source: source, members: members, organization: "orders", now: now)
                 news += try issuer.update(&book)
@@ -120,7 +121,7 @@ struct CertificateIssuerTests {
     func address() throws {
         var book = CertificateBook()
         for host in ["10.0.0.1", "10.0.0.2"] {
-            let member = CertificateIssuer.Subject(name: "m-0", hosts: [host], trust: nil)
+            let member = CertificateSubject(name: "m-0", hosts: [host], trust: nil)
             _ = try CertificateIssuer(members: [member], organization: "orders", now: Self.start).update(&book)
             #expect(KnownCertificates.covers(book.members["m-0"] ?? "", [host]))
         }

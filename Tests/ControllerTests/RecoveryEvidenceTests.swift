@@ -77,7 +77,7 @@ struct RecoveryEvidenceTests {
         #expect(first { $0.voters = 5 } == unknown)
         #expect(first { $0.survivors[1].data.isLogDamaged = true } == unknown)
         #expect(first { $0.survivors[1].quarantineTime = Timestamp(secondsSinceEpoch: 1) } == unknown)
-        #expect(first { $0.silentMachines = ["h1"] } == unknown)
+        #expect(first { $0.silentHosts = ["h1"] } == unknown)
         #expect(first { $0.unrecorded = [.init(name: "h1/m-3", reason: "")] } == unknown)
         #expect(first { $0.seenRevision = 130 } == "m-0 >=30 ? +1000000000")
         #expect(complete.choices[1].revisionBump(wish: nil) == RevisionRaise.usual)
@@ -138,19 +138,18 @@ struct RecoveryEvidenceTests {
     }
 
     @Test("A request of a recovery with the ID of the last one is ignored")
-    func repeated() async throws {
-        try await ControllerParts.run { parts in
-            var cluster = EtcdCluster()
-            cluster.metadata = ObjectMeta(name: "orders", namespace: "default")
-            var operation = ClusterOperation()
-            (operation.id, operation.type, operation.members) = ("1", .recover, ["orders-1"])
-            cluster.metadata.annotations[EtcdCluster.operationKey] = operation.request
-            operation.state = .succeeded
-            cluster.status.operation = operation
-            let outcome = try await ClusterRecovery(services: parts.services).advance(&cluster, at: .now)
-            #expect(outcome == nil && cluster.status.operation == operation)
-            #expect(cluster.metadata.annotations[EtcdCluster.operationKey] == nil)
-        }
+    func repeated() {
+        var cluster = EtcdCluster()
+        cluster.metadata = ObjectMeta(name: "orders", namespace: "default")
+        var operation = ClusterOperation()
+        (operation.id, operation.type, operation.members) = ("1", .recover, ["orders-1"])
+        cluster.metadata.annotations[EtcdCluster.operationKey] = operation.request
+        operation.state = .succeeded
+        cluster.status.operation = operation
+        let step = RecoveryStep.takeRequest(cluster, now: .now)
+        cluster = step.record
+        #expect(!step.endsPass && cluster.status.operation == operation && cluster.status.recovery == nil)
+        #expect(cluster.metadata.annotations[EtcdCluster.operationKey] == nil)
     }
 
     @Test("A member on a silent machine may have its data; the refusal says how to give the machine up")

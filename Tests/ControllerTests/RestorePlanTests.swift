@@ -123,7 +123,9 @@ struct RestorePlanTests {
         var restore = ClusterRestoreStatus()
         (restore.phase, restore.authEnabled) = (phase, true)
         former.status.restore = restore
-        cluster.takeOver(former)
+        var facts = CreationFacts()
+        (facts.done, facts.former) = ([.requireReach], former)
+        cluster = CreationStep.takeOver(cluster, facts, now: .now).record
         #expect((cluster.status.restore?.authEnabled ?? false) == isKnown)
     }
 

@@ -24,7 +24,7 @@ struct UserKeeperTests {
     func condition() async throws {
         try await ControllerParts.run { parts in
             var cluster = try await Self.cluster(in: parts)
-            let keeper = UserKeeper(services: parts.services)
+            let keeper = parts.services.users
             _ = try await keeper.advance(&cluster, at: .now)
             #expect(cluster.status.conditions[.usersReady]?.status == .false)
             var book = try #require(try await UserBook.read(of: cluster, parts.store))
@@ -49,7 +49,7 @@ struct UserKeeperTests {
             migration = try await parts.store.create(migration)
             migration.noteFreeze(at: .now)
             migration = try await parts.store.updateStatus(migration)
-            let keeper = UserKeeper(services: parts.services)
+            let keeper = parts.services.users
             _ = try await keeper.advance(&cluster, at: .now)
             #expect(cluster.status.conditions[.usersReady]?.reason == "Frozen")
             #expect(try await UserBook.read(of: cluster, parts.store) == nil)
@@ -77,7 +77,7 @@ struct UserKeeperTests {
             }
             cluster.status.rollout = ClusterRolloutStatus()
             cluster.status.rollout?.stopReason = stopReason
-            _ = try await UserKeeper(services: parts.services).advance(&cluster, at: .now)
+            _ = try await parts.services.users.advance(&cluster, at: .now)
             #expect(cluster.status.conditions[.usersReady]?.reason == reason)
         }
     }

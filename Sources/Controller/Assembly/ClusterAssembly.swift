@@ -4,7 +4,9 @@ import Plans
 extension ControllerServices {
     var clusterReconciler: ClusterReconciler {
         ClusterReconciler(
-            reader: clusterReader, executor: clusterExecutor, succession: succession, restorer: restorer,
+            reader: clusterReader, executor: clusterExecutor, recovery: recovery, creation: creation,
+            certificates: certificates, search: memberSearch, oldClients: oldClientWatch, users: users,
+            succession: succession, restorer: restorer,
             drills: drills, events: events, services: self)
     }
 
@@ -12,8 +14,7 @@ extension ControllerServices {
         ClusterReader(
             store: store, access: access, finder: members, observer: observing, hosts: local.hosts,
             processes: local.processes, planner: local.planner, installed: InstalledEtcd(self), oldClients: oldClients,
-            restores: restores, changes: changes,
-            areUsersChanging: { await UserKeeper(services: self).isWorking(on: $0) })
+            restores: restores, changes: changes, users: users)
     }
 
     private var clusterExecutor: ClusterExecutor {

@@ -19,7 +19,7 @@ struct ClusterReader: Sendable {
     let oldClients: OldClientBoard
     let restores: JobBoard<RestoreProgress, RestoreResult>
     let changes: JobBoard<Never, ChangeResult>
-    let areUsersChanging: @Sendable (EtcdCluster) async -> Bool
+    let users: UserKeeper
 
     func facts(for stage: ClusterStage, of cluster: EtcdCluster, in pass: ClusterPass) async throws -> ClusterFacts {
         switch stage {
@@ -128,7 +128,7 @@ struct ClusterReader: Sendable {
         case .extend:
             facts.newMember = try await planner.planMember(
                 of: cluster, for: .size, among: try await store.readable(EtcdCluster.self).objects)
-        case .configure: facts.areUsersChanging = await areUsersChanging(cluster)
+        case .configure: facts.areUsersChanging = await users.isWorking(on: cluster)
         case .act(let action) where action.type == .defragment:
             facts.backups = try await backups(near: cluster)
             facts.migrations = try await store.list(EtcdMigration.self, in: cluster.metadata.namespace)

@@ -10,6 +10,12 @@ import Plans
 public struct ClusterReconciler: Reconciler {
     let reader: ClusterReader
     let executor: ClusterExecutor
+    let recovery: ClusterRecovery
+    let creation: ClusterCreator
+    let certificates: CertificateKeeper
+    let search: MemberSearcher
+    let oldClients: OldClientWatch
+    let users: UserKeeper
     let succession: SuccessionExecutor
     let restorer: RestoreExecutor
     let drills: DrillExecutor
@@ -38,20 +44,18 @@ public struct ClusterReconciler: Reconciler {
     {
         let now = pass.now
         switch stage {
-        case .recovery: return try await ClusterRecovery(services: services).advance(&cluster, at: now)
-        case .creation: return try await plan(&cluster, &pass.observed)
-        case .undeletion: try await finishUndeletion(&cluster)
+        case .recovery: return try await recovery.advance(&cluster, at: now)
+        case .creation: return try await creation.plan(&cluster, at: now)
+        case .undeletion: try await creation.finishUndeletion(&cluster)
         case .succession: return try await succession.follow(&cluster)
-        case .certificates: try await CertificateKeeper(services: services).advance(&cluster, at: now)
+        case .certificates: try await certificates.advance(&cluster, at: now)
         case .restore: return try await restorer.advance(&cluster, at: now)
-        case .adoption: try await finishAdoption(&cluster)
+        case .adoption: try await creation.finishAdoption(&cluster)
         case .drill: pass.nextDrill = try await drills.advance(&cluster, at: now)
         case .backups: pass.nextBackup = try await BackupScheduler(services: services).advance(&cluster, at: now)
-        case .search:
-            guard await MemberSearch(services: services).advance(&cluster, pass.observed) else { break }
-            return .again(after: .zero, because: "the members that were found are stored before they are observed")
-        case .oldClients: await OldClientWatch(services: services).advance(cluster, at: now)
-        case .users: pass.hasNextStep = try await UserKeeper(services: services).advance(&cluster, at: now)
+        case .search: return try await search.advance(&cluster, pass.observed)
+        case .oldClients: await oldClients.advance(cluster, at: now)
+        case .users: pass.hasNextStep = try await users.advance(&cluster, at: now)
         default: return try await step(reader.facts(for: stage, of: cluster, in: pass), &cluster, &pass)
         }
         return nil

@@ -2,6 +2,7 @@ public import ControllerRuntime
 import Crypto
 public import Model
 public import Nodes
+import Plans
 public import Store
 public import Telemetry
 
@@ -21,7 +22,7 @@ public actor HostAccess: Component {
     let now: @Sendable () -> Timestamp
     private let hosts: RemoteHosts
     private let logger: Logger
-    private let lifetimes = CertificateSchedule.lifetimes
+    private let lifetimes = CertificateIssuer.usualLifetimes
 
     /// Creates the authority without reading anything yet.
     ///

@@ -1,5 +1,7 @@
 import Crypto
+import Glibc
 import Model
+import Plans
 
 /// Brings the certificates of a cluster up to date, without access to records or members.
 struct CertificateIssuer {
@@ -13,22 +15,24 @@ struct CertificateIssuer {
         case unchanged
     }
 
-    /// A member that needs a certificate.
-    struct Subject {
-        var name: String
-        /// The hosts of its URLs, and the addresses from which it connects.
-        var hosts: [String]
-        /// The fingerprint of the authorities that it trusts; nil if it runs without TLS.
-        var trust: String?
-    }
-
     /// The common name of members' certificates.
     ///
     /// etcd accepts only this name from other members, so a client cannot pretend to be one.
     static let memberName = "lodestone member"
 
+    /// The lifetimes in use; tests shorten them with a number of seconds for certificates.
+    static let usualLifetimes: CertificateSchedule.Lifetimes = {
+        var lifetimes = CertificateSchedule.Lifetimes()
+        guard let text = getenv("LODESTONE_TEST_CERTIFICATE_SECONDS").map({ String(cString: $0) }),
+            let seconds = Int64(text), seconds > 0
+        else { return lifetimes }
+        (lifetimes.authority, lifetimes.certificate) = (.seconds(seconds * 4), .seconds(seconds))
+        lifetimes.overlap = .seconds(seconds / 2)
+        return lifetimes
+    }()
+
     var source = Source.own
-    var members: [Subject]
+    var members: [CertificateSubject]
     /// The common names of clients by user; that of the general certificate has an empty key and may be empty.
     var clients = ["": ""]
     /// The name of the cluster.
@@ -61,11 +65,12 @@ struct CertificateIssuer {
     // MARK: Authorities
 
     private func schedule(of book: CertificateBook) -> CertificateSchedule {
-        CertificateSchedule(
-            lifetimes: lifetimes, now: now, authority: book.authority?.expires, successor: book.successor?.expires,
-            former: book.former.map { Timestamp(endOf: $0) ?? now }.min(),
-            isSuccessorTrusted: isTrusted(book)
-                && (book.successor.map { book.trusted.contains($0.certificatePEM) } ?? false))
+        var schedule = CertificateSchedule(lifetimes: lifetimes, now: now)
+        (schedule.authority, schedule.successor) = (book.authority?.expires, book.successor?.expires)
+        schedule.former = book.former.map { Timestamp(endOf: $0) ?? now }.min()
+        schedule.isSuccessorTrusted =
+            isTrusted(book) && (book.successor.map { book.trusted.contains($0.certificatePEM) } ?? false)
+        return schedule
     }
 
     private func take(_ step: CertificateSchedule.Step, _ book: inout CertificateBook) throws(CryptoError) -> String {

@@ -35,7 +35,7 @@ struct OwnedSecrets {
         guard let existing else {
             secret.metadata = ObjectMeta(name: name, namespace: cluster.metadata.namespace)
             secret.metadata.ownerReferences = [OwnerReference(to: cluster)]
-            secret.metadata.labels[ControllerServices.clusterLabel] = cluster.metadata.name
+            secret.metadata.labels[EtcdCluster.label] = cluster.metadata.name
             try await store.create(secret)
             return
         }

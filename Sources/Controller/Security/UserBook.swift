@@ -18,9 +18,6 @@ struct UserBook: Equatable, Sendable {
     /// The roles.
     var roles: Set<String> = []
 
-    /// The user of the controller and of clients.
-    var login: EtcdCredentials { EtcdCredentials(user: "root", password: rootPassword) }
-
     /// Reads the book of a cluster; nil if its users are not managed.
     static func read(of cluster: EtcdCluster, _ store: RecordStore) async throws -> UserBook? {
         guard cluster.spec.auth?.enabled ?? false || cluster.status.tls != nil else { return nil }
@@ -105,5 +102,27 @@ struct WantedUsers: Equatable, Sendable {
         }
         let all = [rootPassword] + users + ["\u{1}"] + roles
         return Hex.encode(SHA256.hash(all.joined(separator: "\u{2}")))
+    }
+}
+
+extension WantedUsers {
+    /// What a record asks for.
+    init(_ auth: ClusterAuth, _ secrets: UserPasswords) {
+        self.init(rootPassword: secrets.root)
+        for user in auth.users {
+            users[user.name] = Set(user.roles)
+            passwords.updateValue(secrets.users[user.name], forKey: user.name)
+        }
+        for role in auth.roles { roles[role.name] = Set(role.permissions.map(Self.permission)) }
+    }
+
+    private static func permission(_ permission: ClusterPermission) -> EtcdPermission {
+        let access: EtcdPermission.Access =
+            switch permission.access {
+            case .read: .read
+            case .write: .write
+            case .readWrite: .readWrite
+            }
+        return EtcdPermission(access, on: permission.key.map { KeyRange.key($0) } ?? .prefix(permission.prefix ?? ""))
     }
 }

@@ -1,22 +1,43 @@
+import ControllerRuntime
 import Crypto
 import Etcd
 import Model
 import Observers
 import Plans
+import Store
 import Transport
 
 /// Changes the users and roles in etcd, and enables or disables its authentication.
-struct UserWork: Sendable {
+struct UserWork: Job {
+    static let name: String = "users"
     private static let patience = Duration.seconds(5)
 
-    let services: ControllerServices
+    let store: RecordStore
+    let access: ClusterAccess
+    let finder: MemberFinder
     let cluster: EtcdCluster
     let book: UserBook
+    /// Nil disables authentication.
+    let wanted: WantedUsers?
+
+    var name: String { Self.name }
+
+    @concurrent func run(_ handle: JobHandle<Never>) async throws -> ChangeResult {
+        guard let wanted else {
+            let client = try await login([book.rootPassword])
+            if try await client.hasAuthentication() { try await client.authDisable() }
+            try await OwnedSecrets(store: store, cluster: cluster).remove(cluster.usersSecret)
+            return ChangeResult(message: "authentication is disabled; users and roles stay in etcd and have no effect")
+        }
+        let (new, message) = try await apply(wanted)
+        try await new.write(for: cluster, store)
+        return ChangeResult(message: message)
+    }
 
     /// Applies users and roles, and enables authentication.
     ///
     /// - Returns: The book afterwards, and what was done.
-    func apply(_ wanted: WantedUsers) async throws -> (UserBook, String) {
+    private func apply(_ wanted: WantedUsers) async throws -> (UserBook, String) {
         let client = try await login([book.rootPassword, wanted.rootPassword])
         var (present, granted): ([String: Set<String>], [String: Set<EtcdPermission>]) = ([:], [:])
         for user in try await client.users() { present[user] = Set(try await client.userRoles(user)) }
@@ -33,7 +54,7 @@ struct UserWork: Sendable {
         let plan = UserPlan(wanted: wanted, book: book, users: present, roles: granted)
         let steps = plan.steps
         let expected = book.expecting(steps, wanted)
-        if expected != book { try await expected.write(for: cluster, services.store) }
+        if expected != book { try await expected.write(for: cluster, store) }
         // The own password comes last, because it ends the session.
         for step in steps where step != .setPassword("root") { try await take(step, wanted, client) }
         if steps.contains(.setPassword("root")) { try await take(.setPassword("root"), wanted, client) }
@@ -55,18 +76,12 @@ struct UserWork: Sendable {
         return (new, "\(enabled)\(wanted.summary) match the record\(left)")
     }
 
-    /// Disables authentication; users and roles stay in etcd.
-    func disable() async throws {
-        let client = try await login([book.rootPassword])
-        if try await client.hasAuthentication() { try await client.authDisable() }
-    }
-
     /// A client that may change users.
     ///
     /// After an interrupted change, the old or the new password may be valid. If a person changed it in etcd, a certificate
     /// of root still opens a cluster with TLS.
     private func login(_ passwords: [String]) async throws -> EtcdClient {
-        var target = try await services.access.target(for: cluster)
+        var target = try await access.target(for: cluster)
         var failure: any Error = AccessProblem(reason: "NoMember", description: "the cluster has no member")
         var ways: [EtcdCredentials?] = []
         for password in passwords where !ways.contains(where: { $0?.password == password }) {
@@ -81,7 +96,7 @@ struct UserWork: Sendable {
                 target.tls?.clientKey = certificate.privateKeyPEM
             }
             for member in cluster.plannedMembers where !member.isJoining {
-                let client = try services.members.client(for: member.endpoint, of: target)
+                let client = try finder.client(for: member.endpoint, of: target)
                 do throws(EtcdError) {
                     _ = try await client.users(timeout: Self.patience)
                     return client
@@ -103,7 +118,7 @@ struct UserWork: Sendable {
 
     private func rootCertificate() async throws -> IssuedCertificate? {
         guard cluster.plannedMembers.allSatisfy({ $0.endpoint.hasPrefix("https://") }) else { return nil }
-        let secret = try await OwnedSecrets(store: services.store, cluster: cluster).find(cluster.authoritySecret)
+        let secret = try await OwnedSecrets(store: store, cluster: cluster).find(cluster.authoritySecret)
         guard let own = secret.flatMap({ CertificateBook($0).authority }) else { return nil }
         return try CertificateAuthority(certificatePEM: own.certificatePEM, privateKeyPEM: own.privateKeyPEM)
             .issueClientCertificate(commonName: "root", lifetime: .seconds(600))

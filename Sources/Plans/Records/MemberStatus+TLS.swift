@@ -5,6 +5,13 @@ extension EtcdCluster {
     ///
     /// The controller removes it when the change has ended.
     package static let dropOldClients: String = "lodestone.dev/drop-old-clients"
+
+    /// The members that still accept the old way of connecting, once all members have moved to the new one.
+    package var membersWithOldClients: [MemberStatus] {
+        let members = plannedMembers
+        guard members.allSatisfy({ $0.isMoved(toTLS: spec.tls != nil) }) else { return [] }
+        return members.filter { $0.settings?.tls == .optional }
+    }
 }
 
 extension MemberStatus {

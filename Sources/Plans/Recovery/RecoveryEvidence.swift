@@ -1,81 +1,81 @@
 package import Model
 
 /// What is left of a cluster without quorum.
+///
+/// The loss of a choice is exact only if the logs that are left overlap every majority.
 package struct RecoveryEvidence: Equatable, Sendable {
     /// A member whose data can be used.
     package struct Survivor: Equatable, Sendable {
         package var name: String
         package var data: SurvivingData
         /// When its database was last written.
-        package var time: Timestamp?
+        var time: Timestamp?
         /// When the data was moved to quarantine; nil if it is in the member's home.
-        package var quarantineTime: Timestamp?
-
-        package init(name: String, data: SurvivingData, time: Timestamp? = nil, quarantineTime: Timestamp? = nil) {
-            (self.name, self.data, self.time, self.quarantineTime) = (name, data, time, quarantineTime)
-        }
+        var quarantineTime: Timestamp?
     }
 
     /// A member without usable data.
     package struct Loss: Equatable, Sendable {
-        package var name: String
-        package var reason: String
+        var name: String
+        var reason: String
+    }
 
-        package init(name: String, reason: String) { (self.name, self.reason) = (name, reason) }
+    /// What the examination of a member's data has shown.
+    package enum Finding: Sendable {
+        case survivor(Survivor)
+        case loss(Loss)
+
+        /// The data of a member could be read.
+        package static func data(_ data: SurvivingData, of remains: MemberRemains) -> Finding {
+            .survivor(
+                Survivor(
+                    name: remains.name, data: data, time: remains.lastWrite, quarantineTime: remains.quarantineTime))
+        }
+
+        /// A member has no data that can be used; without a reason, none was found.
+        package static func loss(of remains: MemberRemains, _ reason: String? = nil) -> Finding {
+            let silence = remains.silentMachine.map { "its machine \($0) does not answer" }
+            return .loss(Loss(name: remains.name, reason: reason ?? silence ?? "its data is missing"))
+        }
     }
 
     /// The newest good backup, with the change log after it.
-    package struct StoredBackup: Equatable, Sendable {
-        package var name: String
-        package var revision: Int64
-        package var keys: Int64?
-        package var hashKV: Int64?
+    struct StoredBackup: Equatable, Sendable {
+        var name: String
+        var revision: Int64
+        var keys: Int64?
+        var hashKV: Int64?
         /// The last revision in the change log; nil if none continues the backup.
-        package var logged: Int64?
-        package var time: Timestamp?
+        var logged: Int64?
+        var time: Timestamp?
         /// When the change log was last known to be complete.
-        package var loggedTime: Timestamp?
+        var loggedTime: Timestamp?
         /// Whether it is from before the last recovery, so that its revisions cannot be compared.
-        package var isFormer: Bool = false
-
-        package init(name: String, revision: Int64, keys: Int64?, hashKV: Int64?, logged: Int64?) {
-            (self.name, self.revision, self.keys, self.hashKV, self.logged) = (name, revision, keys, hashKV, logged)
-        }
+        var isFormer: Bool = false
 
         /// The newest revision that can be restored.
         var reach: Int64 { max(revision, logged ?? revision) }
     }
 
-    package var survivors: [Survivor] = []
-    package var losses: [Loss] = []
-    package var backup: StoredBackup?
-    /// The homes on the machines that the record does not know.
-    package var unrecorded: [Loss] = []
-    /// The machines that could not be asked.
-    package var silentMachines: [String] = []
+    var survivors: [Survivor] = []
+    var losses: [Loss] = []
+    var backup: StoredBackup?
+    /// The homes on the hosts that the record does not know.
+    var unrecorded: [Loss] = []
+    /// The hosts that could not be asked.
+    var silentHosts: [String] = []
     /// The number of voting members.
-    package var voters: Int = 3
+    var voters: Int = 3
     /// The newest revision that the controller has seen in the cluster.
-    package var seenRevision: Int64?
+    var seenRevision: Int64?
     /// When the cluster last had that revision.
-    package var seenTime: Timestamp?
+    var seenTime: Timestamp?
     /// How many keys of the best survivor were changed after a revision.
     package var changedKeys: [Int64: Int64] = [:]
 
-    package init() {}
-
     /// The survivors, the one with the newest log first: the order in which raft would elect them.
-    package var ranked: [Survivor] {
+    var ranked: [Survivor] {
         survivors.sorted { ($1.data.term, $1.data.index, $0.name) < ($0.data.term, $0.data.index, $1.name) }
-    }
-
-    /// Takes the newest revision from the record of the cluster.
-    package mutating func see(_ cluster: EtcdCluster) {
-        // A recovery that failed has given up the cluster ID, but its history is still the last one.
-        let history = cluster.status.clusterID.isEmpty ? cluster.status.history : cluster.history
-        (seenRevision, seenTime) = (history?.highestRevision, history?.seenTime)
-        guard let revision = cluster.status.revision, revision > seenRevision ?? 0 else { return }
-        (seenRevision, seenTime) = (revision, cluster.status.observedTime)
     }
 
     /// The survivor with the most changes: the one that raft would elect, or a database that is ahead of it.
@@ -85,7 +85,7 @@ package struct RecoveryEvidence: Equatable, Sendable {
     }
 
     /// The newest revision that is known to have existed.
-    package var newestRevision: Int64 { sightings.map(\.revision).max() ?? 0 }
+    var newestRevision: Int64 { sightings.map(\.revision).max() ?? 0 }
 
     /// The revisions that the cluster had, and when.
     private var sightings: [(revision: Int64, time: Timestamp?)] {
@@ -102,7 +102,7 @@ package struct RecoveryEvidence: Equatable, Sendable {
     private var isComplete: Bool {
         let logs = survivors.count { !$0.data.isLogDamaged && $0.quarantineTime == nil }
         return voters - logs <= voters / 2 && fullest?.data.revision == newestRevision && unrecorded.isEmpty
-            && silentMachines.isEmpty
+            && silentHosts.isEmpty
     }
 
     /// The revisions at which `changedKeys` is needed.
@@ -113,7 +113,7 @@ package struct RecoveryEvidence: Equatable, Sendable {
     }
 
     /// The choices, the one with the least loss first, and then the members whose data cannot be used.
-    package var choices: [RecoveryChoice] {
+    var choices: [RecoveryChoice] {
         let members = ranked.map(choice)
         let usable = members + (backup.map { [choice($0)] } ?? [])
         // The sort is stable, so equal choices stay in the order of raft, and members come before the backup.
@@ -182,5 +182,55 @@ package struct RecoveryEvidence: Equatable, Sendable {
         choice.loss = isComplete ? .exact : .atLeast
         choice.lostRevisions = newest - revision
         choice.lostKeys = fullest?.data.revision == newest ? changedKeys[revision] : nil
+    }
+}
+
+extension RecoveryEvidence {
+    /// Collects the findings about all voting members.
+    ///
+    /// `found` has the homes with the name of the cluster; it is not needed after its members were given up.
+    package init(of cluster: EtcdCluster, _ findings: [Finding], found: [FoundHome], silentHosts: [String]) {
+        for finding in findings {
+            switch finding {
+            case .survivor(let survivor): survivors.append(survivor)
+            case .loss(let loss): losses.append(loss)
+            }
+        }
+        (voters, self.silentHosts) = (findings.count, silentHosts)
+        unrecorded = UnrecordedMembers(of: cluster, among: cluster.isRecoveryBegun ? [] : found).all.map { member in
+            Loss(
+                name: "\(member.host)/\(member.name)",
+                reason: "the record does not know this member; its data was not compared: \(member.path)")
+        }
+        // A recovery that failed has given up the cluster ID, but its history is still the last one.
+        let history = cluster.status.clusterID.isEmpty ? cluster.status.history : cluster.history
+        (seenRevision, seenTime) = (history?.highestRevision, history?.seenTime)
+        guard let revision = cluster.status.revision, revision > seenRevision ?? 0 else { return }
+        (seenRevision, seenTime) = (revision, cluster.status.observedTime)
+    }
+
+    /// Adds the newest good backup of the cluster, of its current incarnation if there is one.
+    ///
+    /// `served` has the incarnations under which the cluster has served, the last one first. Backups of a deleted cluster
+    /// that had the same name are not considered.
+    package mutating func add(_ backups: [EtcdBackup], of cluster: EtcdCluster, served: [String], at now: Timestamp) {
+        // The history that was accepted last may have no backup yet.
+        let isCurrent = served.first == cluster.status.incarnation && cluster.history != nil
+        let incarnations =
+            (isCurrent ? [cluster.acceptedIncarnation] : [])
+            + served.flatMap { ClusterIdentity.histories(of: $0, among: backups) }
+        let good = incarnations.lazy.compactMap { incarnation in
+            BackupSchedulePlan(backups, incarnation: incarnation, at: now).good.first
+        }.first
+        guard let good, let revision = good.status.revision else { return }
+        backup = StoredBackup(
+            name: good.metadata.name, revision: revision, keys: good.status.keys, hashKV: good.status.hashKV,
+            logged: cluster.loggedRevision(behind: good), time: good.status.completionTime,
+            loggedTime: cluster.status.backup?.log?.time, isFormer: good.status.incarnation != incarnations.first)
+    }
+
+    /// The result of the survey of these members.
+    package func result(for remains: [MemberRemains]) -> RestoreResult {
+        RestoreResult(choices: choices, damagedMembers: remains.filter { $0.isInPlace && !$0.canReturn }.map(\.name))
     }
 }

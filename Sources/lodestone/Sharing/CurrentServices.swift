@@ -33,7 +33,7 @@ final class CurrentServices: Sendable {
     var logs: MemberLogReader { content.withLock { $0.logs } }
     var keys: KeyBrowser { content.withLock { $0.keys } }
     var uploads: SnapshotUploads { services.uploads }
-    var deleted: DeletedClusters { DeletedClusters(services, keptFor: quarantineAge) }
+    var deleted: DeletedClusters { services.deletedClusters(keptFor: quarantineAge) }
 
     func replace(by services: ControllerServices) {
         content.withLock { $0 = Content(services) }

@@ -17,4 +17,16 @@ enum UserTiming {
         let isUnderWay = status.rollout.map { $0.completionTime == nil && $0.stopReason.isEmpty } ?? false
         return isUnderWay || oldest.line != newest.line ? versions : []
     }
+
+    /// Whether a migration may have frozen the cluster.
+    ///
+    /// The freeze is an alarm, which weakens the permission checks of etcd 3.4 and 3.5. Authentication that is enabled
+    /// meanwhile would protect less than the condition says.
+    static func isFrozen(_ cluster: EtcdCluster, by migrations: [EtcdMigration]) -> Bool {
+        migrations.contains {
+            // A completed migration may have frozen an earlier cluster of the same name.
+            $0.spec.sourceRef.name == cluster.metadata.name && $0.isSourceFrozen
+                && ["", cluster.status.clusterID].contains($0.status.sourceClusterID)
+        }
+    }
 }

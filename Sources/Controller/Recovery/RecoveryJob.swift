@@ -1,0 +1,108 @@
+import Archive
+import ControllerRuntime
+import Members
+import Model
+import Nodes
+import Observers
+import Plans
+import Store
+
+/// Does the long work of a recovery: it gathers what `QuorumCheck` and `RecoveryEvidence` judge.
+struct RecoveryJob: Job {
+    let work: RecoveryWork
+    let cluster: EtcdCluster
+    let store: RecordStore
+    let local: LocalProvider
+    /// Asks the members for their health, with a new member list.
+    let observe: @Sendable (EtcdCluster) async throws -> HealthObservation
+
+    var name: String { work.rawValue }
+
+    @concurrent func run(_ handle: JobHandle<RestoreProgress>) async throws -> RestoreResult {
+        let remains = try await requireLostQuorum()
+        if work == .survey { return try await survey(remains) }
+        // The restore checks the size of a backup.
+        if let choice = cluster.recoveredChoice, !choice.isBackup {
+            let size = cluster.plannedMembers.first { $0.name == choice.name }?.dbSize
+            try await local.staging.requireRoom(for: cluster, backupSize: Int(size?.bytes ?? 0), isReplayed: true)
+        }
+        return RestoreResult()
+    }
+
+    /// Rejects a recovery while a quorum serves or can serve again; it stops no process.
+    ///
+    /// - Returns: What is left of the members.
+    /// - Throws: `ChangeRefusal`.
+    private func requireLostQuorum() async throws -> [MemberRemains] {
+        var check = QuorumCheck(of: cluster)
+        let start = ContinuousClock.now
+        while true {
+            let seen = try await observation()
+            switch try check.judge(seen, after: .now - start) {
+            case .lost(let remains): return remains
+            case .open(examining: let members):
+                for member in members {
+                    check.note(try? await examine(member), of: member.name)
+                    try await local.executor.perform(.removeStaging, for: cluster)
+                }
+                if members.isEmpty { try await Task.sleep(for: .milliseconds(300)) }
+            }
+        }
+    }
+
+    private func observation() async throws -> QuorumCheck.Observation {
+        var seen = QuorumCheck.Observation(try await observe(cluster))
+        guard seen.serving.isEmpty else { return seen }
+        seen.remains = try await local.remains.remains(of: cluster)
+        (seen.found, seen.silentHosts) = (try await foundHomes(), local.hosts.silentHosts)
+        return seen
+    }
+
+    private func foundHomes() async throws -> [FoundHome] {
+        cluster.isRecoveryBegun ? [] : try await local.hosts.foundMembers(of: cluster)
+    }
+
+    private func survey(_ remains: [MemberRemains]) async throws -> RestoreResult {
+        try await local.executor.perform(.stopReachable, for: cluster)
+        try await local.executor.perform(.removeStaging, for: cluster)
+        let findings = try await withThrowingTaskGroup(of: RecoveryEvidence.Finding.self) { group in
+            for member in remains { group.addTask { try await examine(member) } }
+            return try await group.reduce(into: []) { $0.append($1) }
+        }
+        let silent = local.hosts.silentHosts
+        let labels = [EtcdCluster.label: cluster.metadata.name]
+        let backups = try await store.list(EtcdBackup.self, in: cluster.metadata.namespace, labels: labels)
+        let served = try await local.remains.servedIncarnations(of: cluster)
+        var evidence = RecoveryEvidence(of: cluster, findings, found: try await foundHomes(), silentHosts: silent)
+        evidence.add(backups, of: cluster, served: served, at: .now)
+        if let best = evidence.fullest, let member = cluster.plannedMembers.first(where: { $0.name == best.name }) {
+            let revisions = evidence.comparedRevisions.sorted()
+            let counts = try await local.remains.changedKeys(
+                of: member, in: cluster, after: revisions, through: best.data.revision)
+            evidence.changedKeys = Dictionary(uniqueKeysWithValues: zip(revisions, counts))
+        }
+        try await local.executor.perform(.removeStaging, for: cluster)
+        return evidence.result(for: remains)
+    }
+
+    private func examine(_ remains: MemberRemains) async throws -> RecoveryEvidence.Finding {
+        guard remains.hasData, let member = cluster.plannedMembers.first(where: { $0.name == remains.name }) else {
+            return .loss(of: remains)
+        }
+        do {
+            return .data(try await local.remains.survey(member, of: cluster), of: remains)
+        } catch NodeError.dataLost {
+            return .loss(of: remains, "its data is missing")
+        } catch let error as NodeError {
+            guard case .replayFailed(_, let reason, _) = error else { throw error }
+            // Other reasons, such as a full disk, say nothing about the data.
+            let damages: [ExitReason] = [
+                .databaseCorrupt, .logCorrupt, .inconsistentData, .invalidDowngrade, .panicked, .unexplained,
+            ]
+            guard damages.contains(reason) else { throw error }
+            return .loss(of: remains, "its data cannot be used: \(reason.explanation)")
+        } catch let error as ArchiveError where error.code == .damaged {
+            return .loss(of: remains, "its data is damaged: \(error)")
+        }
+    }
+}

@@ -1,0 +1,304 @@
+package import Model
+
+/// The long work of a recovery; it can be repeated from the start at any time.
+package enum RecoveryWork: String, Sendable {
+    /// Compares the data that is left; the members are stopped meanwhile.
+    case survey
+    /// Checks that a recovery is necessary, and that the disks have enough space for it.
+    case check = "check of the quorum"
+}
+
+/// What a recovery needs done or read; the answers are in ``RecoveryFacts``.
+package enum RecoveryEffect: Equatable, Sendable {
+    /// Reads the state of a job (`job`); one that has ended is reported once.
+    case collect(RecoveryWork)
+    case start(RecoveryWork)
+    /// Asks all hosts for members that the record lacks (`search`).
+    case search
+    case found(MemberSearch.Effect)
+    case members(MemberEffect)
+    /// Chooses a new name for the data directories and backups (`incarnation`).
+    case planIncarnation
+    /// Plans other hosts for the members of this record whose own do not answer (`members`), and then perhaps private
+    /// client URLs (`fence`); `failure` says what has ended that.
+    case planPlaces(EtcdCluster, plansFence: Bool)
+}
+
+/// What a pass has learned for a recovery; a field has a meaning only after its effect.
+package struct RecoveryFacts: RoundFacts {
+    package var done: [RecoveryEffect] = []
+    package var job: JobState<RestoreProgress, RestoreResult> = .absent
+    package var search: MemberSearch.Facts?
+    package var incarnation: String = ""
+    package var members: [MemberStatus] = []
+    package var fence: [String: String] = [:]
+    package var failure: (any Error)?
+
+    package init() {}
+}
+
+/// Creates a cluster again whose majority lost its data.
+///
+/// The data that is left is compared first, and a user approves one choice. The cluster then gets a new incarnation:
+/// its members keep their names and addresses, and are created from a snapshot of the chosen data as in every restore,
+/// behind a fence and proven before clients reach them. The former data goes to quarantine and stays unchanged.
+///
+/// A pass takes ``takeRequest(_:now:)`` and ``step(_:_:now:)``. If it continues although the members were given up, it
+/// keeps the certificates, takes a step of the restore with ``restoringSpec(of:)``, and ends with `conclude`.
+package enum RecoveryStep {
+    package typealias Result = Step<EtcdCluster, RecoveryEffect>
+    private typealias Pause = Awaited<RecoveryEffect>
+
+    private static let pollInterval: Duration = .milliseconds(300)
+
+    /// The next round up to the restore; the pass continues if the members may run, or if the restore is next.
+    package static func step(_ cluster: EtcdCluster, _ facts: RecoveryFacts, now: Timestamp) -> Result {
+        var step = Result(cluster)
+        guard let recovery = cluster.status.recovery else { return step }
+        do {
+            switch recovery.phase {
+            case .surveying: try survey(recovery, &step, facts, now)
+            case .recovering where isRestoring(cluster):
+                if [.pending, .fetching].contains(cluster.status.restore?.phase) {
+                    try facts.after(.members(.quarantineFormerData))
+                }
+            case .recovering: try approve(recovery, &step, facts, now)
+            // The homes are empty after a failed attempt. Members started there would form an empty cluster.
+            case .waiting, .failed: step.next = recovery.isBegun ? .settled : nil
+            case .succeeded: break
+            }
+            return step
+        } catch {
+            return error.step(cluster)
+        }
+    }
+
+    /// Whether the restore that creates the cluster again is under way.
+    package static func isRestoring(_ cluster: EtcdCluster) -> Bool {
+        cluster.status.recovery?.phase == .recovering && cluster.isRecoveryBegun
+            && cluster.status.restore.map { ![.succeeded, .failed].contains($0.phase) } ?? false
+    }
+
+    // MARK: Requests
+
+    /// Begins the survey or the recovery that the annotation asks for.
+    package static func takeRequest(_ cluster: EtcdCluster, now: Timestamp) -> Result {
+        var step = Result(cluster)
+        // An invalid request is reported with the other operations.
+        guard let text = cluster.metadata.annotations[EtcdCluster.operationKey],
+            var request = try? ClusterOperation(request: text), [.survey, .recover].contains(request.type)
+        else { return step }
+        // A manifest with the annotation may be applied again.
+        let isRepeated = !request.id.isEmpty && request.id == cluster.status.operation?.id
+        // Without a quorum no other operation ends.
+        guard
+            isRepeated || cluster.status.operation?.state != .running
+                || [.quorumLost, .failed].contains(cluster.status.phase)
+        else { return step }
+        step.record.metadata.annotations[EtcdCluster.operationKey] = nil
+        guard !isRepeated else { return step }
+        request.startTime = now.wholeSeconds
+        step.record.status.operation = request
+        var recovery = cluster.status.recovery ?? ClusterRecoveryStatus()
+        if let problem = problem(of: cluster) {
+            end(.failed, problem, &step, now)
+            return step
+        }
+        if request.type == .survey {
+            let begun = recovery.isBegun ? recovery.startTime : nil
+            // A survey stops the members, after which their exits no longer show what is wrong with them.
+            let outage = cluster.status.conditions[.ready].flatMap { $0.status == .true ? nil : $0.lastTransitionTime }
+            let isSameOutage = recovery.surveyTime.map { $0 >= outage ?? now } ?? false
+            let damaged = recovery.phase == .waiting && isSameOutage ? recovery.damagedMembers : []
+            recovery = ClusterRecoveryStatus()
+            (recovery.startTime, recovery.damagedMembers) = (begun, damaged)
+            recovery.message = "comparing the data that is left"
+        } else {
+            let usable = recovery.choices.filter { $0.revision != nil }.map(\.name)
+            guard [.waiting, .failed].contains(recovery.phase), let name = request.members.first, usable.contains(name)
+            else {
+                let names = usable.joined(separator: ", ")
+                end(.failed, "\"\(request.members.first ?? "")\" is no choice; the choices are: \(names)", &step, now)
+                return step
+            }
+            (recovery.approved, recovery.revisionBump) = (name, request.revisionBump)
+            recovery.phase = .recovering
+            recovery.message = "creating the cluster again from \(name)"
+        }
+        step.record.status.recovery = recovery
+        step.normal(request.type == .survey ? "SurveyStarted" : "RecoveryStarted", recovery.message)
+        return step
+    }
+
+    /// Why the cluster cannot be recovered, whatever is left of it; nil if it can.
+    private static func problem(of cluster: EtcdCluster) -> String? {
+        if cluster.spec.provider == .imported { return "Lodestone does not run the members of an Imported cluster" }
+        if cluster.spec.paused { return "the controller makes no changes because spec.paused is true" }
+        if cluster.spec.hibernated { return "the members are stopped because spec.hibernated is true" }
+        if cluster.status.clusterID.isEmpty, !cluster.isRecoveryBegun { return "the cluster has not formed yet" }
+        return nil
+    }
+
+    /// Ends the operation that the user requested.
+    private static func end(_ state: ClusterOperation.State, _ message: String, _ step: inout Result, _ now: Timestamp)
+    {
+        guard let type = step.record.status.operation?.type, [.survey, .recover].contains(type) else { return }
+        step.record.status.operation?.state = state
+        step.record.status.operation?.message = message
+        step.record.status.operation?.completionTime = now.wholeSeconds
+        let name = type == .survey ? "Survey" : "Recovery"
+        guard state == .failed else { return step.normal("\(name)Succeeded", message) }
+        step.error("\(name)Failed", message, at: now)
+    }
+
+    // MARK: Survey
+
+    private static func survey(
+        _ recovery: ClusterRecoveryStatus, _ step: inout Result, _ facts: RecoveryFacts, _ now: Timestamp
+    ) throws(Pause) {
+        try facts.after(.collect(.survey))
+        if case .absent = facts.job, !recovery.isBegun {
+            try facts.after(.search)
+            var found = MemberSearch.step(step.record, facts.search)
+            if found.endsPass {
+                for effect in found.effects { try facts.after(.found(effect)) }
+                found.effects = []
+                step.include(found, as: RecoveryEffect.found)
+                step.next = .again(
+                    after: .zero, because: "the members that were found are stored before they are compared")
+                return
+            }
+        }
+        var recovery = recovery
+        switch facts.job {
+        case .absent, .cancelled, .waiting, .running:
+            if !facts.job.isUnderway { try facts.after(.start(.survey)) }
+            step.next = .again(after: pollInterval, because: "the data is being compared")
+            return
+        case .succeeded(let found):
+            recovery.phase = .waiting
+            (recovery.choices, recovery.damagedMembers) = (found.choices, found.damagedMembers)
+            recovery.surveyTime = now.wholeSeconds
+            recovery.message =
+                found.choices.first { $0.revision != nil }
+                .map { "\($0.name) has the newest data that is left, with revision \($0.revision ?? 0)" }
+                ?? "no usable data is left"
+            step.record.status.recovery = recovery
+            end(.succeeded, recovery.message, &step, now)
+        case .failed(let error):
+            (recovery.phase, recovery.message) = (.failed, "\(error)")
+            refuse(recovery, for: error, &step, now)
+        }
+        step.next = .again(after: .zero, because: "the result of the comparison is stored")
+    }
+
+    private static func refuse(
+        _ recovery: ClusterRecoveryStatus, for error: any Error, _ step: inout Result, _ now: Timestamp
+    ) {
+        // A cluster that needs no recovery has none.
+        step.record.status.recovery = error is ChangeRefusal && !recovery.isBegun ? nil : recovery
+        end(.failed, "\(error)", &step, now)
+    }
+
+    // MARK: Recovery
+
+    /// Gives up the former members, unless they can serve again.
+    private static func approve(
+        _ recovery: ClusterRecoveryStatus, _ step: inout Result, _ facts: RecoveryFacts, _ now: Timestamp
+    ) throws(Pause) {
+        try facts.after(.collect(.check))
+        switch facts.job {
+        case .absent, .cancelled, .waiting, .running:
+            if !facts.job.isUnderway { try facts.after(.start(.check)) }
+            step.next = .again(after: pollInterval, because: "the quorum is being checked")
+        case .failed(let error):
+            var recovery = recovery
+            recovery.phase = .waiting
+            refuse(recovery, for: error, &step, now)
+            step.next = .again(after: .zero, because: "the refusal is stored")
+        case .succeeded:
+            try facts.after(.members(.stopReachable), .planIncarnation)
+            // Data in quarantine is spared from the first attempt on.
+            step.record.status.recovery?.startTime = recovery.startTime ?? now.wholeSeconds
+            beginAgain(&step.record, as: facts.incarnation)
+            let survivor = step.record.recoveredChoice.flatMap { $0.isBackup ? nil : $0 }
+            try facts.after(.planPlaces(step.record, plansFence: survivor != nil))
+            (step.record.status.members, step.failure) = (facts.members, facts.failure)
+            guard step.failure == nil else { return }
+            if let survivor {
+                var restore = ClusterRestoreStatus()
+                (restore.phase, restore.startTime) = (.fetching, now.wholeSeconds)
+                (restore.backup, restore.fence) = (survivor.name, facts.fence)
+                step.record.status.restore = restore
+            }
+            step.next = .again(after: .zero, because: "the new incarnation is stored before the former data is moved")
+        }
+    }
+
+    /// Forgets the former members except for their names, addresses and settings.
+    private static func beginAgain(_ cluster: inout EtcdCluster, as incarnation: String) {
+        // All members start with the newest settings that one of them had: an older etcd cannot read data of a newer one.
+        let newest = cluster.plannedMembers.compactMap(\.settings).max {
+            EtcdVersion($0.version) ?? EtcdVersion(0, 0, 0) < EtcdVersion($1.version) ?? EtcdVersion(0, 0, 0)
+        }
+        var status = cluster.status
+        status.members = cluster.plannedMembers.map { member in
+            var fresh = member.joining(for: .repair)
+            fresh.joiningFor = nil
+            fresh.settings = newest ?? member.settings
+            return fresh
+        }
+        status.incarnation = incarnation
+        (status.clusterID, status.leader, status.readyMembers) = ("", "", 0)
+        (status.action, status.rollout, status.restore) = (nil, nil, ClusterRestoreStatus())
+        status.observedTime = nil
+        cluster.status = status
+        cluster.metadata.annotations[EtcdCluster.acceptedClusterID] = nil
+    }
+
+    /// The spec with which the members are created again: a restore, and the version and settings that they had.
+    ///
+    /// The addresses stay, so the revision is raised unless the chosen data is known to have every write.
+    package static func restoringSpec(of cluster: EtcdCluster) -> EtcdClusterSpec {
+        var (spec, restore) = (cluster.spec, ClusterRestore())
+        if let choice = cluster.recoveredChoice, choice.isBackup {
+            restore.backupRef = LocalReference(name: choice.name)
+            restore.latest = true
+        }
+        restore.revisionBump = cluster.recoveredChoice?.revisionBump(wish: cluster.status.recovery?.revisionBump)
+        spec.restore = restore
+        spec.version = cluster.plannedMembers.compactMap(\.settings?.version).first ?? spec.version
+        return spec
+    }
+
+    /// The next round after a step of the restore: shows its progress, and ends the recovery with it.
+    package static func conclude(_ cluster: EtcdCluster, _ facts: RecoveryFacts, now: Timestamp) -> Result {
+        var step = Result(cluster)
+        let message = cluster.status.restore?.message ?? ""
+        step.record.status.recovery?.message = message
+        switch cluster.status.restore?.phase {
+        case .succeeded:
+            step.record.status.recovery?.phase = .succeeded
+            step.record.status.recovery?.completionTime = now.wholeSeconds
+            end(.succeeded, message, &step, now)
+        case .failed:
+            do {
+                try facts.after(.members(.quarantineData(reason: "the recovery failed: \(message)", isComplete: false)))
+            } catch {
+                return error.step(cluster)
+            }
+            step.record.status.clusterID = ""
+            step.record.status.recovery?.phase = .failed
+            step.record.status.recovery?.completionTime = now.wholeSeconds
+            let text =
+                "\(message.hasSuffix(".") ? String(message.dropLast()) : message). The former data is unchanged in "
+                + "quarantine; choose again with \(cluster.metadata.command("recover \(cluster.metadata.name)"))"
+            step.record.status.conditions.set(
+                Condition(.ready, .false, reason: "RecoveryFailed", message: text), at: now,
+                generation: cluster.metadata.generation)
+            end(.failed, text, &step, now)
+        default: break
+        }
+        return step
+    }
+}

@@ -1,0 +1,204 @@
+package import Model
+
+/// The certificates of a cluster after they were brought up to date, as PEM texts; they may not be stored yet.
+package struct CertificateFacts: Sendable {
+    /// The values of the Secret with the authorities and all certificates.
+    package var book: [String: String] = [:]
+    /// The authorities that members and clients trust, and their fingerprint.
+    package var trusted: String = ""
+    package var trust: String = ""
+    /// The certificate of each member, followed by its key.
+    package var members: [String: String] = [:]
+    /// The certificate of each user without a password; that of all other clients has an empty name.
+    package var clients: [String: (certificate: String, key: String)] = [:]
+    /// The users that had a certificate, and no longer get one.
+    package var formerUsers: [String] = []
+    package var authorityExpires: Timestamp?
+    /// When the first certificate of a member or a client expires.
+    package var expires: Timestamp?
+    /// What is new, in words.
+    package var news: [String] = []
+    /// Why other members probably reject the certificate of a user's Secret; empty if nothing shows that.
+    package var objection: String = ""
+
+    package init() {}
+}
+
+package enum CertificateEffect: Equatable, Sendable {
+    /// Creates or replaces a Secret of the cluster.
+    case putSecret(String, [String: String])
+    case removeSecret(String)
+    /// Gives the members their certificates, by name; running ones get them with the next `run`.
+    case give([String: String], trusted: String)
+    /// Forgets the certificates of all members.
+    case forget
+    case members(MemberEffect)
+}
+
+/// Keeps the certificates of a Local cluster: in a Secret for the controller, in the members' homes, and in Secrets for
+/// clients.
+///
+/// The steps follow each other in one pass, before members are started: ``settle(_:)``, and then either `store`,
+/// `distribute` and `report`, or `clear` and `cleared`. The status thus names only what the step before has stored. After
+/// an error the last certificates stay in use, and the status shows the problem.
+package enum CertificateStep {
+    package typealias Result = Step<EtcdCluster, CertificateEffect>
+
+    /// Corrects what the end of a change leaves: second URLs, and the annotation that shortened the wait.
+    package static func settle(_ cluster: EtcdCluster) -> Result {
+        var step = Result(cluster)
+        for (index, member) in cluster.status.members.enumerated() {
+            if member.endpoint.hasPrefix("https://"), member.settings?.tls == .off, member.formerSettings == nil {
+                step.record.status.members[index].settings?.tls = .required  // An adopted member.
+            }
+            guard !member.otherPeerURL.isEmpty, member.formerSettings == nil,
+                member.isMoved(toTLS: cluster.spec.tls != nil), member.settings?.tls != .optional
+            else { continue }
+            step.effects.append(.members(.releaseOtherPeerURL(member)))
+            step.record.status.members[index].otherPeerURL = ""
+        }
+        let end: MemberTLS = cluster.spec.tls == nil ? .off : .required
+        if step.record.plannedMembers.allSatisfy({ $0.settings?.tls == end && $0.otherPeerURL.isEmpty }) {
+            step.record.metadata.annotations[EtcdCluster.dropOldClients] = nil
+        }
+        return step
+    }
+
+    /// Stores the certificates before anybody gets them.
+    package static func store(_ cluster: EtcdCluster, _ facts: CertificateFacts) -> Result {
+        var step = Result(cluster)
+        step.effects = facts.formerUsers.map { .removeSecret(cluster.clientSecret(of: $0)) }
+        step.effects.append(.putSecret(cluster.authoritySecret, facts.book))
+        return step
+    }
+
+    /// Gives members and clients what they need to connect.
+    ///
+    /// - Parameters:
+    ///   - cluster: The cluster.
+    ///   - facts: The stored certificates; nil if the cluster only has users.
+    ///   - rootPassword: The password of root; nil if users are not managed.
+    ///   - otherPeerURLs: New URLs for the members that lack a second one, by name, and the error that ended their search.
+    /// - Returns: The step.
+    package static func distribute(
+        _ cluster: EtcdCluster, _ facts: CertificateFacts?, rootPassword: String?,
+        otherPeerURLs: (found: [String: String], failure: (any Error)?)
+    ) -> Result {
+        var step = Result(cluster)
+        let endpoints = ["endpoints": cluster.plannedMembers.map(\.endpoint).joined(separator: ",")]
+        var general = endpoints
+        if let facts {
+            for (index, member) in cluster.status.members.enumerated() {
+                // A member that was never started trusts the present authorities.
+                if member.usesTLS, member.settings?.trust.isEmpty ?? false {
+                    step.record.status.members[index].settings?.trust = facts.trust
+                }
+                guard lacksOtherPeerURL(member, in: cluster), let url = otherPeerURLs.found[member.name] else {
+                    continue
+                }
+                step.record.status.members[index].otherPeerURL = url
+            }
+            step.failure = otherPeerURLs.failure
+            guard step.failure == nil else { return step }
+            step.effects = [.give(facts.members, trusted: facts.trusted)]
+            for (user, pair) in facts.clients.sorted(by: { $0.key < $1.key }) {
+                var own = endpoints
+                (own["ca.crt"], own["tls.crt"], own["tls.key"]) = (facts.trusted, pair.certificate, pair.key)
+                if user.isEmpty {
+                    general = own
+                } else {
+                    step.effects.append(.putSecret(cluster.clientSecret(of: user), own))
+                }
+            }
+            if !facts.news.isEmpty { step.normal("Certificates", facts.news.joined(separator: "; ")) }
+        }
+        if let rootPassword { (general["username"], general["password"]) = ("root", rootPassword) }
+        step.effects.append(.putSecret(cluster.clientSecret, general))
+        return step
+    }
+
+    /// Shows what was distributed.
+    package static func report(_ cluster: EtcdCluster, _ facts: CertificateFacts?) -> Result {
+        var (step, status) = (Result(cluster), cluster.status.tls ?? ClusterTLSStatus())
+        if let facts {
+            (status.trust, status.authorityExpires, status.expires) = (
+                facts.trust, facts.authorityExpires, facts.expires
+            )
+        }
+        let objection = facts?.objection ?? ""
+        if !objection.isEmpty, objection != status.message { step.warning("CertificatesMissing", objection) }
+        (status.message, status.clientSecret) = (objection, cluster.clientSecret)
+        step.record.status.tls = status
+        return step
+    }
+
+    /// Shows why the certificates could not be issued, stored or distributed.
+    package static func fail(_ cluster: EtcdCluster, _ error: any Error) -> Result {
+        var (step, status) = (Result(cluster), cluster.status.tls ?? ClusterTLSStatus())
+        if status.message != "\(error)" { step.warning("CertificatesMissing", "\(error)") }
+        status.message = "\(error)"
+        step.record.status.tls = status
+        return step
+    }
+
+    /// Removes the Secrets of a cluster that has neither TLS nor users any more; these users had certificates.
+    package static func clear(_ cluster: EtcdCluster, users: [String]) -> Result {
+        var step = Result(cluster)
+        let secrets = users.map(cluster.clientSecret(of:)) + [cluster.clientSecret, cluster.authoritySecret]
+        step.effects = secrets.map { .removeSecret($0) } + [.forget]
+        return step
+    }
+
+    /// Shows that the Secrets were removed.
+    package static func cleared(_ cluster: EtcdCluster) -> Result {
+        var step = Result(cluster)
+        step.record.status.tls = nil
+        return step
+    }
+
+    // MARK: What is needed
+
+    /// Whether the cluster needs certificates.
+    package static func isEncrypted(_ cluster: EtcdCluster) -> Bool {
+        cluster.spec.tls != nil || cluster.plannedMembers.contains(where: \.usesTLS)
+    }
+
+    /// Whether a member will accept both ways of connecting, and has no peer URL for the second one yet.
+    package static func lacksOtherPeerURL(_ member: MemberStatus, in cluster: EtcdCluster) -> Bool {
+        !member.peerURL.isEmpty && member.otherPeerURL.isEmpty && !member.isMoved(toTLS: cluster.spec.tls != nil)
+    }
+
+    /// The members that need a certificate.
+    package static func subjects(of cluster: EtcdCluster, _ peers: PeerSources = PeerSources()) -> [CertificateSubject]
+    {
+        cluster.plannedMembers.map { member in
+            let urls = [member.endpoint, member.peerURL, member.otherPeerURL].filter { !$0.isEmpty }
+            let hosts = urls.compactMap { MemberStatus.host(of: $0) } + peers[member] + ["localhost"]
+            // Until it serves with new settings, a member may still run with the former ones.
+            let settings = member.formerSettings ?? member.settings
+            let trust = settings?.tls == .off ? "" : settings?.trust ?? ""
+            return CertificateSubject(name: member.name, hosts: Set(hosts).sorted(), trust: trust.isEmpty ? nil : trust)
+        }
+    }
+
+    /// The common names of clients' certificates.
+    ///
+    /// etcd logs a client in by this name if it gives no password. Its JSON gateway rejects certificates with a name, so
+    /// the general certificate has one only if there is no other way to log in.
+    package static func clients(of cluster: EtcdCluster) -> [String: String] {
+        let isRestored = cluster.status.restore?.authEnabled ?? false
+        var names = ["": isRestored && cluster.spec.auth == nil ? "root" : ""]
+        guard let auth = cluster.spec.auth, auth.enabled else { return names }
+        for user in auth.users where user.secretRef == nil { names[user.name] = user.name }
+        return names
+    }
+}
+
+/// A member that needs a certificate.
+package struct CertificateSubject: Sendable {
+    package var name: String
+    /// The hosts of its URLs, and the addresses from which it connects.
+    package var hosts: [String]
+    /// The fingerprint of the authorities that it trusts; nil if it runs without TLS.
+    package var trust: String?
+}

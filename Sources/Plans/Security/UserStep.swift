@@ -1,0 +1,200 @@
+package import Model
+
+extension ConditionType {
+    /// The users and roles in etcd match the record.
+    package static let usersReady: ConditionType = "UsersReady"
+}
+
+/// The passwords in the Secrets that a record names.
+package struct UserPasswords: Equatable, Sendable {
+    package var root: String
+    /// Users that log in with a certificate have none.
+    package var users: [String: String] = [:]
+
+    /// A Secret that does not exist yet.
+    package struct Missing: Equatable, Sendable {
+        package var user: String
+        package var secret: String
+    }
+
+    /// What the Secrets of a record contain.
+    package enum Reading: Equatable, Sendable {
+        case complete(UserPasswords)
+        case missing([Missing])
+        case invalid(AccessProblem)
+    }
+
+    /// Reads the passwords from the Secrets that exist, by name, up to the first one that cannot be used.
+    package static func read(_ auth: ClusterAuth, from secrets: [String: Secret]) -> Reading {
+        var (passwords, missing): (UserPasswords, [Missing]) = (UserPasswords(root: ""), [])
+        let users = auth.users.enumerated().compactMap { index, user in
+            user.secretRef.map { (user.name, $0.name, "spec.auth.users[\(index)].secretRef") }
+        }
+        for (index, (user, name, field)) in ([("root", auth.secretRef.name, "spec.auth.secretRef")] + users)
+            .enumerated()
+        {
+            guard let secret = secrets[name] else {
+                if missing.contains(where: { $0.secret == name }) { break }
+                missing.append(Missing(user: user, secret: name))
+                continue
+            }
+            func problem(_ reason: String, _ text: String) -> Reading {
+                guard missing.isEmpty else { return .missing(missing) }
+                return .invalid(AccessProblem(reason: reason, description: "\(field): Secret \"\(name)\" \(text)"))
+            }
+            if let other = secret.line("username"), other != user {
+                return problem("SecretInvalid", "is for the user \(other), but must be for \(user); correct username")
+            }
+            guard let password = secret.line("password"), !password.isEmpty else {
+                return problem("SecretIncomplete", "needs a password")
+            }
+            if index == 0 { passwords.root = password } else { passwords.users[user] = password }
+        }
+        return missing.isEmpty ? .complete(passwords) : .missing(missing)
+    }
+}
+
+/// What is known about the users of a Local cluster.
+package struct UserFacts: Sendable {
+    /// The job that changes users in etcd; one that has ended is shown once.
+    package var job: JobState<Never, ChangeResult> = .absent
+    /// The fingerprint of everything that was applied, which is empty before the first time; nil without a book.
+    package var applied: String?
+    /// The passwords; nil unless ``UserStep/wanted(by:_:)`` names users.
+    package var passwords: UserPasswords.Reading?
+    /// The fingerprint of what the record asks for, and the same in words; both need complete passwords.
+    package var fingerprint: String = ""
+    package var summary: String = ""
+    /// The migrations of the namespace; needed only if the fingerprints differ.
+    package var migrations: [EtcdMigration] = []
+
+    package init() {}
+}
+
+package enum UserEffect: Equatable, Sendable {
+    /// Creates a Secret with a random password, and reports it.
+    ///
+    /// It does not belong to the cluster, because the data of a deleted cluster still requires the password.
+    case createPassword(UserPasswords.Missing)
+    /// Begins the book, from which everything that connects to the members gets the password of root.
+    case beginBook(rootPassword: String)
+    /// Starts the job that applies users and roles, and enables authentication.
+    case apply(UserPasswords)
+    /// Starts the job that disables authentication and removes the book.
+    case disable
+    /// Drops the observations, so that clients with the former password or without one are replaced.
+    case forgetObservations
+}
+
+/// Keeps the users and roles of a Local cluster as its record and its Secrets describe them.
+///
+/// The password of root is stored and given to everything that connects to the members before authentication is enabled.
+package struct UserStep {
+    /// When the following step is due.
+    package enum Sequel: Sendable {
+        /// When the record is woken.
+        case later
+        /// At once, after the record is stored.
+        case nextPass
+        /// In this pass, with new facts.
+        case now
+    }
+
+    package private(set) var step: Step<EtcdCluster, UserEffect>
+    package private(set) var sequel: Sequel = .later
+    private let now: Timestamp
+
+    /// Takes the next step.
+    package init(_ cluster: EtcdCluster, _ facts: UserFacts, now: Timestamp) {
+        (step, self.now) = (Step(cluster), now)
+        guard Self.isFree(facts) else {
+            report(facts.job)
+            return
+        }
+        // Authentication was disabled, and the password of root was removed with it.
+        if case .succeeded(let result) = facts.job { announce(result) }
+        guard cluster.spec.auth?.enabled ?? false || facts.applied != nil else {
+            step.record.status.conditions.removeAll { $0.type == .usersReady }
+            return
+        }
+        guard Self.mayChange(cluster) else { return }
+        switch facts.passwords {
+        case nil: step.effects.append(.disable)
+        case .missing(let secrets):
+            step.effects += secrets.map { .createPassword($0) }
+            sequel = .now
+        case .invalid(let problem): fail(problem.reason, problem.description)
+        case .complete(let passwords): apply(passwords, facts)
+        }
+    }
+
+    /// The users whose passwords the next step needs, by the job and the book in `facts`.
+    package static func wanted(by cluster: EtcdCluster, _ facts: UserFacts) -> ClusterAuth? {
+        isFree(facts) && mayChange(cluster) ? cluster.spec.auth.flatMap { $0.enabled ? $0 : nil } : nil
+    }
+
+    /// Whether no job runs, and no result of one belongs into the condition.
+    private static func isFree(_ facts: UserFacts) -> Bool {
+        if case .absent = facts.job { return true }
+        return !facts.job.isUnderway && facts.applied == nil
+    }
+
+    private static func mayChange(_ cluster: EtcdCluster) -> Bool {
+        // A restored cluster may show its ID only to a user.
+        !cluster.spec.paused && (!cluster.status.clusterID.isEmpty || cluster.status.restore?.phase == .succeeded)
+    }
+
+    private mutating func apply(_ passwords: UserPasswords, _ facts: UserFacts) {
+        let condition = step.record.status.conditions[.usersReady]
+        let versions = UserTiming.mixedVersions(in: step.record.status)
+        if facts.applied == facts.fingerprint {
+            // A restart lost the result, or a Secret that could not be used is as before.
+            if condition?.status != .true { set(.true, "Applied", "\(facts.summary) match the record") }
+        } else if UserTiming.isFrozen(step.record, by: facts.migrations) {
+            set(
+                .false, "Frozen",
+                "a migration has frozen the cluster; users and roles are applied when it accepts writes again")
+        } else if !versions.isEmpty {
+            set(
+                .false, "Upgrading",
+                "the members run etcd \(versions.map(\.description).joined(separator: " and ")); users and roles are "
+                    + "applied when the upgrade has ended, and the former passwords are valid until then")
+        } else if facts.applied == nil {
+            step.effects.append(.beginBook(rootPassword: passwords.root))
+            set(.false, "Preparing", "everything that connects to the members gets the password first")
+            sequel = .nextPass
+        } else if facts.applied == "", condition?.reason != "Applying" {
+            // The status that names the Secret with the password is stored before authentication is enabled.
+            set(.false, "Applying", "users and roles are created")
+            sequel = .nextPass
+        } else {
+            step.effects.append(.apply(passwords))
+        }
+    }
+
+    private mutating func report(_ job: JobState<Never, ChangeResult>) {
+        switch job {
+        case .succeeded(let result):
+            set(.true, "Applied", result.message)
+            announce(result)
+        case .failed(let error): fail((error as? AccessProblem)?.reason ?? "UsersNotApplied", "\(error)")
+        case .absent, .waiting, .running, .cancelled: break
+        }
+    }
+
+    private mutating func announce(_ result: ChangeResult) {
+        step.normal("UsersApplied", result.message)
+        step.effects.append(.forgetObservations)
+    }
+
+    private mutating func fail(_ reason: String, _ message: String) {
+        if step.record.status.conditions[.usersReady]?.message != message { step.error(reason, message, at: now) }
+        set(.false, reason, message)
+    }
+
+    private mutating func set(_ status: ConditionStatus, _ reason: String, _ message: String) {
+        step.record.status.conditions.set(
+            Condition(.usersReady, status, reason: reason, message: message), at: now,
+            generation: step.record.metadata.generation)
+    }
+}
