@@ -57,7 +57,7 @@ public enum ControllerLoops {
                 InspectionReconciler(services: services), store: services.store, wakeups: services.wakeups,
                 options: inspections, clock: ContinuousClock(), logger: logger, metrics: metrics),
             ControllerLoop(
-                BackupReconciler(services: services), store: services.store, wakeups: services.wakeups,
+                services.makeBackupReconciler(), store: services.store, wakeups: services.wakeups,
                 related: [secrets(services, of: EtcdBackup.kind)], clock: ContinuousClock(), logger: logger,
                 metrics: metrics),
             ControllerLoop(

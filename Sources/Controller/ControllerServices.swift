@@ -30,12 +30,12 @@ public struct ControllerServices: Sendable {
     let oldClients = OldClientBoard()
     let spools: MigrationSpools
     let archives: BackupArchives
-    let jobs: JobBoard<BackupProgress, BackupManifest>
+    let jobs: JobBoard<TransferProgress, StoredBackup>
     let restores: JobBoard<RestoreProgress, RestoreResult>
     let changes: JobBoard<Never, ChangeResult>
-    let presence: JobBoard<Never, BackupPresence.StoredBackup>
-    let chores: JobBoard<Never, BackupChore.Result>
-    let logs: JobBoard<ChangeLogRecorder.Progress, Int64>
+    let presence: JobBoard<Never, BackupPresence.Found>
+    let chores: JobBoard<Never, RetentionListing>
+    let logs: JobBoard<ChangeLogPlan.Progress, Int64>
     let readings: JobBoard<Never, DataReading>
     let watches: JobBoard<Never, DataReading>
     let migrations: JobBoard<Never, MigrationResult>

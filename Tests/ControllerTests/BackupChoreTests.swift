@@ -2,6 +2,7 @@ import Archive
 import Etcd
 import Model
 import Synchronization
+import System
 import TestSupport
 import Testing
 import Transport
@@ -36,7 +37,7 @@ struct BackupChoreTests {
             // Other settings may name the same place.
             let again = try await archive("present")
             let policy = RetentionPolicy(keepLast: 3)
-            let found = try await BackupChore.list(
+            let found = try await RetentionSurvey.list(
                 at: orders, in: [present, former, again], named: ["a", "b", "c", "d"], by: policy)
             #expect(found.stored.map(\.name) == ["d", "c", "b", "a"])
             #expect(RetentionPlan(of: found.stored, policy: policy).removed.map(\.name) == ["a"])
@@ -44,7 +45,7 @@ struct BackupChoreTests {
             // A file instead of a directory cannot be listed.
             try writeFile([1], to: directory.file("broken"))
             let broken = try await archive("broken")
-            let partial = try await BackupChore.list(
+            let partial = try await RetentionSurvey.list(
                 at: orders, in: [present, broken, former], named: ["a", "b", "c", "d"], by: policy)
             #expect(partial.isPartial && partial.stored == found.stored)
         }
@@ -57,9 +58,9 @@ struct BackupChoreTests {
             backup.metadata = ObjectMeta(name: name)
             return backup
         }
-        var manifest = BackupManifest()
+        var manifest = StoredBackup()
         manifest.name = backup("a").storedName
-        var found = BackupChore.Result()
+        var found = RetentionListing()
         #expect(found.waiting(among: [backup("a"), backup("b")], besides: [manifest]).isEmpty)
         found.isPartial = true
         #expect(found.waiting(among: [backup("a"), backup("b")], besides: [manifest]).map(\.metadata.name) == ["b"])
@@ -73,10 +74,12 @@ struct BackupChoreTests {
     @Test("At most two complete verifications run at a time, and an error or a cancellation lets the next one run")
     func verifications() async throws {
         let running = Tally()
-        await withTaskGroup(of: Void.self) { group in
+        try await ControllerParts.run { parts in
+ let turns = parts.services.makeBackupReconciler().executor.verifications
+ await withTaskGroup(of: Void.self) { group in
             for number in 0..<5 {
                 group.addTask {
-                    try? await VerificationTurns.run(for: "backup-\(number)", checkingEvery: .milliseconds(5)) {
+                    try? await turns.run {
                         running.counts.withLock { $0 = ($0.now + 1, max($0.most, $0.now + 1), $0.all + 1) }
                         defer { running.counts.withLock { $0.now -= 1 } }
                         try await Task.sleep(for: .milliseconds(10))
@@ -85,6 +88,7 @@ struct BackupChoreTests {
                 }
             }
         }
+}
         let counts = running.counts.withLock { $0 }
         #expect(counts.most == 2 && counts.all == 5)
     }

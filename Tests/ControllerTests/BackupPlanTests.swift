@@ -309,15 +309,15 @@ struct BackupSourceTests {
     func reasonToWait() {
         var cluster = EtcdCluster()
         cluster.metadata.name = "orders"
-        #expect(BackupReconciler.reasonToWait(for: cluster) == "waiting until the cluster has formed")
+        #expect(BackupStep.reasonToWait(for: cluster) == "waiting until the cluster has formed")
         let cause = "the etcd user may not read the status; grant it the role root"
         cluster.status.conditions.set(
             Condition(.ready, .unknown, reason: "UserMissing", message: cause), at: BackupPlanTests.start, generation: 1
         )
-        #expect(BackupReconciler.reasonToWait(for: cluster) == "waiting for EtcdCluster \"orders\": \(cause)")
+        #expect(BackupStep.reasonToWait(for: cluster) == "waiting for EtcdCluster \"orders\": \(cause)")
         cluster.status.conditions.set(
             Condition(.ready, .true, reason: "Running", message: "all members serve"), at: BackupPlanTests.start,
             generation: 1)
-        #expect(BackupReconciler.reasonToWait(for: cluster) == "waiting until the cluster has formed")
+        #expect(BackupStep.reasonToWait(for: cluster) == "waiting until the cluster has formed")
     }
 }

@@ -18,29 +18,23 @@ struct BackupPresenceTests {
         return backup
     }
 
-    private static func stored(_ sha256: String) -> BackupPresence.StoredBackup {
-        var manifest = BackupManifest()
-        manifest.file.sha256 = sha256
-        return .init(manifest: manifest)
-    }
-
     @Test("A backup is stored, gone or unknown by the answer of the archive")
     func judge() {
-        func verdict(_ result: Result<BackupPresence.StoredBackup, any Error>) -> String {
+        func verdict(_ result: Result<BackupPresence.Found, any Error>) -> String {
             switch BackupPresence.judge(result, of: Self.backup()) {
             case .there: "there"
             case .gone: "gone"
             case .unknown: "unknown"
             }
         }
-        #expect(verdict(.success(Self.stored("abc"))) == "there")
-        #expect(verdict(.success(Self.stored("abd"))) == "gone")
+        #expect(verdict(.success(BackupPresence.Found(sha256: "abc"))) == "there")
+        #expect(verdict(.success(BackupPresence.Found(sha256: "abd"))) == "gone")
         let codes: [(ArchiveError.Code, String)] = [
             (.notFound, "gone"), (.contradiction, "gone"), (.invalidManifest, "gone"),
             (.storageUnavailable, "unknown"), (.storageFull, "unknown"),
         ]
         for (code, expected) in codes {
-            #expect(verdict(.failure(ArchiveError(code, "b", "c"))) == expected, "\(code)")
+            #expect(verdict(.failure(BackupArchives.classify(ArchiveError(code, "b", "c")))) == expected, "\(code)")
         }
         #expect(verdict(.failure(CancellationError())) == "unknown")
     }
@@ -54,7 +48,7 @@ struct BackupPresenceTests {
         ])
     func proof(code: ArchiveError.Code, reason: String, needsProof: Bool) {
         var backup = Self.backup()
-        let result = Result<BackupPresence.StoredBackup, any Error>.failure(ArchiveError(code, "b", "c"))
+        let result = Result<BackupPresence.Found, any Error>.failure(BackupArchives.classify(ArchiveError(code, "b", "c")))
         let finding = BackupPresence.judge(result, of: backup)
         if case .gone = finding { backup.status.phase = .lost }
         #expect(BackupPresence.cause(of: result, finding) == reason)

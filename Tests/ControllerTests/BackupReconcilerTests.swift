@@ -19,7 +19,7 @@ struct BackupReconcilerTests {
             backup.spec.storage = BackupStorageSpec()
             backup.spec.storage?.path = path
             backup = try await parts.store.create(backup)
-            _ = try await BackupReconciler(services: parts.services).reconcile(&backup)
+            _ = try await parts.services.makeBackupReconciler().reconcile(&backup)
             #expect(backup.status.phase == phase)
             #expect(backup.status.message.contains("must be absolute") == (phase == .failed))
         }

@@ -1,4 +1,5 @@
 import Archive
+import Etcd
 import Model
 import Plans
 public import Transport
@@ -41,11 +42,7 @@ public struct BackupArchives: Sendable {
     }
 
     /// The settings with every default filled in, so that a later change of the defaults does not affect them.
-    func resolved(_ spec: BackupStorageSpec) -> BackupStorageSpec {
-        var spec = spec
-        if spec.type == .directory { spec.path = spec.path ?? defaultDirectory }
-        return spec
-    }
+    func resolved(_ spec: BackupStorageSpec) -> BackupStorageSpec { spec.resolved(in: defaultDirectory) }
 
     /// The place of the storage that the settings name; `secrets` are those of the record with the settings.
     ///
@@ -81,6 +78,32 @@ public struct BackupArchives: Sendable {
     /// Creates the pipeline that writes backups into a storage, with this compression and encryption.
     func pipeline(into storage: any BackupStorage, form: StoredForm) -> BackupPipeline {
         BackupPipeline(storage: storage, writer: writer, form: form, scratch: scratchDirectory)
+    }
+
+    /// An error of a storage or of etcd as steps know it; any other error as it is.
+    static func classify(_ error: any Error) -> any Error {
+        if let error = error as? EtcdError {
+            return BackupFailure(
+                error.code == .compacted ? .compacted : .other, "\(error)",
+                isRetryable: ![.permissionDenied, .wrongPassword, .unimplemented].contains(error.code))
+        }
+        guard let error = error as? ArchiveError else { return error }
+        let kind: BackupFailure.Kind =
+            switch error.code {
+            case .notFound: .notFound
+            case .contradiction, .invalidManifest: .damaged
+            case .keyMissing, .invalidKey: .keyMissing
+            case .wrongKey: .wrongKey
+            case .locked: .locked
+            case .incomplete: .incomplete
+            default: .other
+            }
+        return BackupFailure(kind, "\(error)", isRetryable: error.isRetryable)
+    }
+
+    /// The state of a job, with its error as steps know it.
+    static func classify<Progress, Output>(_ job: JobState<Progress, Output>) -> JobState<Progress, Output> {
+        if case .failed(let error) = job { .failed(classify(error)) } else { job }
     }
 }
 

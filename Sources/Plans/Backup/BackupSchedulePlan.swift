@@ -1,7 +1,7 @@
 package import Model
 
 /// Decides when the next backup of a cluster is due: a pure function of its policy and its backups.
-package struct BackupSchedulePlan {
+package struct BackupSchedulePlan: Sendable {
     /// The delay after the first failed backup; each further failure doubles it.
     static let firstRetry = Duration.seconds(30)
     /// The maximum delay after failed backups.

@@ -1,11 +1,9 @@
-import Archive
 import Model
 import Testing
 
-@testable import Controller
 @testable import Plans
 
-struct ChangeLogKeeperTests {
+struct ChangeLogPlanTests {
     private static let now = BackupPlanTests.now
 
     private static func minutesAgo(_ minutes: Int64) -> Timestamp { now - .seconds(minutes * 60) }
@@ -17,8 +15,8 @@ struct ChangeLogKeeperTests {
             (nil, 60, true, true, .settled), (nil, 60, false, false, .again), (nil, nil, false, false, .needsBackup),
             (5, 60, false, false, .again), (5, 60, true, false, .again), (5, 60, true, true, .needsBackup),
             (5, nil, true, false, .again), (5, nil, true, true, .needsBackup), (5, 2, true, true, .settled),
-        ] as [(Int64?, Int64?, Bool, Bool, ChangeLogKeeper.Step)])
-    func step(gap: Int64?, backup: Int64?, isRecording: Bool, hasProgress: Bool, expected: ChangeLogKeeper.Step) {
+        ] as [(Int64?, Int64?, Bool, Bool, ChangeLogPlan.Need)])
+    func step(gap: Int64?, backup: Int64?, isRecording: Bool, hasProgress: Bool, expected: ChangeLogPlan.Need) {
         var log = ChangeLogStatus()
         log.gapTime = gap.map { Self.minutesAgo($0) }
         let base = backup.map { minutes in
@@ -26,7 +24,7 @@ struct ChangeLogKeeperTests {
             base.status.startTime = Self.minutesAgo(minutes)
             return base
         }
-        let step = ChangeLogKeeper.step(for: log, behind: base, isRecording: isRecording, hasProgress: hasProgress)
+        let step = ChangeLogPlan.need(for: log, behind: base, isRecording: isRecording, hasProgress: hasProgress)
         #expect(step == expected)
     }
 
@@ -42,11 +40,11 @@ struct ChangeLogKeeperTests {
         log.gapTime = gap.map { Self.minutesAgo($0) }
         log.time = stored.map { Self.minutesAgo($0) }
         log.revision = gap == nil ? 9 : nil
-        let condition = ChangeLogKeeper.condition(log, ChangeLogPolicy(), at: Self.now)
+        let condition = ChangeLogPlan.condition(log, ChangeLogPolicy(), at: Self.now)
         #expect("\(condition.status.rawValue) \(condition.reason)" == expected)
         // A new backup closes the gap, but nothing is recorded behind it yet.
         log.gapTime = nil
-        #expect(ChangeLogKeeper.condition(log, ChangeLogPolicy(), at: Self.now).reason == condition.reason)
+        #expect(ChangeLogPlan.condition(log, ChangeLogPolicy(), at: Self.now).reason == condition.reason)
     }
 
     @Test("A record that was created again does not continue the log of a history that was given up")
@@ -71,14 +69,14 @@ struct ChangeLogKeeperTests {
     @Test("A recording without progress is restarted, but not while it waits for the storage with changes in memory")
     func stuck() {
         var log = ChangeLogStatus()
-        func isStuck(_ progress: ChangeLogRecorder.Progress?) -> Bool {
-            ChangeLogKeeper.isStuck(progress, log, for: .seconds(120), at: Self.now)
+        func isStuck(_ progress: ChangeLogPlan.Progress?) -> Bool {
+            ChangeLogPlan.isStuck(progress, log, for: .seconds(120), at: Self.now)
         }
         #expect(!isStuck(nil), "it has just started")
         log.time = Self.minutesAgo(3)
         #expect(isStuck(nil))
-        #expect(isStuck(ChangeLogRecorder.Progress(revision: 9, time: Self.minutesAgo(3))))
-        #expect(!isStuck(ChangeLogRecorder.Progress(revision: 9, time: Self.minutesAgo(1))))
-        #expect(!isStuck(ChangeLogRecorder.Progress(revision: 9, time: Self.minutesAgo(90), problem: "no answer")))
+        #expect(isStuck(ChangeLogPlan.Progress(revision: 9, time: Self.minutesAgo(3))))
+        #expect(!isStuck(ChangeLogPlan.Progress(revision: 9, time: Self.minutesAgo(1))))
+        #expect(!isStuck(ChangeLogPlan.Progress(revision: 9, time: Self.minutesAgo(90), problem: "no answer")))
     }
 }

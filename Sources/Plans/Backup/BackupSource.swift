@@ -1,13 +1,12 @@
-import Model
-import Plans
+package import Model
 
 /// Chooses the member to back up: a pure function of the last health observation and the accusations against members.
-enum BackupSource {
+package enum BackupSource {
     /// The member to take a snapshot from.
-    struct Choice {
-        var member: MemberHealth
+    package struct Choice {
+        package var member: MemberHealth
         /// Why the member's data may be wrong; nil if there is no doubt.
-        var doubt: String?
+        package var doubt: String?
     }
 
     /// The member from which to take a snapshot, or the reason why there is none.
@@ -17,7 +16,7 @@ enum BackupSource {
     /// that has applied most. A member that differs from a majority never qualifies, because another member will serve
     /// again. If members differ without a majority, one of them is used all the same, because a doubtful backup is
     /// better than none; the backup records the doubt.
-    static func choose(
+    package static func choose(
         from health: HealthObservation, against suspicion: Suspicion
     ) -> Result<Choice, EvidenceFailure> {
         let serving = health.members.filter { !$0.isLearner && $0.linearizableRead.answer != nil }

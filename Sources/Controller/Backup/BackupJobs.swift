@@ -1,0 +1,179 @@
+import Archive
+import ControllerRuntime
+import Etcd
+import Model
+import Plans
+import System
+
+/// Streams a snapshot of a cluster into its storage.
+struct BackupTransfer: Job {
+    /// The opened storage of a backup.
+    struct Destination: Sendable {
+        let cluster: EtcdCluster
+        let place: String
+        let archive: BackupArchive
+        let pipeline: BackupPipeline
+    }
+
+    /// Collects what a cluster passes on to a restore, with the client and the URL of a member.
+    typealias Settings = @Sendable (EtcdCluster, EtcdClient, String) async throws -> Value?
+
+    static let name: String = "backup"
+
+    let id: BackupID
+    let to: Destination
+    let origins: BackupOrigins
+    let settings: Settings
+
+    var name: String { Self.name }
+    var resource: String { to.place }
+
+    @concurrent func run(_ handle: JobHandle<TransferProgress>) async throws -> StoredBackup {
+        let manifest: BackupManifest
+        do {
+            // An earlier run of the controller may have finished the backup.
+            manifest = try await to.archive.confirm(id)
+        } catch let error as ArchiveError where error.code == .notFound {
+            manifest = try await make(handle)
+        }
+        // An earlier attempt may have left data without a manifest, which no listing shows. If this removal fails, the
+        // next backup removes it.
+        _ = try? await to.archive.removeLeftovers(of: id.cluster)
+        return manifest.figures
+    }
+
+    private func make(_ handle: JobHandle<TransferProgress>) async throws -> BackupManifest {
+        // Later revisions that are stored before the snapshot is taken belong to data that was replaced.
+        let stored = try await to.archive.newestRevisions(of: id.cluster)
+        let origin = try await origins.find(for: to.cluster, incarnation: to.cluster.status.incarnation)
+        try origins.requireHistory(of: id.cluster.incarnation, at: origin, to.cluster)
+        var description = origin.description
+        description.stored = stored
+        description.settings = try await settings(to.cluster, origin.client, description.endpoint)
+        let snapshot = try await origin.client.snapshot()
+        defer { snapshot.cancel() }
+        return try await to.pipeline.run(
+            id, from: description, snapshot,
+            progress: {
+                handle.report(TransferProgress(phase: $0.phase.rawValue, received: $0.received, expected: $0.expected))
+            })
+    }
+}
+
+/// Looks for a backup in its storage.
+struct BackupCheck: Job {
+    static let name: String = "presence"
+
+    let id: BackupID
+    let storage: BackupStorageSpec
+    let encryption: BackupEncryption?
+    let request: String?
+    /// The turns of complete verifications; nil if only the manifest and the sizes are read.
+    let turns: Limiter?
+    let archives: BackupArchives
+    let secrets: RecordSecrets
+    let keys: BackupKeys
+
+    var name: String { Self.name }
+    /// Complete verifications must not stop the other checks.
+    var resource: String { turns == nil ? "" : "complete verification" }
+
+    @concurrent func run(_ handle: JobHandle<Never>) async throws -> BackupPresence.Found {
+        let archive = try await archives.archive(
+            storage, with: secrets, keys: try await keys.keyring(encryption, in: id.cluster.namespace))
+        let manifest =
+            if let turns { try await turns.run { try await archive.verify(id) } } else { try await archive.confirm(id) }
+        return BackupPresence.Found(sha256: manifest.file.sha256, request: request)
+    }
+}
+
+/// Removes the stored files of a backup.
+struct BackupRemoval: Job {
+    static let name: String = "removal"
+
+    let id: BackupID
+    let clusterID: String
+    let storage: BackupStorageSpec
+    let endsLog: Bool
+    let archives: BackupArchives
+    let secrets: RecordSecrets
+
+    var name: String { Self.name }
+
+    @concurrent func run(_ handle: JobHandle<Never>) async throws -> RetentionListing {
+        try await archives.archive(storage, with: secrets).delete(
+            id, of: clusterID.isEmpty ? nil : clusterID, endsLog: endsLog)
+        return RetentionListing()
+    }
+}
+
+/// Lists the backups of a cluster that retention may remove.
+struct RetentionSurvey: Job {
+    static let name: String = "retention"
+
+    let incarnation: ClusterIncarnation
+    let clusterID: String
+    let present: BackupStorageSpec
+    let former: [BackupStorageSpec]
+    let names: Set<String>
+    let policy: RetentionPolicy
+    let archives: BackupArchives
+    let secrets: RecordSecrets
+
+    var name: String { Self.name }
+
+    @concurrent func run(_ handle: JobHandle<Never>) async throws -> RetentionListing {
+        let archive = try await archives.archive(present, with: secrets)
+        try await archive.requireOwnership(of: incarnation, by: clusterID)
+        var all = [archive]
+        for place in former {
+            // Its credentials may be gone; then its backups stay.
+            if let archive = try? await archives.archive(place, with: secrets) { all.append(archive) }
+        }
+        var result = try await Self.list(at: incarnation, in: all, named: names, by: policy)
+        result.isPartial = result.isPartial || all.count <= former.count
+        return result
+    }
+
+    /// Lists the stored backups, and which of those beyond retention are locked.
+    ///
+    /// After a change of the storage, the backups of a cluster are in several archives, the present one first.
+    static func list(
+        at incarnation: ClusterIncarnation, in archives: [BackupArchive], named names: Set<String>,
+        by policy: RetentionPolicy
+    ) async throws -> RetentionListing {
+        var result = RetentionListing()
+        var places: [String: BackupArchive] = [:]
+        for (index, archive) in archives.enumerated() {
+            do {
+                // Two settings can name the same place, and a backup must not count twice.
+                for manifest in try await archive.backups(of: incarnation).backups
+                where names.contains(manifest.name) && places[manifest.name] == nil {
+                    result.stored.append(manifest.figures)
+                    places[manifest.name] = archive
+                }
+            } catch  where index > 0 && !(error is CancellationError) {
+                // A former storage that does not answer any more must not stop the retention in the present one.
+                result.isPartial = true
+            }
+        }
+        result.stored.sort { $1.isOlder(than: $0) }
+        for name in RetentionPlan(of: result.stored, policy: policy).removed.map(\.name) {
+            result.kept[name] = try await places[name]?.keptUntil(BackupID(cluster: incarnation, name: name))
+        }
+        return result
+    }
+}
+
+extension BackupManifest {
+    fileprivate var figures: StoredBackup {
+        var backup = StoredBackup()
+        (backup.name, backup.startTime, backup.finishTime, backup.doubt) = (name, started, finished, doubt)
+        (backup.clusterID, backup.member, backup.etcdVersion) = (cluster.id, member.name, etcdVersion)
+        (backup.heldRevision, backup.compactRevision) = (content.revision, content.compactRevision)
+        (backup.keys, backup.leases, backup.hashKV) = (content.liveKeys, content.leases, content.hashKV)
+        (backup.sha256, backup.size, backup.storedSize) = (file.sha256, file.size, stored.size)
+        (backup.isCompressed, backup.keyID) = (stored.compression != .none, stored.encryption?.keyID)
+        return backup
+    }
+}

@@ -1,0 +1,270 @@
+package import Model
+
+/// Decides the life of one backup: its start is stored, a job makes it, and the figures of its manifest are copied to the
+/// record. Afterwards ``BackupPresence`` watches it until the record is deleted.
+///
+/// A backup exists when its manifest exists, which is written last. So the job looks for the manifest before it starts,
+/// and a controller that was killed makes no backup twice.
+package struct BackupStep {
+    /// The finalizer under which a running backup is cancelled and stored files are removed if the record asks for
+    /// that.
+    package static let finalizer: String = "lodestone.dev/backup"
+    /// The number of attempts after which a backup has failed.
+    private static let attempts: Int64 = 5
+    /// The interval at which a job's progress is read.
+    private static let pollInterval: Duration = .milliseconds(500)
+    /// The delay before the controller tries again to remove a locked backup.
+    private static let lockRetryDelay: Duration = .seconds(3600)
+
+    private var step: Step<EtcdBackup, BackupEffect>
+    private let now: Timestamp
+
+    private var backup: EtcdBackup { step.record }
+    private var status: EtcdBackupStatus {
+        get { step.record.status }
+        set { step.record.status = newValue }
+    }
+
+    /// Takes the backup one step further.
+    package static func step(
+        _ backup: EtcdBackup, _ facts: BackupFacts, now: Timestamp
+    ) -> Step<EtcdBackup, BackupEffect> {
+        var plan = BackupStep(step: Step(backup), now: now)
+        if backup.metadata.deletionTimestamp == nil { plan.status.observedGeneration = backup.metadata.generation }
+        let next = plan.advance(by: facts)
+        plan.step.next = next
+        return plan.step
+    }
+
+    private mutating func advance(by facts: BackupFacts) -> Outcome {
+        switch facts {
+        case .none: return .settled
+        case .unreadable(let error):
+            step.failure = error
+            return .settled
+        case .noCluster:
+            let cause =
+                status.phase == .pending
+                ? "does not exist in namespace \"\(backup.metadata.namespace)\"" : "was deleted while it was backed up"
+            return fail("EtcdCluster \"\(backup.spec.clusterRef.name)\" \(cause)")
+        case .pending(let cluster, let storage, let obstacle): return begin(cluster, storage, obstacle)
+        case .startable(let cluster, let location): return start(cluster, location)
+        case .transfer(let job): return follow(job)
+        case .finished(let facts): return BackupPresence.check(&step, facts, now: now)
+        case .busy(let isRunning):
+            step.effects.append(.cancelJobs)
+            return .again(after: isRunning ? Self.pollInterval : .zero, because: "the running backup is being cancelled")
+        case .deleted(let removal, let cluster, let directory):
+            if Self.removesFiles(backup), let outcome = removeFiles(removal, cluster, directory) { return outcome }
+            step.effects.append(.forgetSecrets)
+            step.record.metadata.finalizers.removeAll { $0 == Self.finalizer }
+            return .settled
+        }
+    }
+
+    // MARK: What must be read
+
+    /// Whether a cluster can be backed up.
+    package static func hasFormed(_ cluster: EtcdCluster) -> Bool {
+        !cluster.status.incarnation.isEmpty && !cluster.status.clusterID.isEmpty
+    }
+
+    /// The storage that a pending backup is to use.
+    package static func wantedStorage(of backup: EtcdBackup, _ cluster: EtcdCluster?) -> BackupStorageSpec {
+        backup.spec.storage ?? cluster?.spec.backup?.storage ?? BackupStorageSpec()
+    }
+
+    /// The storage of a backup that has begun.
+    package static func storage(of backup: EtcdBackup, _ cluster: EtcdCluster?) -> BackupStorageSpec {
+        backup.status.storage ?? wantedStorage(of: backup, cluster)
+    }
+
+    /// Whether the cluster is the one whose backup began; the job checks the ending, which names the history.
+    package static func isSame(_ cluster: EtcdCluster, as backup: EtcdBackup) -> Bool {
+        "\(backup.status.incarnation)-".hasPrefix("\(cluster.status.incarnation)-")
+    }
+
+    /// Whether stored files are removed with the record.
+    package static func removesFiles(_ backup: EtcdBackup) -> Bool {
+        backup.spec.deletionPolicy == .delete && !backup.status.incarnation.isEmpty
+    }
+
+    // MARK: Making the backup
+
+    /// Stores which incarnation of the cluster is backed up, before any data is transferred.
+    private mutating func begin(
+        _ cluster: EtcdCluster, _ storage: BackupStorageSpec, _ obstacle: (any Error)?
+    ) -> Outcome {
+        guard Self.hasFormed(cluster) else {
+            status.message = Self.reasonToWait(for: cluster)
+            return .again(after: .seconds(2), because: "the cluster has not formed yet")
+        }
+        if let obstacle { return stop(at: obstacle) }
+        if !backup.metadata.finalizers.contains(Self.finalizer) {
+            step.record.metadata.finalizers.append(Self.finalizer)
+        }
+        // The label makes the backup selectable by its cluster.
+        step.record.metadata.labels[EtcdCluster.label] = cluster.metadata.name
+        status.phase = .running
+        status.message = "starting"
+        status.attempts += 1
+        status.startTime = now.wholeSeconds
+        status.incarnation = cluster.backupIncarnation
+        status.storage = storage
+        let policy = cluster.spec.backup ?? BackupPolicy()
+        status.compression = backup.spec.compression ?? policy.compression
+        status.encryption = backup.spec.encryption ?? policy.encryption
+        return .again(after: .zero, because: "the start of the backup is stored first")
+    }
+
+    /// Why a backup of a cluster that has not formed yet waits: what its condition Ready says.
+    static func reasonToWait(for cluster: EtcdCluster) -> String {
+        let cause = cluster.status.conditions[.ready].flatMap { $0.status == .true ? nil : $0.message } ?? ""
+        return cause.isEmpty
+            ? "waiting until the cluster has formed" : "waiting for EtcdCluster \"\(cluster.metadata.name)\": \(cause)"
+    }
+
+    private mutating func start(_ cluster: EtcdCluster, _ location: Result<String, any Error>) -> Outcome {
+        guard Self.isSame(cluster, as: backup) else {
+            return fail(
+                "EtcdCluster \"\(backup.spec.clusterRef.name)\" was created again since the backup started; make a "
+                    + "new backup")
+        }
+        switch location {
+        case .failure(let error): return stop(at: error)
+        case .success(let location): status.location = location
+        }
+        step.effects.append(.transfer)
+        return .again(after: Self.pollInterval, because: "the backup is running")
+    }
+
+    private mutating func follow(_ job: JobState<TransferProgress, StoredBackup>) -> Outcome {
+        switch job {
+        case .waiting:
+            status.message = "waiting for other backups"
+            // The end of a job wakes its record; thousands of waiting backups must not keep the loop busy.
+            return .again(after: .seconds(30), because: "other backups run first")
+        case .running(let progress?):
+            status.transferred = ByteCount(Int64(progress.received))
+            status.expected = ByteCount(Int64(progress.expected))
+            status.message = progress.phase
+            fallthrough
+        case .running, .absent: return .again(after: Self.pollInterval, because: "the backup is running")
+        case .succeeded(let stored): return succeed(stored)
+        case .failed(let error): return endAttempt(error)
+        case .cancelled: return endAttempt(CancellationError())
+        }
+    }
+
+    /// Waits for a Secret, whose creation wakes the backup; the record shows any other error of the settings.
+    private mutating func stop(at obstacle: any Error) -> Outcome {
+        guard let problem = obstacle as? AccessProblem else { return endAttempt(obstacle) }
+        status.message = "waiting: \(problem)"
+        set(Condition(.ready, .unknown, reason: problem.reason, message: status.message))
+        return .again(after: .seconds(60), because: "\(problem)")
+    }
+
+    private mutating func endAttempt(_ error: any Error) -> Outcome {
+        if error is CancellationError {
+            // The controller is stopping; the next start repeats the backup.
+            status.message = "interrupted"
+            return .again(after: .seconds(1), because: "the backup was interrupted")
+        }
+        let isWorthRetrying = (error as? BackupFailure)?.isRetryable ?? !(error is AccessProblem)
+        guard status.attempts < Self.attempts, isWorthRetrying else {
+            step.effects.append(.wakeCluster)
+            return fail("\(error)")
+        }
+        status.phase = .pending
+        status.message = "attempt \(status.attempts) failed: \(error)"
+        step.warning("BackupRetried", status.message)
+        return .again(after: .seconds(1 << min(status.attempts, 6)), because: "the attempt failed")
+    }
+
+    private mutating func succeed(_ stored: StoredBackup) -> Outcome {
+        status.phase = .succeeded
+        status.completionTime = stored.finishTime.wholeSeconds
+        status.checkedTime = now.wholeSeconds
+        status.startTime = stored.startTime.wholeSeconds
+        status.member = stored.member
+        status.revision = stored.heldRevision
+        status.compactRevision = stored.compactRevision
+        status.keys = stored.keys
+        status.leases = stored.leases
+        status.size = ByteCount(stored.size)
+        status.storedSize = ByteCount(stored.storedSize)
+        status.keyID = stored.keyID ?? ""
+        status.transferred = status.size
+        status.expected = status.size
+        status.sha256 = stored.sha256
+        status.hashKV = stored.hashKV
+        status.etcdVersion = stored.etcdVersion
+        status.clusterID = stored.clusterID
+        let packed = stored.isCompressed ? ", stored in \(ByteCount(stored.storedSize).rounded)" : ""
+        let encrypted = stored.keyID.map { ", encrypted with key \"\($0)\"" } ?? ""
+        status.message =
+            "revision \(stored.heldRevision) with \(stored.keys) keys in \(ByteCount(stored.size).rounded), "
+            + "verified\(packed)\(encrypted)" + (stored.isInDoubt ? "; may hold wrong data: \(stored.doubt)" : "")
+        let reason = stored.isInDoubt ? "BackupInDoubt" : "BackupSucceeded"
+        set(Condition(.ready, .true, reason: reason, message: status.message))
+        if stored.isInDoubt {
+            set(Condition(.consistent, .false, reason: "MembersDiffered", message: stored.doubt))
+            step.warning(reason, status.message)
+        } else {
+            step.normal(reason, status.message)
+        }
+        step.effects.append(.wakeCluster)
+        return .again(after: BackupPresence.interval, because: "the next check of the storage is due")
+    }
+
+    private mutating func fail(_ message: String) -> Outcome {
+        status.phase = .failed
+        status.message = message
+        status.completionTime = now.wholeSeconds
+        // A failed backup has no stored files.
+        status.location = ""
+        set(Condition(.ready, .false, reason: "BackupFailed", message: message))
+        step.warning("BackupFailed", message)
+        return .settled
+    }
+
+    private mutating func set(_ condition: Condition) {
+        let generation = backup.metadata.generation
+        step.record.status.conditions.set(condition, at: now, generation: generation)
+    }
+
+    // MARK: Deletion
+
+    /// Removes the stored files in a job; nil once they are removed.
+    private mutating func removeFiles(
+        _ job: JobState<Never, RetentionListing>, _ cluster: EtcdCluster?, _ defaultDirectory: String
+    ) -> Outcome? {
+        switch BackupFailure.result(of: job) {
+        case .success: return nil
+        case .failure(let error) where BackupFailure.kind(of: error) == .notFound:
+            // The backup was never stored, or is already removed.
+            return nil
+        case .failure(let error) where BackupFailure.kind(of: error) == .locked:
+            // The storage locks the backup as configured, which is no failure.
+            status.message = "waiting: \(error)"
+            step.normal("BackupKept", status.message)
+            return .again(after: Self.lockRetryDelay, because: status.message)
+        case .failure(let problem as AccessProblem):
+            status.message =
+                "waiting: the stored files cannot be removed: \(problem), or set spec.deletionPolicy to Retain"
+            return .again(after: .seconds(60), because: status.message)
+        case .failure(let error):
+            status.message = "the stored files cannot be removed: \(error)"
+            step.warning("DeletionBlocked", status.message)
+            step.failure = error
+            return .settled
+        case nil:
+            let (storage, log) = (Self.storage(of: backup, cluster), cluster?.status.backup?.log)
+            let isLogged =
+                log?.incarnation == status.incarnation
+                && log?.storage?.mayBe(storage.resolved(in: defaultDirectory)) ?? false
+            step.effects.append(.remove(storage, endsLog: !isLogged))
+            return .again(after: .seconds(30), because: "the stored files are being removed")
+        }
+    }
+}

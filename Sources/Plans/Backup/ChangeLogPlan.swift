@@ -1,0 +1,216 @@
+package import Model
+
+/// Keeps the change log of a cluster while its policy asks for one: starts recording after the newest backup, reports
+/// the progress, and requests a new backup after a gap.
+///
+/// After a gap the present changes are recorded before that backup begins. Otherwise a backup that takes longer than
+/// etcd keeps its history would be followed by the next gap.
+package enum ChangeLogPlan {
+    /// How far a recording has come.
+    package struct Progress: Sendable {
+        /// The last stored revision.
+        let revision: Int64
+        /// The time up to which all changes are stored.
+        let time: Timestamp
+        /// Why changes cannot be stored; nil if there is no problem.
+        let problem: String?
+
+        package init(revision: Int64, time: Timestamp, problem: String? = nil) {
+            (self.revision, self.time, self.problem) = (revision, time, problem)
+        }
+    }
+
+    /// What the state of the log requires.
+    enum Need {
+        /// The log is up to date, or not wanted.
+        case settled
+        /// The log must be checked again soon.
+        case again
+        /// The log cannot continue before a new backup.
+        case needsBackup
+    }
+
+    /// How long a recording may report a problem before it is restarted with the current members.
+    private static let problemLimit = Duration.seconds(120)
+    /// The delay before a recording that ended is restarted.
+    static let restartDelay = Duration.seconds(10)
+    /// The delay before a failed pruning is repeated.
+    private static let pruningDelay = Duration.seconds(3600)
+
+    /// Takes the next step; `recording` is the state of the job, and `place` the storage of the policy.
+    static func advance(
+        _ step: inout Step<EtcdCluster, ScheduleEffect>, _ backups: BackupSchedulePlan, _ policy: BackupPolicy,
+        _ recording: JobState<Progress, Int64>, in place: BackupStorageSpec, at now: Timestamp
+    ) -> Need {
+        let (generation, incarnation) = (step.record.metadata.generation, step.record.acceptedIncarnation)
+        guard let wanted = policy.log, !policy.suspend, step.record.metadata.deletionTimestamp == nil else {
+            step.effects.append(.endLog)
+            step.record.status.backup?.log = nil
+            step.record.status.conditions.removeAll { $0.type == .logged }
+            return .settled
+        }
+        guard step.record.backupIncarnation == incarnation else {
+            step.effects.append(.endLog)
+            let message = "no changes are recorded until a user accepts that the revision went back"
+            step.record.status.conditions.set(
+                Condition(.logged, .false, reason: "LogBehind", message: message), at: now, generation: generation)
+            return .settled
+        }
+        var (log, job) = (step.record.status.backup?.log ?? ChangeLogStatus(), recording)
+        // Another storage, or another incarnation of the cluster, needs a new log.
+        if log.storage != place || log.incarnation != incarnation {
+            step.effects.append(.endLog)
+            // Only a running job outlasts that for a moment.
+            if case .running = job {} else { job = .absent }
+            log = ChangeLogStatus()
+            (log.storage, log.incarnation) = (place, incarnation)
+        }
+        log.correctTimes(at: now)
+        let base = backups.good.first { $0.status.storage == place }
+        var (isRecording, hasProgress) = (job.isUnderway, false)
+        switch job {
+        case .running(let progress):
+            hasProgress = progress != nil
+            // After a gap nothing counts as recorded before there is a new backup.
+            if log.gapTime == nil, let progress { take(progress, &log) }
+            let limit = max(problemLimit, wanted.interval * 3)
+            let isContinued = log.gapTime != nil && !isBroken(log, base)
+            // It starts again after the new backup, or with the present members.
+            if isContinued || isStuck(progress, log, for: limit, at: now) { step.effects.append(.stopRecording) }
+        case .waiting, .succeeded: break
+        case .cancelled: log.endTime = now.wholeSeconds
+        case .failed(let error):
+            ended(error, &log, at: now)
+            step.warning(log.gapTime == log.endTime ? "LogGap" : "LogInterrupted", log.message)
+        case .absent:
+            guard let effect = start(behind: base, &log, policy, in: place, at: now) else { break }
+            step.effects.append(effect)
+            isRecording = true
+        }
+        step.record.status.backup?.log = log
+        step.record.status.conditions.set(condition(log, wanted, at: now), at: now, generation: generation)
+        return need(for: log, behind: base, isRecording: isRecording, hasProgress: hasProgress)
+    }
+
+    /// What the log requires next.
+    static func need(
+        for log: ChangeLogStatus, behind base: EtcdBackup?, isRecording: Bool, hasProgress: Bool
+    ) -> Need {
+        if isBroken(log, base) { return hasProgress ? .needsBackup : .again }
+        // The backups may all be in a former storage.
+        guard base != nil else { return .needsBackup }
+        return isRecording ? .settled : .again
+    }
+
+    /// Whether a recording has stopped, for example because it waits for members that no longer exist.
+    ///
+    /// While the storage does not answer, the recording keeps the changes in memory.
+    static func isStuck(
+        _ progress: Progress?, _ log: ChangeLogStatus, for limit: Duration, at now: Timestamp
+    ) -> Bool {
+        guard progress?.problem == nil,
+            let time = [progress?.time, log.time, log.endTime].compactMap(\.self).max()
+        else { return false }
+        return now - time > limit
+    }
+
+    /// Removes the part of the log from before the oldest backup.
+    static func prune(_ step: inout Step<EtcdCluster, ScheduleEffect>, _ facts: RetentionFacts) {
+        var delay = Duration.zero
+        switch facts.pruning {
+        case .waiting, .running: return
+        case .succeeded(let revision): step.record.status.backup?.log?.firstRevision = revision
+        case .absent, .cancelled: break
+        case .failed(let error):
+            delay = pruningDelay
+            step.warning("PruneFailed", "the change log cannot be pruned: \(error)")
+        }
+        guard let log = step.record.status.backup?.log, let oldest = facts.plan.oldest(in: facts.place),
+            let revision = oldest.status.revision, log.firstRevision.map({ $0 < revision }) ?? true
+        else { return }
+        step.effects.append(
+            .pruneLog(facts.place, incarnation: oldest.status.incarnation, through: revision, delay: delay))
+    }
+
+    /// Whether the log cannot continue after any existing backup.
+    private static func isBroken(_ log: ChangeLogStatus, _ base: EtcdBackup?) -> Bool {
+        guard let gap = log.gapTime else { return false }
+        return base?.status.startTime.map { $0 < gap } ?? true
+    }
+
+    private static func take(_ progress: Progress, _ log: inout ChangeLogStatus) {
+        log.revision = progress.revision
+        log.time = progress.time.wholeSeconds
+        log.message = progress.problem ?? ""
+    }
+
+    private static func ended(_ error: any Error, _ log: inout ChangeLogStatus, at now: Timestamp) {
+        log.endTime = now.wholeSeconds
+        log.message = "\(error)"
+        switch BackupFailure.kind(of: error) {
+        case .compacted:
+            log.begin(gapAt: now)
+            log.message = "etcd compacted changes before they were recorded; the log continues after the next backup"
+        case .incomplete: log.begin(gapAt: now)
+        default: break
+        }
+    }
+
+    /// Starts recording after the newest backup, or after a gap with the present changes.
+    private static func start(
+        behind base: EtcdBackup?, _ log: inout ChangeLogStatus, _ policy: BackupPolicy, in place: BackupStorageSpec,
+        at now: Timestamp
+    ) -> ScheduleEffect? {
+        let isBroken = Self.isBroken(log, base)
+        // Earlier changes are still recorded, even if a backup was made while no recording ran.
+        let known = isBroken ? nil : base?.status.revision.map { min(log.revision ?? $0, $0) }
+        guard isBroken || known != nil else {
+            if log.message.isEmpty { log.message = "waiting for a backup after which the log can start" }
+            return nil
+        }
+        if let last = log.endTime, now - last < restartDelay { return nil }
+        if !isBroken {
+            log.gapTime = nil
+            log.sinceTime = log.sinceTime ?? base?.status.completionTime
+        }
+        return .record(place, policy, after: known)
+    }
+
+    /// Whether the log has the latest changes.
+    static func condition(_ log: ChangeLogStatus, _ wanted: ChangeLogPolicy, at now: Timestamp) -> Condition {
+        let limit = wanted.interval * 3 + .seconds(90)
+        guard let time = log.time, let revision = log.revision, log.gapTime == nil else {
+            // A new backup closes a gap, and the recording continues, within a short time. Otherwise changes are lost.
+            let isBehind = log.time.map { now - $0 > limit } ?? false
+            return Condition(
+                .logged, isBehind ? .false : .unknown, reason: isBehind ? "LogBehind" : "NotBegun",
+                message: log.message)
+        }
+        let age = now - time
+        let message = "all changes up to revision \(revision) are stored, as of \(age.ageText) ago"
+        guard age <= limit else {
+            return Condition(
+                .logged, .false, reason: "LogBehind",
+                message: log.message.isEmpty ? message : "\(message): \(log.message)")
+        }
+        return Condition(.logged, .true, reason: "Recording", message: message)
+    }
+}
+
+extension ChangeLogStatus {
+    /// Removes times in the future, which were stored before the clock was set back.
+    ///
+    /// They would stop the recording.
+    fileprivate mutating func correctTimes(at now: Timestamp) {
+        if endTime?.isAhead(of: now) ?? false { endTime = nil }
+        if time?.isAhead(of: now) ?? false { time = nil }
+        if gapTime?.isAhead(of: now) ?? false { gapTime = now.wholeSeconds }
+    }
+
+    /// Notes that changes are missing: the log starts again after the next backup.
+    fileprivate mutating func begin(gapAt now: Timestamp) {
+        gapTime = now.wholeSeconds
+        sinceTime = nil
+        revision = nil
+    }
+}

@@ -1,0 +1,146 @@
+package import Model
+
+/// What the storages of a cluster hold.
+package struct RetentionListing: Sendable {
+    /// The complete backups, newest first.
+    package var stored: [StoredBackup] = []
+    /// Until when the storage locks the backups that retention would remove, by name.
+    package var kept: [String: Timestamp] = [:]
+    /// Whether a former storage did not answer, so that its backups are missing here.
+    package var isPartial: Bool = false
+
+    package init() {}
+
+    /// The backups beyond retention that cannot be removed before all storages answer.
+    ///
+    /// They are in a silent storage, or are kept because the backups there are missing in the plan.
+    func waiting(among backups: [EtcdBackup], besides removed: [StoredBackup]) -> [EtcdBackup] {
+        guard isPartial else { return [] }
+        let names = Set(removed.map(\.name))
+        return backups.filter { !names.contains($0.storedName) }
+    }
+}
+
+/// What is known when retention is applied.
+package struct RetentionFacts: Sendable {
+    /// The backups of the incarnation to which new ones go.
+    let plan: BackupSchedulePlan
+    let retention: BackupRetention
+    /// The storage of the policy, with all defaults.
+    let place: BackupStorageSpec
+    package let prunesLog: Bool
+    /// The job that lists the storages.
+    package var listing: JobState<Never, RetentionListing> = .absent
+    /// All clusters, whose restores may read backups; read only if ``RetentionStep/removes(_:now:)``.
+    package var clusters: Result<[EtcdCluster], any Error> = .success([])
+    /// The job that prunes the change log.
+    package var pruning: JobState<ChangeLogPlan.Progress, Int64> = .absent
+}
+
+/// One action of retention.
+package enum RetentionAction: Sendable, Equatable {
+    /// Deletes the record of a failed attempt, which has no stored files.
+    case dropFailure(EtcdBackup)
+    /// Lists the backups with these names in a job, in the present storage and in former ones.
+    case list(BackupStorageSpec, former: [BackupStorageSpec], names: Set<String>, BackupRetention)
+    /// Stores a record with the time before which it is not removed; `news` is for an event.
+    case keep(EtcdBackup, news: String?)
+    /// Stores a record with the deletion policy Delete, and deletes it.
+    case remove(EtcdBackup, news: String)
+}
+
+/// Removes scheduled backups beyond retention; backups made on request are kept, and so is the newest good one.
+///
+/// The record first gets the deletion policy Delete and is then deleted. Its finalizer removes the stored files,
+/// however often that is interrupted, so that neither files nor records are left behind. Backups that the storage
+/// locks, or that a running restore reads, are removed later.
+package enum RetentionStep {
+    /// The delay before the controller tries again to remove backups that wait for a storage which does not answer.
+    private static let absenceDelay: Duration = .seconds(3600)
+
+    /// Decides what is removed of the backups and of the change log.
+    package static func step(
+        _ cluster: EtcdCluster, _ facts: RetentionFacts, now: Timestamp
+    ) -> Step<EtcdCluster, ScheduleEffect> {
+        var step = Step<EtcdCluster, ScheduleEffect>(cluster)
+        var actions = facts.plan.everFailed.dropFirst(facts.retention.keepLast).map(RetentionAction.dropFailure)
+        do {
+            try prune(cluster, facts, &actions, at: now)
+        } catch {
+            step.warning("PruneFailed", failure(error))
+        }
+        if !actions.isEmpty { step.effects.append(.retain(actions)) }
+        if facts.prunesLog { ChangeLogPlan.prune(&step, facts) }
+        return step
+    }
+
+    /// Whether a listing has ended that shows backups beyond retention.
+    package static func removes(_ facts: RetentionFacts, now: Timestamp) -> Bool {
+        guard case .succeeded(let listing) = facts.listing else { return false }
+        return !removed(from: listing, byName(scheduled(facts)), RetentionPolicy(facts.retention), at: now).isEmpty
+    }
+
+    /// The message of the warning that retention has failed.
+    package static func failure(_ error: any Error) -> String { "old backups cannot be removed: \(error)" }
+
+    private static func prune(
+        _ cluster: EtcdCluster, _ facts: RetentionFacts, _ actions: inout [RetentionAction], at now: Timestamp
+    ) throws {
+        let (scheduled, policy) = (scheduled(facts), RetentionPolicy(facts.retention))
+        // The storage is listed only if the records show that a backup is beyond retention. Backups from the future
+        // are kept, and have no time in the plan.
+        let surplus = RetentionPlan(of: scheduled, policy: policy, at: now).removed.filter {
+            $0.status.completionTime != nil && !isKept($0, at: now)
+        }
+        guard let found = try BackupFailure.result(of: facts.listing)?.get() else {
+            guard !surplus.isEmpty, !facts.listing.isUnderway else { return }
+            var former: [BackupStorageSpec] = []
+            for place in scheduled.compactMap(\.status.storage) where place != facts.place && !former.contains(place) {
+                former.append(place)
+            }
+            let names = Set(scheduled.map(\.storedName))
+            return actions.append(.list(facts.place, former: former, names: names, facts.retention))
+        }
+        let records = byName(scheduled)
+        let removed = removed(from: found, records, policy, at: now)
+        // Otherwise every pass would list all storages again.
+        for var record in found.waiting(among: surplus, besides: removed) {
+            record.metadata.annotations[EtcdBackup.keptUntilAnnotation] = (now + absenceDelay).wholeSeconds.description
+            actions.append(.keep(record, news: nil))
+        }
+        let inUse = BackupsInUse(of: cluster, by: try facts.clusters.get())
+        for stored in removed {
+            guard var record = records[stored.name], !isKept(record, at: now),
+                !inUse.contains(stored.name, record: record.metadata.name)
+            else { continue }
+            if let end = found.kept[stored.name], now < end {
+                record.metadata.annotations[EtcdBackup.keptUntilAnnotation] = end.description
+                actions.append(.keep(record, news: "\(record.metadata.name) is locked in its storage until \(end)"))
+            } else {
+                record.spec.deletionPolicy = .delete
+                let news = "removed \(record.metadata.name) with revision \(stored.heldRevision), which is beyond retention"
+                actions.append(.remove(record, news: news))
+            }
+        }
+    }
+
+    private static func scheduled(_ facts: RetentionFacts) -> [EtcdBackup] {
+        facts.plan.good.filter { $0.metadata.labels[EtcdBackup.scheduledLabel] == "true" }
+    }
+
+    private static func byName(_ backups: [EtcdBackup]) -> [String: EtcdBackup] {
+        Dictionary(backups.map { ($0.storedName, $0) }) { first, _ in first }
+    }
+
+    /// The stored backups decide, not the records.
+    private static func removed(
+        from listing: RetentionListing, _ records: [String: EtcdBackup], _ policy: RetentionPolicy, at now: Timestamp
+    ) -> [StoredBackup] {
+        RetentionPlan(of: listing.stored.filter { records[$0.name] != nil }, policy: policy, at: now).removed
+    }
+
+    /// Whether the storage locked a backup when it was last checked.
+    private static func isKept(_ backup: EtcdBackup, at now: Timestamp) -> Bool {
+        backup.metadata.annotations[EtcdBackup.keptUntilAnnotation].flatMap { Timestamp($0) }.map { now < $0 } ?? false
+    }
+}

@@ -1,0 +1,105 @@
+package import Model
+
+/// What is known about the backups of a cluster.
+package struct ScheduleFacts: Sendable {
+    /// The records with the label of the cluster.
+    let backups: [EtcdBackup]
+    /// The history of the cluster, with what its backups add to it.
+    let history: ClusterHistoryStatus?
+    /// The backups of the accepted incarnation.
+    package let plan: BackupSchedulePlan
+    /// The directory for backups whose settings name no storage.
+    let defaultDirectory: String
+    /// The controllers that are not known to have the storage of the newest good backup.
+    package var lacking: [String] = []
+    /// The job that records the change log.
+    package var recording: JobState<ChangeLogPlan.Progress, Int64> = .absent
+
+    package init(_ backups: [EtcdBackup], of cluster: EtcdCluster, defaultDirectory: String, at now: Timestamp) {
+        var cluster = cluster
+        ClusterIdentity.recallAcceptance(&cluster, from: backups)
+        plan = BackupSchedulePlan(backups, incarnation: cluster.acceptedIncarnation, at: now)
+        if let newest = plan.good.first { ClusterIdentity.followHistory(&cluster, by: newest) }
+        (self.backups, history, self.defaultDirectory) = (backups, cluster.status.history, defaultDirectory)
+    }
+}
+
+/// What is done for the backups of a cluster.
+package enum ScheduleEffect: Sendable, Equatable {
+    /// Creates the record of a backup, unless it exists.
+    case create(EtcdBackup)
+    /// Records the change log in a job: what follows a revision that is stored, or after a gap the present changes.
+    case record(BackupStorageSpec, BackupPolicy, after: Int64?)
+    /// Cancels that job; its end is a fact of a later step.
+    case stopRecording
+    /// Cancels and forgets all jobs of the change log.
+    case endLog
+    /// Removes the beginning of the change log in a job, which first waits for `delay`.
+    case pruneLog(BackupStorageSpec, incarnation: String, through: Int64, delay: Duration)
+    /// Applies retention. The first action that fails ends it with a warning, and the pass continues.
+    case retain([RetentionAction])
+}
+
+/// Applies a cluster's backup policy: creates a backup when one is due, keeps the change log, and reports the state.
+package struct ScheduleStep {
+    package var step: Step<EtcdCluster, ScheduleEffect>
+    /// When the next step is due; nil if it waits for something else than a time.
+    package var nextTime: Timestamp?
+    /// What ``RetentionStep`` begins with; nil if nothing is removed in this pass.
+    package var retention: RetentionFacts?
+
+    /// Takes the next step for the backups of a cluster.
+    package static func step(_ cluster: EtcdCluster, _ facts: ScheduleFacts, now: Timestamp) -> ScheduleStep {
+        var step = Step<EtcdCluster, ScheduleEffect>(cluster)
+        let plan = facts.plan
+        step.record.status.history = facts.history
+        guard let policy = cluster.spec.backup else {
+            step.record.status.backup = facts.backups.isEmpty ? nil : plan.status(nextTime: nil)
+            step.record.status.backup?.notSharedWith = facts.lacking
+            step.record.status.conditions.removeAll { $0.type == .backupReady || $0.type == .logged }
+            step.effects.append(.endLog)
+            return ScheduleStep(step: step)
+        }
+        // While a lower revision is not accepted, the status shows the former backups. Only the new ones are pruned.
+        let incarnation = step.record.backupIncarnation
+        let wentBack = incarnation != step.record.acceptedIncarnation
+        let current = wentBack ? BackupSchedulePlan(facts.backups, incarnation: incarnation, at: now) : plan
+        let due = current.due(by: policy, at: now)
+        // A first backup that fails keeps its due time; otherwise it would never become overdue.
+        let wasDue = plan.hasNone ? cluster.status.backup?.nextTime : nil
+        step.record.status.backup = plan.status(nextTime: due.map { min($0, wasDue ?? $0) })
+        step.record.status.backup?.log = cluster.status.backup?.log
+        let place = policy.storage.resolved(in: facts.defaultDirectory)
+        let need = ChangeLogPlan.advance(&step, plan, policy, facts.recording, in: place, at: now)
+        let recoverable = plan.recoverableTo(log: step.record.status.backup?.log)
+        step.record.status.backup?.recoverableTo = recoverable
+        step.record.status.backup?.notSharedWith = facts.lacking
+        var ready = current.condition(by: policy, at: now)
+        ready = UnsharedBackups(of: step.record)?.weakening(ready) ?? ready
+        step.record.status.conditions.set(ready, at: now, generation: cluster.metadata.generation)
+        let isFormed = !cluster.status.clusterID.isEmpty && cluster.metadata.deletionTimestamp == nil
+        // After a gap the change log needs a new backup; failures still delay it.
+        let next = need == .needsBackup && !plan.isRunning ? plan.retry(at: now) : due
+        if let next, next <= now, isFormed, !cluster.spec.paused {
+            step.effects.append(.create(backup(of: cluster, policy, at: now)))
+            return ScheduleStep(step: step)
+        }
+        // A backup that is already due waits for the cluster, not for a time.
+        let (later, restart) = (next.flatMap { $0 > now ? $0 : nil }, now + ChangeLogPlan.restartDelay)
+        // While the cluster is paused, nothing is removed.
+        return ScheduleStep(
+            step: step, nextTime: need == .again ? min(later ?? restart, restart) : later,
+            retention: cluster.spec.paused
+                ? nil : RetentionFacts(plan: current, retention: policy.retention, place: place, prunesLog: !wentBack))
+    }
+
+    private static func backup(of cluster: EtcdCluster, _ policy: BackupPolicy, at now: Timestamp) -> EtcdBackup {
+        var backup = EtcdBackup()
+        let stamp = now.description.filter { $0.isNumber }
+        backup.metadata = ObjectMeta(name: "\(cluster.metadata.name)-\(stamp)", namespace: cluster.metadata.namespace)
+        backup.metadata.labels = [EtcdCluster.label: cluster.metadata.name, EtcdBackup.scheduledLabel: "true"]
+        backup.spec.clusterRef = LocalReference(name: cluster.metadata.name)
+        backup.spec.storage = policy.storage
+        return backup
+    }
+}
