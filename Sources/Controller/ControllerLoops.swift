@@ -54,7 +54,7 @@ public enum ControllerLoops {
                     migrations, secrets(services, of: EtcdCluster.kind),
                 ], clock: ContinuousClock(), logger: logger, metrics: metrics),
             ControllerLoop(
-                InspectionReconciler(services: services), store: services.store, wakeups: services.wakeups,
+                services.inspectionReconciler, store: services.store, wakeups: services.wakeups,
                 options: inspections, clock: ContinuousClock(), logger: logger, metrics: metrics),
             ControllerLoop(
                 services.makeBackupReconciler(), store: services.store, wakeups: services.wakeups,

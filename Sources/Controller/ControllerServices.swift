@@ -99,9 +99,6 @@ public struct ControllerServices: Sendable {
         self.wakeups = wakeups
     }
 
-    /// The jobs that read a kind of data for inspections.
-    func readingJobs(of kind: DataReading.Kind) -> JobBoard<Never, DataReading> { kind == .writes ? watches : readings }
-
     /// Findings that belong to no cluster's record: members without one, and silent machines.
     public var findings: [Finding] { orphans.findings + local.hosts.findings() }
 

@@ -11,15 +11,10 @@ package struct UnsharedBackups {
         (self.controllers, metadata) = (controllers, cluster.metadata)
     }
 
-    private var message: String {
+    /// What follows if these controllers lack the directory.
+    package static func message(missingAt controllers: [String]) -> String {
         "the backups are in a directory that not all controllers have (missing at \(controllers.joined(separator: ", "))); "
             + "after a change of the leader, they cannot be restored"
-    }
-
-    /// The condition BackupReady, which is not true any more.
-    package func weakening(_ condition: Condition) -> Condition {
-        guard condition.status == .true else { return condition }
-        return Condition(.backupReady, .unknown, reason: "StorageNotShared", message: message)
     }
 
     /// Removes the promise of a restore to any point in time from a report, and returns the finding.
@@ -27,7 +22,7 @@ package struct UnsharedBackups {
         (report.isLogged, report.loggedFrom) = (false, nil)
         report.recoverableTo = report.recoverableTo.map { min($0, report.time ?? $0) }
         return Finding(
-            .backupStorageNotShared, .warning, message,
+            .backupStorageNotShared, .warning, Self.message(missingAt: controllers),
             remedy: "Run \(metadata.command("edit ec \(metadata.name)")), and set spec.backup.storage to S3, or to a "
                 + "directory that all controllers mount at the same path. Then run "
                 + "\(metadata.command("backup \(metadata.name)")).")

@@ -8,6 +8,7 @@ import Testing
 import Transport
 
 @testable import Controller
+@testable import Plans
 
 /// The record of a checkup: its results, its settings, and its rounds.
 @Suite(.timeLimit(.minutes(10)))
@@ -22,7 +23,7 @@ struct CheckupRecordTests {
                     skew.enabled = false
                     $0.spec.checks = ["skew": skew]
                 }
-                let reconciler = InspectionReconciler(services: parts.services)
+                let reconciler = parts.services.inspectionReconciler
                 try await eventually("the first round ends") {
                     _ = try await reconciler.reconcile(&inspection)
                     return inspection.status.lastRunTime != nil
@@ -81,14 +82,15 @@ struct CheckupRecordTests {
     @Test("Old figures count until their reading fails twice or at a user's request, or is switched off")
     func oldFigures() async throws {
         try await ControllerParts.run { parts in
-            let (reconciler, board) = (InspectionReconciler(services: parts.services), parts.services.observations)
+            let board = parts.services.observations
             _ = board.begin("default/a")
             var inspection = EtcdInspection()
             inspection.spec.type = .checkup
             func evidence(age: Int64) -> Evidence<Int> {
                 inspection.status.writes = WriteReport()
                 inspection.status.writes?.time = .now - .seconds(age)
-                return reconciler.evidence(1, .writes, for: inspection, "default/a")
+                return ReadingPlan.evidence(
+1, .writes, for: inspection, failure: board.readingFailures(at: "default/a")[.writes], at: .now)
             }
             #expect(evidence(age: 9000) == .answered(1))
             let request = Timestamp.now
@@ -127,7 +129,7 @@ struct CheckupRecordTests {
             let cluster = try await parts.importCluster("a", at: ["http://127.0.0.1:\(try FreePort.next())"])
             var inspection = try await parts.inspect(cluster, .checkup)
             inspection.status.findings = [Finding("LoadUneven", .info, members: ["m1"], "m1 is busy", remedy: "x")]
-            let reconciler = InspectionReconciler(services: parts.services)
+            let reconciler = parts.services.inspectionReconciler
             try await eventually("the round ends") {
                 _ = try await reconciler.reconcile(&inspection)
                 return inspection.status.lastRunTime != nil

@@ -1,7 +1,7 @@
 import Model
 import Testing
 
-@testable import Controller
+@testable import Plans
 
 struct InspectionDueTests {
     @Test(
@@ -12,7 +12,7 @@ struct InspectionDueTests {
         ])
     func due(secondsAhead: Double, expected: Bool) {
         let now = Timestamp(secondsSinceEpoch: 1_700_000_000)
-        #expect(InspectionReconciler.isDue(now + .seconds(secondsAhead), at: now, .seconds(10)) == expected)
+        #expect(InspectionStep.isDue(now + .seconds(secondsAhead), at: now, .seconds(10)) == expected)
     }
 
     @Test(
@@ -27,7 +27,7 @@ struct InspectionDueTests {
         status.lastRunTime = Timestamp(secondsSinceEpoch: 99)
         status.lastDuration = .seconds(4)
         let time = lastReturn.map { Timestamp(secondsSinceEpoch: $0) }
-        #expect(InspectionReconciler.isOutdated(status, by: time) == expected)
+        #expect(InspectionStep.isOutdated(status, by: time) == expected)
     }
 
     /// What a checkup has read before, and whether it reads again now.
@@ -69,11 +69,11 @@ struct InspectionDueTests {
         }
         let lastFailure = reading.failed.map { now - .seconds($0) }
         #expect(
-            InspectionReconciler.isReadingDue(reading.kind, for: inspection, lastFailure: lastFailure, at: now)
+            ReadingPlan.isReadingDue(reading.kind, for: inspection, lastFailure: lastFailure, at: now)
                 == reading.isDue)
         // A new cluster has nothing to read yet.
         inspection.metadata.creationTimestamp = now - .seconds(60)
         (inspection.status.keyspace, inspection.status.writes) = (nil, nil)
-        #expect(!InspectionReconciler.isReadingDue(reading.kind, for: inspection, lastFailure: nil, at: now))
+        #expect(!ReadingPlan.isReadingDue(reading.kind, for: inspection, lastFailure: nil, at: now))
     }
 }

@@ -32,7 +32,7 @@ struct InspectionRecordTests {
             var inspection = try await parts.inspect(cluster, .consistency) { $0.spec.suspend = true }
             Self.accusing(&inspection)
             let before = inspection.status
-            #expect(try await InspectionReconciler(services: parts.services).reconcile(&inspection) == .settled)
+            #expect(try await parts.services.inspectionReconciler.reconcile(&inspection) == .settled)
             #expect(inspection.status.verdict == .diverged)
             #expect(inspection.status.lastRunTime == before.lastRunTime)
             #expect(inspection.status.evidence == before.evidence && inspection.status.findings == before.findings)
@@ -58,7 +58,7 @@ struct InspectionRecordTests {
                 $0.spec.clusterRef.name = "gone"
             }
             Self.accusing(&inspection)
-            _ = try await InspectionReconciler(services: parts.services).reconcile(&inspection)
+            _ = try await parts.services.inspectionReconciler.reconcile(&inspection)
             #expect(inspection.status.verdict == .diverged)
             #expect(inspection.status.evidence.last?.verdict == .diverged)
             #expect(inspection.status.findings.map(\.code.rawValue) == ["HashesDiffer", "NotObserved"])

@@ -99,7 +99,7 @@ struct SilentClustersTests {
             board.put(
                 HealthObservation(takenAt: .now, members: [member]), from: board.begin("default/a"), at: "default/a")
             let start = ContinuousClock.now
-            _ = try await InspectionReconciler(services: parts.services).reconcile(&inspection)
+            _ = try await parts.services.inspectionReconciler.reconcile(&inspection)
             if Soak.isLong { #expect(ContinuousClock.now - start < .seconds(5)) }
             #expect(inspection.status.verdict == .unknown)
             #expect(inspection.status.findings.map(\.code.rawValue) == ["NotCompared"])

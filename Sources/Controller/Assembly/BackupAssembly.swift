@@ -25,4 +25,7 @@ extension ControllerServices {
                 settings: { [store] in try await BackedUpSettings(store: store).document(of: $0, member: $1, at: $2) },
                 boards: boards, wakeups: wakeups), events: events)
     }
+
+    /// Notes that this controller leads now, after another one may have made backups.
+    public func beginTerm(in directories: SharedDirectories) { directories.beginTerm(waking: wakeups) }
 }

@@ -77,7 +77,7 @@ struct BackupOrigins: Sendable {
 
     /// The accusations against the cluster's members; every inspection carries the label of its cluster.
     func suspicion(of cluster: EtcdCluster) async throws -> Suspicion {
-        let labels = [ControllerServices.clusterLabel: cluster.metadata.name]
+        let labels = [EtcdCluster.label: cluster.metadata.name]
         let inspections = try await store.list(
             EtcdInspection.self, in: cluster.metadata.namespace, labels: labels)
         return Suspicion(

@@ -2,6 +2,7 @@ import Archive
 import ControllerRuntime
 import Model
 import Plans
+import Report
 import Store
 
 /// The part of a cluster's pass that concerns its backups: ``ScheduleStep``, then ``RetentionStep``.
@@ -36,6 +37,7 @@ struct ScheduleReader: Sendable {
             EtcdBackup.self, in: cluster.metadata.namespace, labels: [EtcdCluster.label: cluster.metadata.name])
         var facts = ScheduleFacts(backups, of: cluster, defaultDirectory: archives.defaultDirectory, at: now)
         facts.lacking = archives.directories.controllers(without: facts.plan.good.first?.status.storage, of: cluster)
+        if !facts.lacking.isEmpty { facts.lackingMessage = UnsharedBackups.message(missingAt: facts.lacking) }
         if cluster.spec.backup?.log != nil {
             facts.recording = BackupArchives.classify(await logs.collect(ChangeLogRecording.name, for: cluster))
         }

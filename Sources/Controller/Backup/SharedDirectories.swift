@@ -29,8 +29,8 @@ public final class SharedDirectories: Sendable {
     public init() {}
 
     /// Notes that this controller leads now, after another one may have made backups.
-    public func beginTerm(with services: ControllerServices) {
-        state.withLock { $0.term = (.now.wholeSeconds, services.wakeups) }
+    func beginTerm(waking wakeups: Wakeups) {
+        state.withLock { $0.term = (.now.wholeSeconds, wakeups) }
     }
 
     /// The marks that this controller finds, by path.

@@ -5,10 +5,8 @@ import Store
 
 /// Sends each notifier's receiver what it is to know.
 struct NotifierReconciler: Reconciler {
-    /// The waits after failed attempts: 10 s, doubled up to 5 minutes.
-    private static func retryDelay(_ failures: Int64) -> Duration {
-        min(.seconds(10) * (1 << min(max(failures - 1, 0), 5)), .seconds(300))
-    }
+    /// The waits after failed attempts.
+    private static let retries: Backoff = Backoff(first: .seconds(10), cap: .seconds(300))
 
     let problems: ProblemBoard
     /// The delivery for a notifier.
@@ -116,7 +114,7 @@ struct NotifierReconciler: Reconciler {
 
     private func noteFailure(_ error: any Error, in notifier: inout EtcdNotifier) {
         notifier.status.failures += 1
-        notifier.status.retryTime = (.now + Self.retryDelay(notifier.status.failures)).wholeSeconds
+        notifier.status.retryTime = (.now + Self.retries.delay(afterFailures: notifier.status.failures)).wholeSeconds
         let message = "\(error)"
         if notifier.status.failures == 1 { events.warning(notifier, "DeliveryFailed", message) }
         set(.false, "DeliveryFailed", "messages wait and are sent again: \(message)", in: &notifier)

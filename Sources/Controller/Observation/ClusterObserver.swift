@@ -121,7 +121,7 @@ struct ClusterObserver: Sendable {
         guard let (namespace, cluster) = Self.parts(of: key) else { return }
         // If the store fails, the inspections run when they are due.
         let inspections = try? await store.list(
-            EtcdInspection.self, in: namespace, labels: [ControllerServices.clusterLabel: cluster])
+            EtcdInspection.self, in: namespace, labels: [EtcdCluster.label: cluster])
         for inspection in inspections ?? [] where inspection.spec.type == .consistency {
             wakeups.wake(RecordID(of: inspection))
         }

@@ -1,6 +1,7 @@
 import Inspectors
 import Model
 import Observers
+import Plans
 import Synchronization
 
 /// The newest observations of every cluster, in memory, shared by all loops.
@@ -19,12 +20,6 @@ final class ObservationBoard: Sendable {
         var start: Start
         /// The records that have already received it, by uid.
         fileprivate var readers: Set<String> = []
-    }
-
-    /// Why the data for an inspection could not be read, and when.
-    struct ReadingFailure {
-        let failure: EvidenceFailure
-        let time = Timestamp.now
     }
 
     private struct Entry {
@@ -47,7 +42,7 @@ final class ObservationBoard: Sendable {
         var events: UInt64 = 0
         var generation: Int64?
         /// Why the last readings failed, and when.
-        var readingFailures: [DataReading.Kind: ReadingFailure] = [:]
+        var readingFailures: [DataReading.Kind: DataReading.Failure] = [:]
 
         var isHealthStale: Bool { health.map { $0.start.events != events } ?? false }
     }
@@ -140,6 +135,14 @@ final class ObservationBoard: Sendable {
         state.withLock { $0.entries[cluster]?.isHealthStale ?? false }
     }
 
+    /// What has happened to the members of a cluster.
+    func news(of cluster: String) -> MemberNews {
+        state.withLock { state in
+            guard let entry = state.entries[cluster] else { return MemberNews(doubt: creationTime) }
+            return MemberNews(doubt: entry.doubt?.since, isStale: entry.isHealthStale, lastReturn: entry.lastReturn)
+        }
+    }
+
     /// When a member was last found to serve that did not serve before; nil if no member has served yet.
     func lastReturn(of cluster: String) -> Timestamp? {
         state.withLock { $0.entries[cluster]?.lastReturn }
@@ -196,12 +199,12 @@ final class ObservationBoard: Sendable {
 
     /// Notes the end of a reading; `failure` is nil if it succeeded.
     func noteReading(_ failure: EvidenceFailure?, of kind: DataReading.Kind, at cluster: String) {
-        state.withLock { $0.entries[cluster]?.readingFailures[kind] = failure.map { ReadingFailure(failure: $0) } }
+        state.withLock { $0.entries[cluster]?.readingFailures[kind] = failure.map { DataReading.Failure($0, at: .now) } }
     }
 
-    /// Why the last reading of a kind failed, and when; nil if it succeeded.
-    func readingFailure(of kind: DataReading.Kind, at cluster: String) -> ReadingFailure? {
-        state.withLock { $0.entries[cluster]?.readingFailures[kind] }
+    /// Why the last readings failed, and when; a kind whose last reading succeeded is missing.
+    func readingFailures(at cluster: String) -> [DataReading.Kind: DataReading.Failure] {
+        state.withLock { $0.entries[cluster]?.readingFailures ?? [:] }
     }
 
     /// Removes a cluster that no longer exists.

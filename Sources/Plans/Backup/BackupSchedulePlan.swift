@@ -2,10 +2,8 @@ package import Model
 
 /// Decides when the next backup of a cluster is due: a pure function of its policy and its backups.
 package struct BackupSchedulePlan: Sendable {
-    /// The delay after the first failed backup; each further failure doubles it.
-    static let firstRetry = Duration.seconds(30)
-    /// The maximum delay after failed backups.
-    static let longestRetry = Duration.seconds(1800)
+    /// The delays after failed backups.
+    static let retries: Backoff = Backoff(first: .seconds(30), cap: .seconds(1800))
     /// The maximum age of the last successful check; after that the state of the newest backup is unknown.
     static let maximumAge: Duration = .seconds(3 * 3600)
 
@@ -98,8 +96,7 @@ package struct BackupSchedulePlan: Sendable {
     /// When the next attempt may start: at once, or after the delay that follows a failure.
     package func retry(at time: Timestamp) -> Timestamp {
         guard let lastFailure = failed.first?.status.completionTime else { return time }
-        let wait = Self.firstRetry * (1 << min(failed.count - 1, 6))
-        return max(time, lastFailure + min(wait, Self.longestRetry))
+        return max(time, lastFailure + Self.retries.delay(afterFailures: failed.count))
     }
 
     /// The latest point in time that can be restored: the end of the change log, or the newest backup.

@@ -11,6 +11,8 @@ package struct BackupStep {
     package static let finalizer: String = "lodestone.dev/backup"
     /// The number of attempts after which a backup has failed.
     private static let attempts: Int64 = 5
+    /// The waits between them; settings that fail before the first attempt count as one failure.
+    private static let retries: Backoff = Backoff(first: .seconds(1), cap: .seconds(64))
     /// The interval at which a job's progress is read.
     private static let pollInterval: Duration = .milliseconds(500)
     /// The delay before the controller tries again to remove a locked backup.
@@ -178,7 +180,7 @@ package struct BackupStep {
         status.phase = .pending
         status.message = "attempt \(status.attempts) failed: \(error)"
         step.warning("BackupRetried", status.message)
-        return .again(after: .seconds(1 << min(status.attempts, 6)), because: "the attempt failed")
+        return .again(after: Self.retries.delay(afterFailures: status.attempts + 1), because: "the attempt failed")
     }
 
     private mutating func succeed(_ stored: StoredBackup) -> Outcome {

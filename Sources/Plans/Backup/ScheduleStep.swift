@@ -12,6 +12,8 @@ package struct ScheduleFacts: Sendable {
     let defaultDirectory: String
     /// The controllers that are not known to have the storage of the newest good backup.
     package var lacking: [String] = []
+    /// What the report says about them.
+    package var lackingMessage: String = ""
     /// The job that records the change log.
     package var recording: JobState<ChangeLogPlan.Progress, Int64> = .absent
 
@@ -75,7 +77,9 @@ package struct ScheduleStep {
         step.record.status.backup?.recoverableTo = recoverable
         step.record.status.backup?.notSharedWith = facts.lacking
         var ready = current.condition(by: policy, at: now)
-        ready = UnsharedBackups(of: step.record)?.weakening(ready) ?? ready
+        if ready.status == .true, !facts.lacking.isEmpty {
+            ready = Condition(.backupReady, .unknown, reason: "StorageNotShared", message: facts.lackingMessage)
+        }
         step.record.status.conditions.set(ready, at: now, generation: cluster.metadata.generation)
         let isFormed = !cluster.status.clusterID.isEmpty && cluster.metadata.deletionTimestamp == nil
         // After a gap the change log needs a new backup; failures still delay it.

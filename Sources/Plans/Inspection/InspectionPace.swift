@@ -2,6 +2,9 @@ import Inspectors
 package import Model
 
 /// Decides when an inspection runs next, and what a comparison of the members' data may cost them.
+///
+/// HashKV and counting block a member's writes, so they are rare. A run comes sooner after a doubt from the health probes,
+/// and `ComparisonBudget` decides whether it may hash.
 package struct InspectionPace {
     /// The shortest interval for a cluster of which no member answers.
     ///
@@ -68,6 +71,13 @@ package struct InspectionPace {
     package func run(after began: Timestamp, comparedAt: Timestamp?, isPaused: Bool) -> Timestamp {
         let earliest = began + min(period, Self.soon)
         return isPaused ? earliest : max(min(began, comparedAt ?? began) + period, earliest)
+    }
+
+    /// Whether members are asked for more after this health probe.
+    ///
+    /// A member that refuses access may show a checkup why, such as an expired certificate.
+    package static func isWorthAsking(_ health: HealthObservation, for type: InspectionType) -> Bool {
+        health.members.contains { $0.status.answer != nil || type == .checkup && $0.status.failure?.failureClass == .refused }
     }
 
     /// What a comparison of the members may cost them now.

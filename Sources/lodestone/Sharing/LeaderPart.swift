@@ -69,7 +69,7 @@ struct LeaderPart: Component {
         let services = try service.services(basis, store)
         try await service.prepare(services, store)
         current.replace(by: services)
-        basis.directories.beginTerm(with: services)
+        services.beginTerm(in: basis.directories)
         try await Manager(service.loops(services, basis.metrics, findings) + [machines], logger: service.logger).run()
     }
 

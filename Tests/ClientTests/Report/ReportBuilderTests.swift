@@ -89,9 +89,6 @@ struct ReportBuilderTests {
         let report = only({ $0.status.backup = status })
         #expect(codes(report) == ["BackupStorageNotShared"] && report.state == .attention)
         #expect(!report.backup.isLogged && report.backup.recoverableTo == status.lastSuccessTime)
-        let ready = Condition(.backupReady, .true, reason: "Recent", message: "")
-        let unshared = UnsharedBackups(of: F.cluster("orders") { $0.status.backup = status })
-        #expect(unshared?.weakening(ready).status == .unknown)
     }
 
     @Test("A paused cluster is a finding, with the members that stay down")

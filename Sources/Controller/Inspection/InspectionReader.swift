@@ -1,0 +1,138 @@
+import Archive
+import ControllerRuntime
+import Inspectors
+import Model
+import Observers
+import Plans
+import Store
+
+/// Obtains the observations of an inspection's cluster, and the records that concern it.
+struct InspectionReader: Sendable {
+    let store: RecordStore
+    let access: ClusterAccess
+    let observer: ClusterObserver
+    let boards: ReadingBoards
+
+    /// Takes the results of the jobs that have ended; those of a suspended inspection stay.
+    func endedReadings(of inspection: EtcdInspection) async -> EndedReadings {
+        guard inspection.spec.type != .health, !inspection.spec.suspend else { return [] }
+        var ended: EndedReadings = []
+        for kind in DataReading.Kind.allCases where kind.inspection == inspection.spec.type {
+            switch await boards[kind].collect(kind.rawValue, for: inspection) {
+            case .succeeded(let reading): ended.append((kind, .success(reading)))
+            case .failed(let error): ended.append((kind, .failure(error)))
+            case .absent, .waiting, .running, .cancelled: break
+            }
+        }
+        return ended
+    }
+
+    func news(of key: String) -> MemberNews { observer.board.news(of: key) }
+
+    /// The newest observation of the cluster, if this inspection has not judged it yet.
+    func newRun(of inspection: EtcdInspection, _ key: String) async -> InspectionRun? {
+        let (board, reader) = (observer.board, inspection.metadata.uid)
+        let (facts, cluster, began): (InspectionFacts, EtcdCluster?, Timestamp)
+        switch inspection.spec.type {
+        case .health:
+            guard let seen = board.newHealth(of: key, by: reader) else { return nil }
+            (facts, cluster, began) = (.health(seen.observation), try? await self.cluster(of: inspection), seen.start.time)
+        case .consistency:
+            guard let seen = board.newComparison(of: key, by: reader) else { return nil }
+            (cluster, began) = (try? await self.cluster(of: inspection), seen.start.time)
+            let judgement = ConsistencyInspector(thresholds: inspection.spec.thresholds, cluster: cluster)
+                .inspect(seen.observation)
+            facts = .comparison(
+                seen.observation, judgement, comparable: MemberComparison.pairs(in: judgement.evidence).map(\.member.member),
+                board.readingFailures(at: key)[.differences])
+        case .checkup:
+            guard let seen = board.newCheckup(of: key, by: reader) else { return nil }
+            (cluster, began) = (try? await self.cluster(of: inspection), seen.start.time)
+            facts = .checkup(
+                await evidence(seen.observation, for: inspection, cluster), board.memory(of: key, for: reader),
+                board.readingFailures(at: key))
+        }
+        return InspectionRun(facts, of: cluster, began: began, news: news(of: key))
+    }
+
+    /// Observes the cluster, or joins a running observation.
+    func observe(_ inspection: EtcdInspection, _ key: String, at now: Timestamp) async -> InspectionRun {
+        var cluster: EtcdCluster?
+        var facts = InspectionFacts.noCluster
+        do {
+            cluster = try await self.cluster(of: inspection)
+            if let cluster {
+                if let obstacle = await ask(cluster, try await access.target(for: cluster), for: inspection, key) {
+                    facts = obstacle
+                } else if let run = await newRun(of: inspection, key) {
+                    return run
+                } else {
+                    facts = .discarded
+                }
+            }
+        } catch StoreError.notFound {
+            facts = .noCluster
+        } catch {
+            facts = .inaccessible("\(error)")
+        }
+        return InspectionRun(facts, of: cluster, began: now, news: news(of: key))
+    }
+
+    /// Asks the members; returns why no observation is on the board, or nil if one is.
+    private func ask(
+        _ cluster: EtcdCluster, _ target: ClusterTarget, for inspection: EtcdInspection, _ key: String
+    ) async -> InspectionFacts? {
+        if target.endpoints.isEmpty, target.knownMembers.isEmpty { return .noMembers }
+        let (type, record) = (inspection.spec.type, RecordID(of: inspection))
+        let timeout = inspection.spec.timeout ?? .seconds(5)
+        if type != .health {
+            guard let health = await health(of: cluster, target, key, for: record) else { return .running }
+            guard InspectionPace.isWorthAsking(health, for: type) else { return .silent(health) }
+        }
+        let hasEnded =
+            switch type {
+            case .health: await observer.observeMembers(target, named: key, timeout: timeout, for: record)
+            case .checkup: await observer.gatherEvidence(target, named: key, timeout: timeout, for: record)
+            case .consistency:
+                await observer.compareMembers(
+                    target, named: key, timeout: timeout, for: record,
+                    InspectionPace(inspection: inspection, doubt: observer.board.doubt(about: key)).effort)
+            }
+        return hasEnded ? nil : .running
+    }
+
+    /// The newest health observation; nil if none is ready yet.
+    private func health(
+        of cluster: EtcdCluster, _ target: ClusterTarget, _ key: String, for record: RecordID
+    ) async -> HealthObservation? {
+        let limit = EtcdCluster.evidenceLimit
+        if let health = observer.board.health(of: key, notOlderThan: limit) { return health }
+        let timeout = cluster.spec.inspections.health.timeout ?? .seconds(5)
+        guard await observer.observeMembers(target, named: key, timeout: timeout, for: record) else {
+            return nil
+        }
+        return observer.board.health(of: key, notOlderThan: limit)
+    }
+
+    /// The evidence of a checkup together with the records that concern the cluster.
+    private func evidence(
+        _ observation: CheckupObservation, for inspection: EtcdInspection, _ cluster: EtcdCluster?
+    ) async -> CheckupEvidence {
+        var evidence = CheckupEvidence(observation, cluster: cluster)
+        // Without these records, the checks that need them are unknown.
+        evidence.backups = try? await store.list(
+            EtcdBackup.self, in: inspection.metadata.namespace,
+            labels: [EtcdCluster.label: inspection.spec.clusterRef.name])
+        evidence.hosts = try? await store.list(EtcdHost.self)
+        if let cluster, cluster.spec.provider == .imported,
+            let target = try? await access.target(for: cluster)
+        {
+            evidence.secretCertificates = target.certificates
+        }
+        return evidence
+    }
+
+    private func cluster(of inspection: EtcdInspection) async throws -> EtcdCluster? {
+        try await store.find(EtcdCluster.self, named: inspection.spec.clusterRef.name, in: inspection.metadata.namespace)
+    }
+}

@@ -1,0 +1,68 @@
+package import Inspectors
+package import Model
+
+/// The jobs that have ended for an inspection, in the order of their kinds.
+package typealias EndedReadings = [(kind: DataReading.Kind, result: Result<DataReading, any Error>)]
+
+/// What has happened to the members of a cluster, as far as it sets the pace of inspections.
+package struct MemberNews: Sendable {
+    /// Since when the last comparison is in doubt, as after a restart of a member; nil if it is not.
+    let doubt: Timestamp?
+    /// Whether something changed since the last health observation started.
+    let isStale: Bool
+    /// When a member was last found to serve that did not serve before.
+    let lastReturn: Timestamp?
+
+    package init(doubt: Timestamp?, isStale: Bool = false, lastReturn: Timestamp? = nil) {
+        (self.doubt, self.isStale, self.lastReturn) = (doubt, isStale, lastReturn)
+    }
+}
+
+/// What an inspection has found out about its cluster.
+package enum InspectionFacts: Sendable {
+    case health(HealthObservation)
+    /// A comparison with its judgement, the members whose keys can be compared with those of another one, and why that
+    /// last failed.
+    case comparison(ConsistencyObservation, Judgement, comparable: [String], DataReading.Failure?)
+    /// The evidence of a checkup without its readings, what it remembers, and why readings last failed.
+    case checkup(CheckupEvidence, CheckupMemory, [DataReading.Kind: DataReading.Failure])
+    /// The cluster has no record.
+    case noCluster
+    /// Why the record and the Secrets of the cluster do not lead to its members.
+    case inaccessible(String)
+    case noMembers
+    /// The health observation in which no member answers; requests to each of them would only take time.
+    case silent(HealthObservation)
+    /// The observation is running; its end wakes the inspection.
+    case running
+    /// The observation has ended, but belongs to a deleted cluster.
+    case discarded
+}
+
+/// The facts of one run of an inspection.
+package struct InspectionRun: Sendable {
+    let facts: InspectionFacts
+    /// The record of the cluster, which remedies name; without it they are less specific.
+    let cluster: EtcdCluster?
+    /// When the observation began.
+    let began: Timestamp
+    let news: MemberNews
+
+    package init(_ facts: InspectionFacts, of cluster: EtcdCluster?, began: Timestamp, news: MemberNews) {
+        (self.facts, self.cluster, self.began, self.news) = (facts, cluster, began, news)
+    }
+}
+
+/// What is done for an inspection.
+package enum InspectionEffect: Sendable {
+    /// Notes the end of a reading, with its failure if it has one.
+    case noteReading(DataReading.Kind, EvidenceFailure?)
+    /// Starts the reading that a user has asked for.
+    case read(DataReading.Kind)
+    /// Starts a reading that is due, unless those of other clusters wait; the backups mark the ages of revisions.
+    case readIfFree(DataReading.Kind, [EtcdBackup]?)
+    /// Compares these members key by key with the reference that the evidence names.
+    case compareKeys(of: [String], [MemberEvidence], EtcdCluster)
+    /// Keeps what a checkup remembers for its next round.
+    case remember(CheckupMemory)
+}

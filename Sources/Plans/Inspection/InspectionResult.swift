@@ -1,0 +1,96 @@
+import Inspectors
+import Model
+
+/// A run, judged by the thresholds of its inspection.
+struct InspectionResult {
+    var judgement: Judgement
+    var ended: Timestamp
+    /// When the members computed the hashes that were compared; nil for other types of inspections.
+    var comparedAt: Timestamp?
+    /// Whether the next run should come soon, because most checks could not judge now.
+    var isPaused: Bool = false
+    /// Whether differing keys are being read, which a requested run waits for.
+    var isReading: Bool = false
+
+    /// Judges a run and adds the readings that it calls for; nil if it has no result.
+    init?(of inspection: EtcdInspection, _ run: InspectionRun, _ effects: inout [InspectionEffect], at now: Timestamp) {
+        let (spec, status, metadata) = (inspection.spec, inspection.status, inspection.metadata)
+        ended = run.began
+        // The time at which members that are still starting are no finding; nil if that is no excuse.
+        var excuseTime: Timestamp?
+        switch run.facts {
+        case .running, .discarded: return nil
+        case .health(let seen):
+            judgement = HealthInspector(thresholds: spec.thresholds, cluster: run.cluster, earlier: status.findings)
+                .inspect(seen)
+            (ended, excuseTime) = (seen.takenAt, seen.takenAt)
+        case .comparison(let seen, let found, let comparable, let failure):
+            judgement = found
+            (ended, excuseTime, comparedAt) = (seen.takenAt, seen.takenAt, seen.comparedAt)
+            let members = Self.members(among: comparable, of: inspection, failure, at: now)
+            if found.verdict == .diverged, let cluster = run.cluster, !members.isEmpty {
+                effects.append(.compareKeys(of: members, found.evidence, cluster))
+                isReading = true
+            }
+        case .checkup(var evidence, var memory, let failures):
+            evidence.keyspace = ReadingPlan.evidence(
+                status.keyspace, .keyspace, for: inspection, failure: failures[.keyspace], at: now)
+            evidence.writes = ReadingPlan.evidence(
+                status.writes, .writes, for: inspection, failure: failures[.writes], at: now)
+            for kind in DataReading.Kind.allCases
+            where ReadingPlan.isReadingDue(kind, for: inspection, lastFailure: failures[kind]?.time, at: now) {
+                effects.append(.readIfFree(kind, evidence.backups))
+            }
+            judgement = CheckupInspector(settings: spec.checks).inspect(
+                evidence, &memory, earlier: status.findings, isRequested: InspectionStep.isRequested(inspection))
+            effects.append(.remember(memory))
+            (ended, excuseTime, isPaused) = (evidence.observation.takenAt, evidence.observation.takenAt, memory.isPaused)
+        case .noCluster:
+            judgement = .unobserved(
+                "EtcdCluster \"\(spec.clusterRef.name)\" does not exist in namespace \"\(metadata.namespace)\"",
+                remedy: "Create the EtcdCluster, or run \(metadata.command("delete ei \(metadata.name)")).")
+        case .inaccessible(let reason):
+            judgement = .unobserved(reason, remedy: "Correct the record or the Secret named in the message.")
+        case .noMembers:
+            judgement = .unobserved(
+                "the cluster has no members yet", remedy: "Wait until the controller has started the members.")
+            excuseTime = now
+        case .silent(let health) where spec.type == .consistency:
+            judgement = ConsistencyInspector(thresholds: spec.thresholds, cluster: run.cluster)
+                .inspect(Self.comparison(ofSilent: health))
+            excuseTime = now
+        case .silent:
+            // The health inspection reports members that do not answer; open findings stay as they are.
+            judgement = Judgement(
+                verdict: .unknown, message: "no member answers", findings: status.findings, evidence: [],
+                checks: status.checks)
+        }
+        if let excuseTime, run.cluster?.isStarting(at: excuseTime) ?? false { judgement = judgement.whileStarting }
+    }
+
+    /// The members whose keys are compared now: on request all, otherwise those whose differences are not known yet.
+    private static func members(
+        among comparable: [String], of inspection: EtcdInspection, _ failure: DataReading.Failure?, at now: Timestamp
+    ) -> [String] {
+        if comparable.isEmpty || InspectionStep.isRequested(inspection) { return comparable }
+        if let failure, now - failure.time < ReadingPlan.retry { return [] }
+        let known = inspection.status.evidence.differences
+        return comparable.filter { known[$0] == nil }
+    }
+
+    /// The comparison to judge if no member answers.
+    private static func comparison(ofSilent health: HealthObservation) -> ConsistencyObservation {
+        func failure(_ member: MemberHealth) -> EvidenceFailure {
+            member.connection.failure ?? member.status.failure ?? EvidenceFailure(.other, "no connection was made")
+        }
+        let members = health.members.map { member in
+            var silent = ConsistencyMember(
+                name: member.name, id: member.id, endpoint: member.endpoint, isLearner: member.isLearner)
+            silent.samples = [.failed(failure(member))]
+            return silent
+        }
+        return ConsistencyObservation(
+            takenAt: health.takenAt, members: members,
+            membershipProblem: health.members.first.map(failure) ?? health.membershipProblem)
+    }
+}

@@ -1,0 +1,185 @@
+import Inspectors
+package import Model
+
+/// Decides when an inspection runs, and writes its verdict. A pass takes ``begin(_:_:now:)``, then
+/// ``wait(_:_:_:now:)`` unless there is a new observation, and ends with ``step(_:_:now:)``.
+///
+/// A member that differed stays accused until a comparison shows that it agrees, also while the member is down or the
+/// inspection is suspended.
+package enum InspectionStep {
+    package typealias Change = Step<EtcdInspection, InspectionEffect>
+
+    /// Takes the results of readings and the request of a user; ends the pass if no run can follow yet.
+    package static func begin(_ inspection: EtcdInspection, _ readings: EndedReadings, now: Timestamp) -> Change {
+        var step = Change(inspection)
+        // The label makes the inspection selectable by its cluster.
+        if inspection.metadata.labels[EtcdCluster.label] != inspection.spec.clusterRef.name {
+            step.record.metadata.labels[EtcdCluster.label] = inspection.spec.clusterRef.name
+        }
+        guard !inspection.spec.suspend else {
+            keepResult(&step, at: now)
+            step.next = .settled
+            return step
+        }
+        for (kind, result) in readings {
+            var failure: EvidenceFailure?
+            switch result {
+            case .success(.keyspace(let report)): step.record.status.keyspace = report
+            case .success(.writes(let report)): step.record.status.writes = report
+            case .success(.differences(let differences)): step.record.status.name(differences)
+            case .failure(let error): failure = EvidenceFailure(.other, "\(error)")
+            }
+            step.effects.append(.noteReading(kind, failure))
+        }
+        if let wanted = ReadingPlan.requestedReading(inspection), !readings.contains(where: { $0.kind == wanted }) {
+            step.effects.append(.read(wanted))
+            step.next = .again(after: .seconds(30), because: "data is read first; the end of the job wakes the inspection")
+            return step
+        }
+        guard let request = inspection.metadata.annotations[EtcdInspection.requestKey] else { return step }
+        if Timestamp(request) != nil, readings.contains(where: { $0.kind == .differences }) {
+            // The run that was requested ended before, and waited only for this.
+            step.record.metadata.annotations[EtcdInspection.requestKey] = nil
+        } else if Timestamp(request).map({ $0 > now }) ?? true {
+            // A new request is replaced by the time at which it was noticed, because the clock of the client may differ.
+            step.record.metadata.annotations[EtcdInspection.requestKey] = now.text(fractionDigits: 9)
+        }
+        return step
+    }
+
+    /// Ends the pass unless a run is due.
+    package static func wait(
+        _ inspection: EtcdInspection, _ readings: EndedReadings, _ news: MemberNews, now: Timestamp
+    ) -> Change {
+        var step = Change(inspection)
+        let isNew =
+            inspection.status.observedGeneration != inspection.metadata.generation
+            || readings.contains { $0.kind == .keyspace }
+        let isUrgent =
+            inspection.spec.type == .health ? news.isStale : isOutdated(inspection.status, by: news.lastReturn)
+        let pace = InspectionPace(inspection: inspection, doubt: news.doubt)
+        if let next = pace.nextRunTime, !isDue(next, at: now, pace.period), !isNew, !isUrgent, !isRequested(inspection) {
+            step.record.status.nextRunTime = next
+            step.next = .again(after: next - now, because: "the next run is due")
+        }
+        return step
+    }
+
+    /// Judges a run, and ends the pass.
+    package static func step(_ inspection: EtcdInspection, _ run: InspectionRun, now: Timestamp) -> Change {
+        var step = Change(inspection)
+        guard let result = InspectionResult(of: inspection, run, &step.effects, at: now) else {
+            step.next =
+                if case .running = run.facts {
+                    .again(
+                        after: (inspection.spec.timeout ?? .seconds(5)) + .seconds(1),
+                        because: "the members have not answered yet; the end of the observation wakes the inspection")
+                } else {
+                    .again(after: .seconds(1), because: "the observation belongs to a deleted cluster")
+                }
+            return step
+        }
+        step.record.status.lastDuration = .milliseconds((result.ended - run.began).nanoseconds / 1_000_000)
+        show(result.judgement, &step, at: result.ended)
+        let outcome = planNext(after: result, run, &step.record, at: now)
+        step.next = outcome
+        return step
+    }
+
+    static func isRequested(_ inspection: EtcdInspection) -> Bool {
+        inspection.metadata.annotations[EtcdInspection.requestKey] != nil
+    }
+
+    /// Whether the next run may begin.
+    ///
+    /// The loop varies every wait by up to a tenth, and a pass that is early by that much is not delayed again. A time
+    /// that is further away than one interval comes from a changed clock or interval.
+    static func isDue(_ next: Timestamp, at now: Timestamp, _ pace: Duration) -> Bool {
+        next - now <= pace / 8 || next - now > pace
+    }
+
+    /// Whether a member serves since `lastReturn` that an unknown comparison may have lacked.
+    static func isOutdated(_ status: EtcdInspectionStatus, by lastReturn: Timestamp?) -> Bool {
+        guard status.verdict == .unknown, let ended = status.lastRunTime, let lastReturn else { return false }
+        return ended - (status.lastDuration ?? .zero) < lastReturn
+    }
+
+    private static func planNext(
+        after result: InspectionResult, _ run: InspectionRun, _ inspection: inout EtcdInspection, at now: Timestamp
+    ) -> Outcome {
+        let pace = InspectionPace(inspection: inspection, doubt: run.news.doubt)
+        let next = max(pace.run(after: run.began, comparedAt: result.comparedAt, isPaused: result.isPaused), now)
+        inspection.status.nextRunTime = next
+        if let request = inspection.metadata.annotations[EtcdInspection.requestKey].flatMap({ Timestamp($0) }) {
+            guard run.began >= request else {
+                return .again(after: .zero, because: "a run was requested after the observation began")
+            }
+            guard !result.isReading else {
+                return .again(
+                    after: .seconds(30), because: "differing keys are being read; their end wakes the inspection")
+            }
+            inspection.metadata.annotations[EtcdInspection.requestKey] = nil
+        }
+        if inspection.spec.type == .health, run.news.isStale {
+            return .again(after: .zero, because: "the state of a member changed since the observation began")
+        }
+        return .again(after: next - now, because: "the next run is due")
+    }
+
+    /// Keeps the last result with its time: suspending an inspection neither confirms nor clears it.
+    private static func keepResult(_ step: inout Change, at now: Timestamp) {
+        let generation = step.record.metadata.generation
+        step.record.status.nextRunTime = nil
+        step.record.status.observedGeneration = generation
+        let last =
+            step.record.status.lastRunTime.map { "it last ran at \($0): \(step.record.status.message)" }
+            ?? "it has never run"
+        let condition = Condition(
+            .ready, .unknown, reason: "Suspended", message: "the inspection is suspended; \(last)")
+        if step.record.status.conditions[.ready]?.reason != condition.reason {
+            step.normal(condition.reason, condition.message)
+        }
+        step.record.status.conditions.set(condition, at: now, generation: generation)
+    }
+
+    private static func show(_ found: Judgement, _ step: inout Change, at now: Timestamp) {
+        let (generation, limit) = (step.record.metadata.generation, step.record.spec.historyLimit)
+        var judgement = found.keepingAccusations(of: step.record.status.evidence, step.record.status.findings)
+        judgement.name(step.record.status.evidence.differences)
+        let before = step.record.status.verdict
+        let isFirst = step.record.status.lastRunTime == nil
+        step.record.status.verdict = judgement.verdict
+        step.record.status.message = judgement.message
+        step.record.status.findings = judgement.findings.continuing(step.record.status.findings, at: now)
+        step.record.status.evidence = judgement.evidence
+        step.record.status.checks = judgement.checks
+        step.record.status.lastRunTime = now.wholeSeconds
+        step.record.status.observedGeneration = generation
+        step.record.status.history.record(judgement.verdict, judgement.message, at: now, limit: limit)
+        let status: ConditionStatus =
+            switch judgement.verdict.severity {
+            case nil: .true
+            case .some where judgement.verdict == .unknown: .unknown
+            default: .false
+            }
+        step.record.status.conditions.set(
+            Condition(.ready, status, reason: judgement.verdict.rawValue, message: judgement.message), at: now,
+            generation: generation)
+        guard judgement.verdict != before || (isFirst && judgement.verdict.severity != nil) else { return }
+        let reason = "Verdict\(judgement.verdict.rawValue)"
+        if judgement.verdict.severity == nil {
+            step.normal(reason, judgement.message)
+        } else {
+            step.warning(reason, judgement.message)
+        }
+    }
+}
+
+extension EtcdInspectionStatus {
+    /// Adds the names of differing keys to evidence and findings.
+    fileprivate mutating func name(_ differences: [String: DataDifference]) {
+        var judgement = Judgement(verdict: verdict, message: message, findings: findings, evidence: evidence)
+        judgement.name(differences)
+        (findings, evidence) = (judgement.findings, judgement.evidence)
+    }
+}
