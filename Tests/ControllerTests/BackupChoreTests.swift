@@ -75,20 +75,20 @@ struct BackupChoreTests {
     func verifications() async throws {
         let running = Tally()
         try await ControllerParts.run { parts in
- let turns = parts.services.makeBackupReconciler().executor.verifications
- await withTaskGroup(of: Void.self) { group in
-            for number in 0..<5 {
-                group.addTask {
-                    try? await turns.run {
-                        running.counts.withLock { $0 = ($0.now + 1, max($0.most, $0.now + 1), $0.all + 1) }
-                        defer { running.counts.withLock { $0.now -= 1 } }
-                        try await Task.sleep(for: .milliseconds(10))
-                        if number.isMultiple(of: 2) { throw CancellationError() }
+            let turns = parts.services.makeBackupReconciler().executor.verifications
+            await withTaskGroup(of: Void.self) { group in
+                for number in 0..<5 {
+                    group.addTask {
+                        try? await turns.run {
+                            running.counts.withLock { $0 = ($0.now + 1, max($0.most, $0.now + 1), $0.all + 1) }
+                            defer { running.counts.withLock { $0.now -= 1 } }
+                            try await Task.sleep(for: .milliseconds(10))
+                            if number.isMultiple(of: 2) { throw CancellationError() }
+                        }
                     }
                 }
             }
         }
-}
         let counts = running.counts.withLock { $0 }
         #expect(counts.most == 2 && counts.all == 5)
     }

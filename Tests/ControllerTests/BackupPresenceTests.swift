@@ -48,7 +48,8 @@ struct BackupPresenceTests {
         ])
     func proof(code: ArchiveError.Code, reason: String, needsProof: Bool) {
         var backup = Self.backup()
-        let result = Result<BackupPresence.Found, any Error>.failure(BackupArchives.classify(ArchiveError(code, "b", "c")))
+        let result = Result<BackupPresence.Found, any Error>.failure(
+            BackupArchives.classify(ArchiveError(code, "b", "c")))
         let finding = BackupPresence.judge(result, of: backup)
         if case .gone = finding { backup.status.phase = .lost }
         #expect(BackupPresence.cause(of: result, finding) == reason)

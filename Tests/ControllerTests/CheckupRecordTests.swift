@@ -90,7 +90,7 @@ struct CheckupRecordTests {
                 inspection.status.writes = WriteReport()
                 inspection.status.writes?.time = .now - .seconds(age)
                 return ReadingPlan.evidence(
-1, .writes, for: inspection, failure: board.readingFailures(at: "default/a")[.writes], at: .now)
+                    1, .writes, for: inspection, failure: board.readingFailures(at: "default/a")[.writes], at: .now)
             }
             #expect(evidence(age: 9000) == .answered(1))
             let request = Timestamp.now

@@ -7,7 +7,7 @@ extension ControllerServices {
             reader: clusterReader, executor: clusterExecutor, recovery: recovery, creation: creation,
             certificates: certificates, search: memberSearch, oldClients: oldClientWatch, users: users,
             succession: succession, restorer: restorer,
-            drills: drills, events: events, services: self)
+            drills: drills, backups: backupScheduler, events: events)
     }
 
     private var clusterReader: ClusterReader {

@@ -64,7 +64,9 @@ struct BackupReader: Sendable {
         }
     }
 
-    private func startable(_ backup: EtcdBackup, _ opened: inout BackupTransfer.Destination?) async throws -> BackupFacts {
+    private func startable(_ backup: EtcdBackup, _ opened: inout BackupTransfer.Destination?) async throws
+        -> BackupFacts
+    {
         guard let cluster = try await cluster(of: backup) else { return .noCluster }
         guard BackupStep.isSame(cluster, as: backup) else { return .startable(cluster, location: .success("")) }
         do {
@@ -109,7 +111,8 @@ struct BackupReader: Sendable {
         }
         let removal = await boards.chores.collect(BackupRemoval.name, for: backup)
         return .deleted(
-            removal: BackupArchives.classify(removal), try? await cluster(of: backup), defaultDirectory: archives.defaultDirectory)
+            removal: BackupArchives.classify(removal), try? await cluster(of: backup),
+            defaultDirectory: archives.defaultDirectory)
     }
 
     private func cluster(of backup: EtcdBackup) async throws -> EtcdCluster? {
@@ -143,7 +146,8 @@ struct BackupExecutor: EffectExecutor {
         case .check(let storage, let isWhole, let request):
             let check = BackupCheck(
                 id: backup.storedID, storage: storage, encryption: backup.status.encryption, request: request,
-                turns: isWhole ? verifications : nil, archives: archives, secrets: access.secrets(of: backup), keys: keys)
+                turns: isWhole ? verifications : nil, archives: archives, secrets: access.secrets(of: backup),
+                keys: keys)
             await boards.checks.start(check, for: backup)
         case .cancelJobs:
             _ = await boards.transfers.forget(backup)

@@ -20,9 +20,6 @@ struct BackupScheduler: Sendable {
         }
         return schedule.nextTime
     }
-
-    /// Stops the recording of a cluster whose members stop.
-    func endChangeLog(of cluster: EtcdCluster) async { _ = await executor.logs.forget(cluster) }
 }
 
 /// Reads the backups of a cluster and the states of its jobs.
@@ -94,14 +91,14 @@ struct ScheduleExecutor: EffectExecutor {
             await logs.start(pruning, for: cluster)
         case .retain(let actions):
             do {
-                for action in actions { try await perform(action, for: cluster) }
+                for action in actions { try await apply(action, for: cluster) }
             } catch {
                 events.warning(cluster, "PruneFailed", RetentionStep.failure(error))
             }
         }
     }
 
-    private func perform(_ action: RetentionAction, for cluster: EtcdCluster) async throws {
+    private func apply(_ action: RetentionAction, for cluster: EtcdCluster) async throws {
         switch action {
         case .dropFailure(let record): try await store.delete(record)
         case .list(let present, let former, let names, let retention):

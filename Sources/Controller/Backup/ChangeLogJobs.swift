@@ -55,7 +55,8 @@ struct ChangeLogRecording: Job {
         if known == nil { options.interval = min(options.interval, .seconds(5)) }
         let after = known.map { LogSegmentName.reach(segments, from: $0) } ?? present
         let recorder = ChangeLogRecorder(
-            changes, of: members.endpoints, clusterID: members.clusterID, options: options, reopen: { try await open() })
+            changes, of: members.endpoints, clusterID: members.clusterID, options: options, reopen: { try await open() }
+        )
         try await recorder.run(after: after) {
             handle.report(ChangeLogPlan.Progress(revision: $0.revision, time: $0.time, problem: $0.problem))
         }

@@ -18,7 +18,7 @@ struct ClusterExecutor: EffectExecutor {
     let observations: ObservationBoard
     let restores: JobBoard<RestoreProgress, RestoreResult>
     let changes: JobBoard<Never, ChangeResult>
-    let logs: JobBoard<ChangeLogRecorder.Progress, Int64>
+    let logs: JobBoard<ChangeLogPlan.Progress, Int64>
     let actuator: @Sendable (EtcdCluster, ClusterAction) -> ClusterActuator
     let checker: @Sendable (EtcdCluster, _ before: Int64?, _ versions: [String]) -> RolloutChecker
 

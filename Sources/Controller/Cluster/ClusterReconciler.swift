@@ -19,8 +19,8 @@ public struct ClusterReconciler: Reconciler {
     let succession: SuccessionExecutor
     let restorer: RestoreExecutor
     let drills: DrillExecutor
+    let backups: BackupScheduler
     let events: EventRecorder
-    let services: ControllerServices
 
     /// Takes the cluster one step towards its spec and writes the observed state into the status.
     public func reconcile(_ cluster: inout EtcdCluster) async throws -> Outcome {
@@ -52,7 +52,7 @@ public struct ClusterReconciler: Reconciler {
         case .restore: return try await restorer.advance(&cluster, at: now)
         case .adoption: try await creation.finishAdoption(&cluster)
         case .drill: pass.nextDrill = try await drills.advance(&cluster, at: now)
-        case .backups: pass.nextBackup = try await BackupScheduler(services: services).advance(&cluster, at: now)
+        case .backups: pass.nextBackup = try await backups.advance(&cluster, at: now)
         case .search: return try await search.advance(&cluster, pass.observed)
         case .oldClients: await oldClients.advance(cluster, at: now)
         case .users: pass.hasNextStep = try await users.advance(&cluster, at: now)

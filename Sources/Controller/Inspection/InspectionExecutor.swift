@@ -31,7 +31,9 @@ struct InspectionExecutor: EffectExecutor {
             // The others follow with their next run, so that the databases of a large fleet are not read all at once,
             // and a user's request does not wait for hundreds of watches.
             let counts = await boards[kind].counts
-            if kind == .keyspace ? counts == (0, 0) : counts.waiting == 0 { await start(kind, for: inspection, backups) }
+            if kind == .keyspace ? counts == (0, 0) : counts.waiting == 0 {
+                await start(kind, for: inspection, backups)
+            }
         case .compareKeys(let members, let evidence, let cluster):
             let pairs = MemberComparison.pairs(in: evidence).filter { members.contains($0.member.member) }
             await boards.snapshots.start(

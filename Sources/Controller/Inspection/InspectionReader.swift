@@ -36,14 +36,17 @@ struct InspectionReader: Sendable {
         switch inspection.spec.type {
         case .health:
             guard let seen = board.newHealth(of: key, by: reader) else { return nil }
-            (facts, cluster, began) = (.health(seen.observation), try? await self.cluster(of: inspection), seen.start.time)
+            (facts, cluster, began) = (
+                .health(seen.observation), try? await self.cluster(of: inspection), seen.start.time
+            )
         case .consistency:
             guard let seen = board.newComparison(of: key, by: reader) else { return nil }
             (cluster, began) = (try? await self.cluster(of: inspection), seen.start.time)
             let judgement = ConsistencyInspector(thresholds: inspection.spec.thresholds, cluster: cluster)
                 .inspect(seen.observation)
             facts = .comparison(
-                seen.observation, judgement, comparable: MemberComparison.pairs(in: judgement.evidence).map(\.member.member),
+                seen.observation, judgement,
+                comparable: MemberComparison.pairs(in: judgement.evidence).map(\.member.member),
                 board.readingFailures(at: key)[.differences])
         case .checkup:
             guard let seen = board.newCheckup(of: key, by: reader) else { return nil }
@@ -133,6 +136,7 @@ struct InspectionReader: Sendable {
     }
 
     private func cluster(of inspection: EtcdInspection) async throws -> EtcdCluster? {
-        try await store.find(EtcdCluster.self, named: inspection.spec.clusterRef.name, in: inspection.metadata.namespace)
+        try await store.find(
+            EtcdCluster.self, named: inspection.spec.clusterRef.name, in: inspection.metadata.namespace)
     }
 }

@@ -199,7 +199,9 @@ final class ObservationBoard: Sendable {
 
     /// Notes the end of a reading; `failure` is nil if it succeeded.
     func noteReading(_ failure: EvidenceFailure?, of kind: DataReading.Kind, at cluster: String) {
-        state.withLock { $0.entries[cluster]?.readingFailures[kind] = failure.map { DataReading.Failure($0, at: .now) } }
+        state.withLock {
+            $0.entries[cluster]?.readingFailures[kind] = failure.map { DataReading.Failure($0, at: .now) }
+        }
     }
 
     /// Why the last readings failed, and when; a kind whose last reading succeeded is missing.

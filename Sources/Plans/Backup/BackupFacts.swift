@@ -25,7 +25,7 @@ package enum BackupFacts: Sendable {
 package enum BackupEffect: Sendable, Equatable {
     /// Makes the backup in a job, unless the storage has its manifest already.
     case transfer
-    /// Looks for the backup in a job; `isWhole` verifies all its bytes, and `request` comes back with the result.
+    /// Looks for the backup in a job; `isWhole` verifies all its bytes, and the result repeats `request`.
     case check(BackupStorageSpec, isWhole: Bool, request: String?)
     /// Cancels the jobs that make or check the backup.
     case cancelJobs

@@ -75,7 +75,8 @@ package enum BackupPresence {
         case .success:
             return .gone("another backup has replaced it: the stored SHA-256 differs from that of this record")
         case .failure(let error):
-            return [.notFound, .damaged].contains(BackupFailure.kind(of: error)) ? .gone("\(error)") : .unknown("\(error)")
+            return [.notFound, .damaged].contains(BackupFailure.kind(of: error))
+                ? .gone("\(error)") : .unknown("\(error)")
         }
     }
 

@@ -1,7 +1,9 @@
 package import Model
 
-/// Decides the life of one backup: its start is stored, a job makes it, and the figures of its manifest are copied to the
-/// record. Afterwards ``BackupPresence`` watches it until the record is deleted.
+/// Decides the life of one backup.
+///
+/// Its start is stored, a job makes it, and the figures of its manifest are copied to the record. Afterwards
+/// ``BackupPresence`` watches it until the record is deleted.
 ///
 /// A backup exists when its manifest exists, which is written last. So the job looks for the manifest before it starts,
 /// and a controller that was killed makes no backup twice.
@@ -55,7 +57,8 @@ package struct BackupStep {
         case .finished(let facts): return BackupPresence.check(&step, facts, now: now)
         case .busy(let isRunning):
             step.effects.append(.cancelJobs)
-            return .again(after: isRunning ? Self.pollInterval : .zero, because: "the running backup is being cancelled")
+            return .again(
+                after: isRunning ? Self.pollInterval : .zero, because: "the running backup is being cancelled")
         case .deleted(let removal, let cluster, let directory):
             if Self.removesFiles(backup), let outcome = removeFiles(removal, cluster, directory) { return outcome }
             step.effects.append(.forgetSecrets)

@@ -118,7 +118,8 @@ package enum RetentionStep {
                 actions.append(.keep(record, news: "\(record.metadata.name) is locked in its storage until \(end)"))
             } else {
                 record.spec.deletionPolicy = .delete
-                let news = "removed \(record.metadata.name) with revision \(stored.heldRevision), which is beyond retention"
+                let news =
+                    "removed \(record.metadata.name) with revision \(stored.heldRevision), which is beyond retention"
                 actions.append(.remove(record, news: news))
             }
         }

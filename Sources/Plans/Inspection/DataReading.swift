@@ -98,7 +98,8 @@ enum ReadingPlan {
     ///   - now: The present time.
     /// - Returns: The evidence for the checks.
     static func evidence<Report>(
-        _ report: Report?, _ kind: DataReading.Kind, for inspection: EtcdInspection, failure: DataReading.Failure?, at now: Timestamp
+        _ report: Report?, _ kind: DataReading.Kind, for inspection: EtcdInspection, failure: DataReading.Failure?,
+        at now: Timestamp
     ) -> Evidence<Report> {
         // No reading replaces the figures of one that was switched off, so they would keep a finding open for ever.
         guard let refresh = Self.refresh(kind, for: inspection) else { return .notAsked }

@@ -77,7 +77,9 @@ package struct InspectionPace {
     ///
     /// A member that refuses access may show a checkup why, such as an expired certificate.
     package static func isWorthAsking(_ health: HealthObservation, for type: InspectionType) -> Bool {
-        health.members.contains { $0.status.answer != nil || type == .checkup && $0.status.failure?.failureClass == .refused }
+        health.members.contains {
+            $0.status.answer != nil || type == .checkup && $0.status.failure?.failureClass == .refused
+        }
     }
 
     /// What a comparison of the members may cost them now.

@@ -44,7 +44,9 @@ struct InspectionResult {
             judgement = CheckupInspector(settings: spec.checks).inspect(
                 evidence, &memory, earlier: status.findings, isRequested: InspectionStep.isRequested(inspection))
             effects.append(.remember(memory))
-            (ended, excuseTime, isPaused) = (evidence.observation.takenAt, evidence.observation.takenAt, memory.isPaused)
+            (ended, excuseTime, isPaused) = (
+                evidence.observation.takenAt, evidence.observation.takenAt, memory.isPaused
+            )
         case .noCluster:
             judgement = .unobserved(
                 "EtcdCluster \"\(spec.clusterRef.name)\" does not exist in namespace \"\(metadata.namespace)\"",

@@ -1,8 +1,9 @@
 import Inspectors
 package import Model
 
-/// Decides when an inspection runs, and writes its verdict. A pass takes ``begin(_:_:now:)``, then
-/// ``wait(_:_:_:now:)`` unless there is a new observation, and ends with ``step(_:_:now:)``.
+/// Decides when an inspection runs, and writes its verdict.
+///
+/// A pass takes `begin`, then `wait` unless there is a new observation, and ends with `step`.
 ///
 /// A member that differed stays accused until a comparison shows that it agrees, also while the member is down or the
 /// inspection is suspended.
@@ -33,7 +34,8 @@ package enum InspectionStep {
         }
         if let wanted = ReadingPlan.requestedReading(inspection), !readings.contains(where: { $0.kind == wanted }) {
             step.effects.append(.read(wanted))
-            step.next = .again(after: .seconds(30), because: "data is read first; the end of the job wakes the inspection")
+            step.next = .again(
+                after: .seconds(30), because: "data is read first; the end of the job wakes the inspection")
             return step
         }
         guard let request = inspection.metadata.annotations[EtcdInspection.requestKey] else { return step }
@@ -58,7 +60,8 @@ package enum InspectionStep {
         let isUrgent =
             inspection.spec.type == .health ? news.isStale : isOutdated(inspection.status, by: news.lastReturn)
         let pace = InspectionPace(inspection: inspection, doubt: news.doubt)
-        if let next = pace.nextRunTime, !isDue(next, at: now, pace.period), !isNew, !isUrgent, !isRequested(inspection) {
+        if let next = pace.nextRunTime, !isDue(next, at: now, pace.period), !isNew, !isUrgent, !isRequested(inspection)
+        {
             step.record.status.nextRunTime = next
             step.next = .again(after: next - now, because: "the next run is due")
         }
