@@ -30,6 +30,16 @@ extension WireValue where Self: FixedWidthInteger {
     var written: Value { .integer(Int64(self)) }
 }
 
+extension WireValue where Self: RawRepresentable<String> {
+    static func read(_ value: Value?) throws(WireError) -> Self {
+        let text = try String.read(value)
+        guard let known = Self(rawValue: text) else { throw WireError("\"\(text)\" is unknown") }
+        return known
+    }
+
+    var written: Value { .string(rawValue) }
+}
+
 extension Int: WireValue {}
 extension Int32: WireValue {}
 extension Int64: WireValue {}
@@ -122,6 +132,14 @@ struct WireBytes: WireValue {
     }
 
     var written: Value { .string(Base64.encode(bytes)) }
+}
+
+extension [UInt8] {
+    /// The bytes as the content of a field.
+    var sent: WireBytes {
+        get { WireBytes(bytes: self) }
+        set { self = newValue.bytes }
+    }
 }
 
 /// The answer of a call without a result.

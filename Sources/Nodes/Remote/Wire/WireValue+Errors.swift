@@ -5,11 +5,7 @@ import Transport
 
 extension EtcdBinary: WireRecord {
     static let blank = EtcdBinary(path: "", version: "")
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("path", &path)
-        try fields("version", &version)
-    }
+    static let fields: [WireField<Self>] = [.init("path", \.path), .init("version", \.version)]
 }
 
 extension NodeError: WireValue {

@@ -3,120 +3,74 @@ import Model
 
 extension FileSystemSpace: WireRecord {
     static let blank = FileSystemSpace(directory: "", available: 0, total: 0)
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("directory", &directory)
-        try fields("available", &available)
-        try fields("total", &total)
-    }
+    static let fields: [WireField<Self>] = [
+        .init("directory", \.directory), .init("available", \.available), .init("total", \.total),
+    ]
 }
 
 extension MemberHome: WireRecord {
     static let blank = MemberHome(place: [], below: "", owner: nil, pid: nil, clientURL: "", holdsData: false)
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("place", &place)
-        try fields("path", &path)
-        try fields("owner", &owner)
-        try fields("pid", &pid)
-        try fields("clientURL", &clientURL)
-        try fields("peerURL", &peerURL)
-        try fields("holdsData", &holdsData)
-        try fields("lastWrite", &lastWrite)
-    }
+    static let fields: [WireField<Self>] = [
+        .init("place", \.place), .init("path", \.path), .init("owner", \.owner), .init("pid", \.pid),
+        .init("clientURL", \.clientURL), .init("peerURL", \.peerURL), .init("holdsData", \.holdsData),
+        .init("lastWrite", \.lastWrite),
+    ]
 }
 
 extension RaftIdentity: WireRecord {
     static let blank = RaftIdentity(member: 0, cluster: 0)
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("member", &member)
-        try fields("cluster", &cluster)
-    }
+    static let fields: [WireField<Self>] = [.init("member", \.member), .init("cluster", \.cluster)]
 }
 
 extension MemberAddresses: WireRecord {
     static let blank = MemberAddresses(client: "", peer: "")
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("client", &client)
-        try fields("peer", &peer)
-    }
+    static let fields: [WireField<Self>] = [.init("client", \.client), .init("peer", \.peer)]
 }
 
 extension EtcdMember: WireRecord {
     static let blank = EtcdMember()
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("id", &id)
-        try fields("name", &name)
-        try fields("peerURLs", &peerURLs)
-        try fields("clientURLs", &clientURLs)
-        try fields("isLearner", &isLearner)
-    }
+    static let fields: [WireField<Self>] = [
+        .init("id", \.id), .init("name", \.name), .init("peerURLs", \.peerURLs), .init("clientURLs", \.clientURLs),
+        .init("isLearner", \.isLearner),
+    ]
 }
 
 extension StoredMembers: WireRecord {
     static let blank = StoredMembers()
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("members", &members)
-        try fields("index", &index)
-    }
+    static let fields: [WireField<Self>] = [.init("members", \.members), .init("index", \.index)]
 }
 
 extension FoundMember: WireRecord {
     static let blank = FoundMember(home: .blank)
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("home", &home)
-        try fields("identity", &identity)
-        try fields("addresses", &addresses)
-        try fields("stored", &stored)
-    }
+    static let fields: [WireField<Self>] = [
+        .init("home", \.home), .init("identity", \.identity), .init("addresses", \.addresses),
+        .init("stored", \.stored),
+    ]
 }
 
 extension SurvivingData: WireRecord {
     static let blank = SurvivingData(term: 0, index: 0, revision: 0, keys: 0, hashKV: 0)
+    static let fields: [WireField<Self>] = [
+        .init("term", \.term), .init("index", \.index), .init("revision", \.revision),
+        .init("compactRevision", \.compactRevision), .init("keys", \.keys), .init("hashKV", \.hashKV),
+        .init("isLogDamaged", \.sentDamage),
+    ]
 
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("term", &term)
-        try fields("index", &index)
-        try fields("revision", &revision)
-        try fields("compactRevision", &compactRevision)
-        try fields("keys", &keys)
-        try fields("hashKV", &hashKV)
-        // Agents of earlier versions do not send it.
-        var damage: Bool? = isLogDamaged
-        try fields("isLogDamaged", &damage)
-        isLogDamaged = damage ?? false
+    /// Agents of earlier versions do not send it.
+    private var sentDamage: Bool? {
+        get { isLogDamaged }
+        set { isLogDamaged = newValue ?? false }
     }
 }
 
-extension Quarantine.Copy: WireValue {
-    static func read(_ value: Value?) throws(WireError) -> Quarantine.Copy {
-        let text = try String.read(value)
-        guard let copy = Quarantine.Copy(rawValue: text) else { throw WireError("\"\(text)\" is unknown") }
-        return copy
-    }
-
-    var written: Value { .string(rawValue) }
-}
+extension Quarantine.Copy: WireValue {}
 
 extension Quarantine.Entry: WireRecord {
     static let blank = Quarantine.Entry(
         path: "", origin: "", reason: "", actor: "", at: Timestamp(secondsSinceEpoch: 0))
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("path", &path)
-        try fields("owner", &owner)
-        try fields("origin", &origin)
-        try fields("reason", &reason)
-        try fields("actor", &actor)
-        try fields("at", &at)
-        try fields("copy", &copy)
-        try fields("record", &record)
-        try fields("size", &size)
-        try fields("lastWrite", &lastWrite)
-    }
+    static let fields: [WireField<Self>] = [
+        .init("path", \.path), .init("owner", \.owner), .init("origin", \.origin), .init("reason", \.reason),
+        .init("actor", \.actor), .init("at", \.at), .init("copy", \.copy), .init("record", \.record),
+        .init("size", \.size), .init("lastWrite", \.lastWrite),
+    ]
 }

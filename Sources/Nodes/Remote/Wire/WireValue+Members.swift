@@ -3,63 +3,37 @@ import Model
 
 extension MemberIdentity: WireRecord {
     static let blank = MemberIdentity(cluster: "", clusterUID: "", incarnation: "", member: "")
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("cluster", &cluster)
-        try fields("clusterUID", &clusterUID)
-        try fields("incarnation", &incarnation)
-        try fields("member", &member)
-    }
+    static let fields: [WireField<Self>] = [
+        .init("cluster", \.cluster), .init("clusterUID", \.clusterUID), .init("incarnation", \.incarnation),
+        .init("member", \.member),
+    ]
 }
 
 extension MemberSpec.Peer: WireRecord {
     static let blank = MemberSpec.Peer(name: "", url: "")
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("name", &name)
-        try fields("url", &url)
-    }
+    static let fields: [WireField<Self>] = [.init("name", \.name), .init("url", \.url)]
 }
 
 extension MemberCertificates: WireRecord {
     static let blank = MemberCertificates(own: "", authorities: "", trust: "")
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("own", &own)
-        try fields("authorities", &authorities)
-        try fields("trust", &trust)
-        try fields("peerName", &peerName)
-    }
+    static let fields: [WireField<Self>] = [
+        .init("own", \.own), .init("authorities", \.authorities), .init("trust", \.trust),
+        .init("peerName", \.peerName),
+    ]
 }
 
-extension MemberSpec.InitialState: WireValue {
-    static func read(_ value: Value?) throws(WireError) -> MemberSpec.InitialState {
-        let text = try String.read(value)
-        guard let state = MemberSpec.InitialState(rawValue: text) else { throw WireError("\"\(text)\" is unknown") }
-        return state
-    }
-
-    var written: Value { .string(rawValue) }
-}
+extension MemberSpec.InitialState: WireValue {}
 
 extension MemberSpec: WireRecord {
     static let blank = MemberSpec(identity: .blank, version: "", clientURL: "", peerURL: "", initialCluster: [])
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("identity", &identity)
-        try fields("version", &version)
-        try fields("clientURL", &clientURL)
-        try fields("peerURL", &peerURL)
-        try fields("initialCluster", &initialCluster)
-        try fields("initialState", &initialState)
-        try fields("quotaBytes", &quotaBytes)
-        try fields("extraArguments", &extraArguments)
-        try fields("mustHoldData", &mustHoldData)
-        try fields("certificates", &certificates)
-        try fields("otherClientURL", &otherClientURL)
-        try fields("otherPeerURL", &otherPeerURL)
-        try fields("processors", &processors)
-    }
+    static let fields: [WireField<Self>] = [
+        .init("identity", \.identity), .init("version", \.version), .init("clientURL", \.clientURL),
+        .init("peerURL", \.peerURL), .init("initialCluster", \.initialCluster), .init("initialState", \.initialState),
+        .init("quotaBytes", \.quotaBytes), .init("extraArguments", \.extraArguments),
+        .init("mustHoldData", \.mustHoldData), .init("certificates", \.certificates),
+        .init("otherClientURL", \.otherClientURL), .init("otherPeerURL", \.otherPeerURL),
+        .init("processors", \.processors),
+    ]
 }
 
 extension ProcessExitStatus: WireValue {
@@ -86,22 +60,15 @@ extension ExitReason: WireValue {
     static func read(_ value: Value?) throws(WireError) -> ExitReason {
         ExitReason(rawValue: try String.read(value)) ?? .unexplained
     }
-
-    var written: Value { .string(rawValue) }
 }
 
 extension MemberExit: WireRecord {
     static let blank = MemberExit(
         member: .blank, status: .unknown, reason: .unexplained, at: Timestamp(secondsSinceEpoch: 0), evidence: [])
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("member", &member)
-        try fields("status", &status)
-        try fields("reason", &reason)
-        try fields("at", &at)
-        try fields("evidence", &evidence)
-        try fields("isRestarted", &isRestarted)
-    }
+    static let fields: [WireField<Self>] = [
+        .init("member", \.member), .init("status", \.status), .init("reason", \.reason), .init("at", \.at),
+        .init("evidence", \.evidence), .init("isRestarted", \.isRestarted),
+    ]
 }
 
 extension MemberState: WireValue {
@@ -136,38 +103,20 @@ extension MemberState: WireValue {
 
 extension MemberChange: WireRecord {
     static let blank = MemberChange(identity: .blank, state: .stopped)
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("identity", &identity)
-        try fields("state", &state)
-    }
+    static let fields: [WireField<Self>] = [.init("identity", \.identity), .init("state", \.state)]
 }
 
 extension MemberReport.Process: WireRecord {
     static let blank = MemberReport.Process(hasFlagsOfSpec: false)
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("version", &version)
-        try fields("hasFlagsOfSpec", &hasFlagsOfSpec)
-    }
+    static let fields: [WireField<Self>] = [.init("version", \.version), .init("hasFlagsOfSpec", \.hasFlagsOfSpec)]
 }
 
 extension MemberReport: WireRecord {
     static let blank = MemberReport(state: .stopped)
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("state", &state)
-        try fields("process", &process)
-    }
+    static let fields: [WireField<Self>] = [.init("state", \.state), .init("process", \.process)]
 }
 
 extension MemberLogPart: WireRecord {
     static let blank = MemberLogPart(bytes: [], end: 0)
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        var text = WireBytes(bytes: bytes)
-        try fields("bytes", &text)
-        bytes = text.bytes
-        try fields("end", &end)
-    }
+    static let fields: [WireField<Self>] = [.init("bytes", \.bytes.sent), .init("end", \.end)]
 }

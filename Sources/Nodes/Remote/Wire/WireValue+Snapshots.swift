@@ -42,39 +42,28 @@ extension PointInTime: WireValue {
 
 extension ChangeLogRecorder.Progress: WireRecord {
     static let blank = ChangeLogRecorder.Progress(revision: 0, time: Timestamp(secondsSinceEpoch: 0))
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("revision", &revision)
-        try fields("time", &time)
-        try fields("problem", &problem)
-    }
+    static let fields: [WireField<Self>] = [
+        .init("revision", \.revision), .init("time", \.time), .init("problem", \.problem),
+    ]
 }
 
 extension SnapshotChanges: WireRecord {
     static let blank = SnapshotChanges(
         of: ClusterIncarnation(namespace: "", name: "", incarnation: ""), in: .directory(""), keys: nil, to: .latest,
         etcdVersion: "")
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("cluster", &cluster)
-        try fields("place", &place)
-        try fields("keys", &keys)
-        try fields("point", &point)
-        try fields("etcdVersion", &etcdVersion)
-        try fields("revisionBump", &revisionBump)
-        try fields("knownThrough", &knownThrough)
-    }
+    static let fields: [WireField<Self>] = [
+        .init("cluster", \.cluster), .init("place", \.place), .init("keys", \.keys), .init("point", \.point),
+        .init("etcdVersion", \.etcdVersion), .init("revisionBump", \.revisionBump),
+        .init("knownThrough", \.knownThrough),
+    ]
 }
 
 extension SnapshotSource.SentFile: WireRecord {
     static let blank = SnapshotSource.SentFile(name: "", sha256: "", etcdVersion: "", revisionBump: 0)
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("name", &name)
-        try fields("sha256", &sha256)
-        try fields("etcdVersion", &etcdVersion)
-        try fields("revisionBump", &revisionBump)
-    }
+    static let fields: [WireField<Self>] = [
+        .init("name", \.name), .init("sha256", \.sha256), .init("etcdVersion", \.etcdVersion),
+        .init("revisionBump", \.revisionBump),
+    ]
 }
 
 extension SnapshotSource: WireValue {
@@ -102,59 +91,36 @@ extension SnapshotSource: WireValue {
 
 extension SnapshotFigures: WireRecord {
     static let blank = SnapshotFigures(content: BackupManifest.Content(), size: 0, largestRecord: 0)
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("content", &content)
-        try fields("size", &size)
-        try fields("largestRecord", &largestRecord)
-        try fields("isKubernetes", &isKubernetes)
-    }
+    static let fields: [WireField<Self>] = [
+        .init("content", \.content), .init("size", \.size), .init("largestRecord", \.largestRecord),
+        .init("isKubernetes", \.isKubernetes),
+    ]
 }
 
 extension StoredUser: WireRecord {
     static let blank = StoredUser()
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("name", &name)
-        try fields("hasPassword", &hasPassword)
-    }
+    static let fields: [WireField<Self>] = [.init("name", \.name), .init("hasPassword", \.hasPassword)]
 }
 
 extension StagedPiece: WireRecord {
     static let blank = StagedPiece(bytes: [], size: 0)
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        var content = WireBytes(bytes: bytes)
-        try fields("bytes", &content)
-        bytes = content.bytes
-        try fields("size", &size)
-    }
+    static let fields: [WireField<Self>] = [.init("bytes", \.bytes.sent), .init("size", \.size)]
 }
 
 extension StagedSnapshot: WireRecord {
     static let blank = StagedSnapshot()
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("manifest", &manifest)
-        try fields("figures", &figures)
-        try fields("bumped", &bumped)
-        try fields("clusterVersion", &clusterVersion)
-        try fields("users", &users)
-        try fields("isKubernetes", &isKubernetes)
-    }
+    static let fields: [WireField<Self>] = [
+        .init("manifest", \.manifest), .init("figures", \.figures), .init("bumped", \.bumped),
+        .init("clusterVersion", \.clusterVersion), .init("users", \.users), .init("isKubernetes", \.isKubernetes),
+    ]
 }
 
 extension RestoredDatabase.Figures: WireRecord {
     static let blank = RestoredDatabase.Figures(
         revision: 0, compactRevision: nil, liveKeys: 0, leases: 0, authEnabled: false, hashKV: 0, etcdVersion: "")
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("revision", &revision)
-        try fields("compactRevision", &compactRevision)
-        try fields("liveKeys", &liveKeys)
-        try fields("leases", &leases)
-        try fields("authEnabled", &authEnabled)
-        try fields("hashKV", &hashKV)
-        try fields("etcdVersion", &etcdVersion)
-    }
+    static let fields: [WireField<Self>] = [
+        .init("revision", \.revision), .init("compactRevision", \.compactRevision), .init("liveKeys", \.liveKeys),
+        .init("leases", \.leases), .init("authEnabled", \.authEnabled), .init("hashKV", \.hashKV),
+        .init("etcdVersion", \.etcdVersion),
+    ]
 }

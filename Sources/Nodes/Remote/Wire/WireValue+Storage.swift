@@ -5,14 +5,11 @@ import Transport
 
 extension TLSOptions: WireRecord {
     static let blank = TLSOptions()
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("certificateAuthority", &certificateAuthority)
-        try fields("clientCertificate", &clientCertificate)
-        try fields("clientKey", &clientKey)
-        try fields("serverName", &serverName)
-        try fields("skipsVerification", &skipsVerification)
-    }
+    static let fields: [WireField<Self>] = [
+        .init("certificateAuthority", \.certificateAuthority), .init("clientCertificate", \.clientCertificate),
+        .init("clientKey", \.clientKey), .init("serverName", \.serverName),
+        .init("skipsVerification", \.skipsVerification),
+    ]
 }
 
 extension Endpoint.Proxy: WireValue {
@@ -61,11 +58,7 @@ extension Endpoint: WireValue {
 
 extension EtcdCredentials: WireRecord {
     static let blank = EtcdCredentials(user: "", password: "")
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("user", &user)
-        try fields("password", &password)
-    }
+    static let fields: [WireField<Self>] = [.init("user", \.user), .init("password", \.password)]
 }
 
 extension S3Place: WireValue {

@@ -35,60 +35,42 @@ protocol WireRecord: WireValue {
     /// A value whose fields are all replaced when it is read.
     static var blank: Self { get }
 
-    /// Passes each field, with its name, to `fields`.
-    mutating func exchange(_ fields: inout WireFields) throws(WireError)
+    /// The fields, in the order in which they are written.
+    static var fields: [WireField<Self>] { get }
 }
 
 extension WireRecord {
     static func read(_ value: Value?) throws(WireError) -> Self {
         guard let members = value?.members else { throw WireError(expected: "an object", found: value) }
         var result = blank
-        var fields = WireFields(reading: members)
-        try result.exchange(&fields)
+        for field in fields {
+            do { try field.read(members[field.name], &result) } catch { throw WireError("\(field.name): \(error)") }
+        }
         return result
     }
 
     var written: Value {
-        var (copy, fields) = (self, WireFields())
-        do throws(WireError) {
-            try copy.exchange(&fields)
-        } catch {
-            preconditionFailure("only reading can fail: \(error)")
+        var members = Value.Members()
+        for field in Self.fields {
+            let value = field.write(self)
+            if value != .null { members.append(field.name, value) }
         }
-        return .object(fields.members)
+        return .object(members)
     }
 }
 
-/// The fields of a value while it is read or written.
-struct WireFields {
-    private(set) var members = Value.Members()
-    private let isReading: Bool
+/// A field of a ``WireRecord``.
+///
+/// The fields of `Model` would give other bytes: they leave out empty values, write times as text and limit numbers.
+struct WireField<Root>: Sendable {
+    let name: String
+    let read: @Sendable (Value?, inout Root) throws -> Void
+    let write: @Sendable (Root) -> Value
 
-    /// Starts to write an object.
-    init() {
-        isReading = false
-    }
-
-    /// Starts to read an object.
-    init(reading members: Value.Members) {
-        self.members = members
-        isReading = true
-    }
-
-    /// Reads a field into `value`, or writes it.
-    mutating func callAsFunction<Content: WireValue>(
-        _ name: String, _ value: inout Content
-    ) throws(WireError) {
-        guard isReading else {
-            let written = value.written
-            if written != .null { members.append(name, written) }
-            return
-        }
-        do throws(WireError) {
-            value = try Content.read(members[name])
-        } catch {
-            throw WireError("\(name): \(error)")
-        }
+    init<Content: WireValue>(_ name: String, _ path: any WritableKeyPath<Root, Content> & Sendable) {
+        self.name = name
+        read = { $1[keyPath: path] = try Content.read($0) }
+        write = { $0[keyPath: path].written }
     }
 }
 
