@@ -113,8 +113,8 @@ public struct ChangeLogRecorder: Sendable {
     private func store(
         _ segment: PendingSegment.Ready, in log: inout ChangeLog, _ report: @Sendable (Progress) -> Void
     ) async throws {
-        var pause = Duration.milliseconds(500)
-        while true {
+        let backoff = Backoff(first: .milliseconds(500), cap: options.longestPause)
+        for failures in 1... {
             do {
                 return try await log.store(segment.name, segment.bytes)
             } catch let error as ArchiveError {
@@ -123,8 +123,7 @@ public struct ChangeLogRecorder: Sendable {
                 report(Progress(revision: segment.name.after, time: segment.first, problem: "\(error)"))
                 if error.code == .accessDenied, let renewed = try? await reopen?() { log = renewed }
             }
-            try await Task.sleep(for: pause)
-            pause = min(pause * 2, options.longestPause)
+            try await Task.sleep(for: backoff.delay(afterFailures: failures))
         }
     }
 

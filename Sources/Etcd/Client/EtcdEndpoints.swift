@@ -1,3 +1,4 @@
+import Model
 import Synchronization
 import Transport
 
@@ -45,7 +46,7 @@ public struct EtcdEndpoints: Sendable {
     public func perform<Result: Sendable>(
         rounds: Int, _ call: (EtcdClient) async throws(EtcdError) -> Result
     ) async throws(EtcdError) -> Result {
-        var pause = Duration.milliseconds(50)
+        let backoff = Backoff(first: .milliseconds(50), cap: .seconds(2))
         var attempt = 0
         while true {
             let index = preference.index.load(ordering: .relaxed) % clients.count
@@ -61,12 +62,11 @@ public struct EtcdEndpoints: Sendable {
                 expected: index, desired: (index + 1) % clients.count, ordering: .relaxed)
             if attempt % clients.count == 0 {
                 do {
-                    try await Task.sleep(for: pause)
+                    try await Task.sleep(for: backoff.delay(afterFailures: attempt / clients.count))
                 } catch {
                     throw EtcdError(
                         .cancelled, "the caller cancelled the request", endpoint: client.endpoint.url, wasSent: .no)
                 }
-                pause = min(pause * 2, .seconds(2))
             }
         }
     }

@@ -6,7 +6,7 @@ extension RemoteHost {
     /// The agent detects exits and restarts crashed members itself. After an interruption, it sends what was missed.
     public func run() async {
         var position: Int64?
-        var pause = Duration.seconds(1)
+        var failures = 0
         while !Task.isCancelled {
             do {
                 var question = order([:])
@@ -14,7 +14,7 @@ extension RemoteHost {
                 _ = try await follow("/v1/changes", question) { line in
                     if let error = line["error"] { throw WireFailure.read(error, of: self.name) }
                     position = line["number"]?.integer ?? position
-                    pause = .seconds(1)
+                    failures = 0
                     // A change that only a later version knows is found by the next observation.
                     if let change = line["change"], let known = try? MemberChange.read(change) {
                         self.news.yield(known)
@@ -22,9 +22,10 @@ extension RemoteHost {
                     return nil
                 }
             } catch {
+                failures += 1
                 // Other calls report why the machine does not answer. The sleep fails only if the task is cancelled.
-                try? await Task.sleep(for: pause)
-                pause = min(pause * 2, .seconds(15))
+                try? await Task.sleep(
+                    for: Backoff(first: .seconds(1), cap: .seconds(15)).delay(afterFailures: failures))
             }
         }
     }

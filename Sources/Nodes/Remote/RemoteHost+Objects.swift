@@ -70,11 +70,7 @@ struct SentObject: WireRecord {
     var position: Int
     /// The directory that stands for the storage.
     var directory: String
-
-    mutating func exchange(_ fields: inout WireFields) throws(WireError) {
-        try fields("position", &position)
-        try fields("directory", &directory)
-    }
+    static let fields: [WireField<Self>] = [.init("position", \.position), .init("directory", \.directory)]
 }
 
 extension LocalHost {

@@ -1,4 +1,5 @@
 public import Etcd
+import Model
 
 /// Copies keys from one cluster to another and then follows every change, until it is cancelled.
 ///
@@ -82,7 +83,8 @@ public struct CopyReplication: Sendable {
     ///   selection, `refused` if a cluster rejects a necessary request.
     public func run(report: @escaping @Sendable (CopyProgress) -> Void) async throws {
         let meter = CopyMeter(report)
-        var pause = Duration.milliseconds(100)
+        let backoff = Backoff(first: .milliseconds(100), cap: options.maximumPause)
+        var failures = 0
         var mustCompare = false
         while true {
             let start = ContinuousClock.now
@@ -93,9 +95,8 @@ public struct CopyReplication: Sendable {
             } catch let error as ReplicationError where error.isRetryable {
                 try Task.checkCancellation()
                 meter.wait(error)
-                if ContinuousClock.now - start > .seconds(10) { pause = .milliseconds(100) }
-                try await Task.sleep(for: pause)
-                pause = min(pause * 2, options.maximumPause)
+                failures = ContinuousClock.now - start > .seconds(10) ? 1 : failures + 1
+                try await Task.sleep(for: backoff.delay(afterFailures: failures))
             } catch {
                 try Task.checkCancellation()
                 throw error

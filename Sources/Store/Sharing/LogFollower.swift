@@ -1,6 +1,8 @@
+import Model
+
 /// Brings the commits of other controllers into this controller's view.
 struct LogFollower: Sendable {
-    private static let pauses: (shortest: Duration, longest: Duration) = (.milliseconds(50), .seconds(2))
+    private static let backoff: Backoff = Backoff(first: .milliseconds(50), cap: .seconds(2))
     /// How often the view is compared with the log.
     private static let interval = Duration.seconds(2)
 
@@ -23,7 +25,7 @@ struct LogFollower: Sendable {
 
     /// Applies all commits; after an error it continues where the view is.
     private func follow() async {
-        var pause = Self.pauses.shortest
+        var failures = 1
         while !Task.isCancelled {
             let start = await writer.position
             do throws(CommitLogError) {
@@ -36,9 +38,9 @@ struct LogFollower: Sendable {
                     progress.fail("\(error)")
                 }
             }
-            pause = await writer.position > start ? Self.pauses.shortest : min(pause * 2, Self.pauses.longest)
+            failures = await writer.position > start ? 1 : failures + 1
             // Ends early only when the store is closed.
-            try? await Task.sleep(for: pause)
+            try? await Task.sleep(for: Self.backoff.delay(afterFailures: failures))
         }
     }
 

@@ -97,7 +97,7 @@ package struct S3Client: Sendable {
     private func repeating<Answer>(_ body: () async throws -> Answer) async throws -> Answer {
         let clock = ContinuousClock()
         let last = clock.now.advanced(by: options.patience)
-        var wait = options.firstWait
+        let backoff = Backoff(first: options.firstWait, cap: Self.longestWait)
         var attempt = 1
         while true {
             do {
@@ -107,8 +107,7 @@ package struct S3Client: Sendable {
                 guard failure.isTransient, attempt < options.attempts, clock.now < last else { throw failure }
             }
             // Random pauses keep requests that failed together from retrying together.
-            try await clock.sleep(for: wait * Double.random(in: 0.5...1))
-            wait = min(wait * 2, Self.longestWait)
+            try await clock.sleep(for: backoff.delay(afterFailures: attempt) * Double.random(in: 0.5...1))
             attempt += 1
         }
     }

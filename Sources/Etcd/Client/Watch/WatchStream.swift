@@ -1,3 +1,4 @@
+import Model
 import Synchronization
 import Transport
 
@@ -133,7 +134,7 @@ public final class WatchStream: Sendable {
     }
 
     private func pause(after failures: Int) async {
-        let full = min(Duration.milliseconds(50 << min(failures, 10)), options.maximumPause)
+        let full = Backoff(first: .milliseconds(50), cap: options.maximumPause).delay(afterFailures: failures + 1)
         do {
             // Random pauses prevent many clients of a member from reconnecting at the same time.
             try await Task.sleep(for: full * Double.random(in: 0.5...1))
