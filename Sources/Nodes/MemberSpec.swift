@@ -78,3 +78,13 @@ public struct MemberSpec: Sendable, Equatable {
         self.mustHoldData = mustHoldData
     }
 }
+
+extension MemberSpec {
+    /// The spec with the flags for TLS, but without certificates and keys, which only a start needs.
+    var withoutCertificates: MemberSpec {
+        var spec = self
+        spec.certificates?.own = ""
+        spec.certificates?.authorities = ""
+        return spec
+    }
+}

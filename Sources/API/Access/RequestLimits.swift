@@ -113,12 +113,3 @@ final class RequestLimits: Sendable {
         return try await body()
     }
 }
-
-extension APIStatus {
-    /// The refusal of a request over a limit.
-    static func tooMany(_ reason: String, _ seconds: Int) -> APIStatus {
-        var details = Details()
-        details.retryAfterSeconds = seconds
-        return APIStatus(.tooManyRequests, "\(reason); retry in \(seconds) s", details: details)
-    }
-}

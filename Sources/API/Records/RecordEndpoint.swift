@@ -14,6 +14,8 @@ struct RecordEndpoint: Sendable {
     let watches: WatchBoard
     let shared: SharedForms
 
+    private var removal: RecordRemoval { RecordRemoval(store: store, admission: admission, rules: rules) }
+
     /// Responds to a request for records.
     ///
     /// - Throws: the error to respond with.
@@ -35,7 +37,7 @@ struct RecordEndpoint: Sendable {
             case "GET", "HEAD":
                 return request.isOn("watch") ? try await watch(request, target) : try await list(request, target)
             case "POST": return try await create(request, target)
-            case "DELETE": return try await deleteCollection(request, target)
+            case "DELETE": return try await removal.deleteCollection(request, target)
             default: throw .methodNotAllowed
             }
         }
@@ -45,7 +47,7 @@ struct RecordEndpoint: Sendable {
         case ("GET", _), ("HEAD", _): return try await get(request, target, id)
         case ("PUT", _): return try await update(request, target, id)
         case ("PATCH", _): return try await patch(request, target, id)
-        case ("DELETE", nil): return try await delete(request, id)
+        case ("DELETE", nil): return try await removal.delete(request, id)
         default: throw .methodNotAllowed
         }
     }

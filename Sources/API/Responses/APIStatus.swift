@@ -1,4 +1,5 @@
 public import Model
+import Store
 
 /// An API error in the format of Kubernetes (`meta/v1 Status`).
 public struct APIStatus: Error, Sendable, Equatable, CustomStringConvertible {
@@ -157,5 +158,47 @@ extension APIStatus.Details {
             members["retryAfterSeconds"] = .integer(Int64(retryAfterSeconds))
         }
         return .object(members)
+    }
+}
+
+extension APIStatus {
+    /// The refusal of a request over a limit.
+    static func tooMany(_ reason: String, _ seconds: Int) -> APIStatus {
+        var details = Details()
+        details.retryAfterSeconds = seconds
+        return APIStatus(.tooManyRequests, "\(reason); retry in \(seconds) s", details: details)
+    }
+}
+
+extension APIStatus {
+    /// Returns the error for an invalid option of a list or watch, in the words of Kubernetes.
+    static func badListOption(
+        _ option: FieldPath, _ reason: FieldProblem.Reason, _ problem: String
+    ) -> APIStatus {
+        let message = reason == .forbidden ? "Forbidden: \(problem)" : problem
+        return APIStatus(
+            .invalid, "ListOptions.meta.k8s.io \"\" is invalid: \(option): \(message)",
+            details: Details(
+                group: "meta.k8s.io", kind: "ListOptions", causes: [FieldProblem(option, reason, message)]))
+    }
+
+    /// Returns the error for a list whose revision is no longer in the history.
+    ///
+    /// - Parameter continuation: The place from which the client may continue at the newest revision; nil for a first
+    ///   page.
+    /// - Returns: The error.
+    static func expiredList(at continuation: ContinueToken?) -> APIStatus {
+        guard let continuation else {
+            return APIStatus(.expired, "The resourceVersion for the provided list is too old.")
+        }
+        var status = APIStatus(
+            .expired,
+            "The provided continue parameter is too old to display a consistent list result. You can start a new list "
+                + "without the continue parameter, or use the continue token in this response to retrieve the "
+                + "remainder of the results. Continuing with the provided token results in an inconsistent list - "
+                + "objects that were created, modified, or deleted between the time the first chunk was returned and "
+                + "now may show up in the list.")
+        status.continuation = continuation.inconsistent.text
+        return status
     }
 }

@@ -330,3 +330,10 @@ struct APIClient: Sendable {
         }
     }
 }
+
+extension APIClient {
+    /// Returns all records that a query selects.
+    func records<Record: Resource>(_ query: RecordQuery) async throws -> [Record] {
+        try await list(query).items.map { try Record(answer: $0) }
+    }
+}

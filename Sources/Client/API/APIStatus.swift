@@ -80,3 +80,14 @@ extension Manifest {
         return status.causes.map { problem(at: FieldPath(parsing: $0.field), $0.message) }
     }
 }
+
+extension APIStatus {
+    /// The managers that own the fields of a rejected apply; empty if the request was rejected for another reason.
+    var conflictingOwners: Set<String> {
+        let lead = "conflict with \""
+        let owners = causes.map { cause in
+            cause.message.hasPrefix(lead) ? String(cause.message.dropFirst(lead.count).prefix { $0 != "\"" }) : nil
+        }
+        return code == 409 && !owners.contains(nil) ? Set(owners.compactMap(\.self)) : []
+    }
+}

@@ -62,17 +62,3 @@ struct LeadingOptions: Sendable, Equatable {
         return 1
     }
 }
-
-extension CommandShape {
-    /// The shape of a command line without a command: only the connection options and the options of every command.
-    init(withoutCommand commands: [CommandShape]) {
-        let names = Set(ConnectionOptions.options.map(\.name) + CommonOptions.options.map(\.name))
-        name = ""
-        summary = ""
-        let common =
-            commands.lazy.map { $0.options.filter { names.contains($0.name) } }.first { $0.count == names.count } ?? []
-        readOptions = { common }
-        operands = []
-        repeatsLast = false
-    }
-}

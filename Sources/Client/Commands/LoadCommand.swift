@@ -131,26 +131,3 @@ struct LoadCommand: Command {
         return "\(hundredths / 100).\(rest < 10 ? "0" : "")\(rest)"
     }
 }
-
-extension Connection {
-    /// Returns the endpoints and credentials of a cluster, from its record and its Secrets.
-    ///
-    /// - Throws: `APIError`, or `CommandFailure` if the cluster or one of its Secrets does not exist.
-    func target(of cluster: String) async throws -> ClusterTarget {
-        let query = RecordQuery(EtcdCluster.kind, namespace: namespace, name: cluster)
-        guard let document = try await client.find(query) else {
-            throw CommandFailure("there is no cluster \"\(cluster)\" in namespace \(namespace)")
-        }
-        let record = try EtcdCluster(answer: document)
-        var secrets: [String: Secret] = [:]
-        for name in ClusterTarget.secretNames(of: record) {
-            let query = RecordQuery(Secret.kind, namespace: namespace, name: name)
-            secrets[name] = try await client.find(query).map { try Secret(answer: $0) }
-        }
-        do throws(AccessProblem) {
-            return try ClusterTarget(of: record, secrets: secrets)
-        } catch {
-            throw CommandFailure("EtcdCluster \"\(cluster)\": \(error)")
-        }
-    }
-}

@@ -23,25 +23,6 @@ enum OutputFormat: String, OptionValue, CaseIterable {
     }
 }
 
-extension Console {
-    /// Writes a sentence about the result: to standard error if programs read standard output in this format.
-    func state(_ sentence: String, besides format: OutputFormat) throws(OutputClosed) {
-        switch format {
-        case .table, .wide: try print(sentence)
-        case .json, .yaml, .name: try note(sentence)
-        }
-    }
-
-    /// Writes a record in this format; for people a sentence instead.
-    func show(_ record: Value, as format: OutputFormat, or sentence: String) throws(OutputClosed) {
-        switch format {
-        case .table, .wide: try print(sentence)
-        case .json, .yaml: try write(format.text(of: record))
-        case .name: try print(record.reference)
-        }
-    }
-}
-
 extension Value {
     /// Returns records as one document with `kind: List`, as kubectl does.
     static func list(of records: [Value]) -> Value {

@@ -133,13 +133,6 @@ struct ReportCommand: Command {
     }
 }
 
-extension APIClient {
-    /// Returns all records that a query selects.
-    func records<Record: Resource>(_ query: RecordQuery) async throws -> [Record] {
-        try await list(query).items.map { try Record(answer: $0) }
-    }
-}
-
 extension Resource {
     /// Reads a record from an answer of the controller.
     ///

@@ -45,3 +45,17 @@ struct CommandShape: Sendable {
     /// The option with this long name, without the two dashes.
     func option(named name: Substring) -> Option? { options.first { $0.name == name } }
 }
+
+extension CommandShape {
+    /// The shape of a command line without a command: only the connection options and the options of every command.
+    init(withoutCommand commands: [CommandShape]) {
+        let names = Set(ConnectionOptions.options.map(\.name) + CommonOptions.options.map(\.name))
+        name = ""
+        summary = ""
+        let common =
+            commands.lazy.map { $0.options.filter { names.contains($0.name) } }.first { $0.count == names.count } ?? []
+        readOptions = { common }
+        operands = []
+        repeatsLast = false
+    }
+}

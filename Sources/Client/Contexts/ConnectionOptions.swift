@@ -1,5 +1,6 @@
 import Crypto
 import Model
+import Observers
 import Transport
 
 /// The options with which a command finds the controller.
@@ -120,5 +121,28 @@ extension RegisteredKind {
         }
         let known = all.map { ([$0.kind.plural] + $0.kind.shortNames).joined(separator: " or ") }
         throw UsageError("unknown kind \"\(word)\"; use one of \(known.joined(separator: ", "))")
+    }
+}
+
+extension Connection {
+    /// Returns the endpoints and credentials of a cluster, from its record and its Secrets.
+    ///
+    /// - Throws: `APIError`, or `CommandFailure` if the cluster or one of its Secrets does not exist.
+    func target(of cluster: String) async throws -> ClusterTarget {
+        let query = RecordQuery(EtcdCluster.kind, namespace: namespace, name: cluster)
+        guard let document = try await client.find(query) else {
+            throw CommandFailure("there is no cluster \"\(cluster)\" in namespace \(namespace)")
+        }
+        let record = try EtcdCluster(answer: document)
+        var secrets: [String: Secret] = [:]
+        for name in ClusterTarget.secretNames(of: record) {
+            let query = RecordQuery(Secret.kind, namespace: namespace, name: name)
+            secrets[name] = try await client.find(query).map { try Secret(answer: $0) }
+        }
+        do throws(AccessProblem) {
+            return try ClusterTarget(of: record, secrets: secrets)
+        } catch {
+            throw CommandFailure("EtcdCluster \"\(cluster)\": \(error)")
+        }
     }
 }

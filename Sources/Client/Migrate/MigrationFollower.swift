@@ -99,25 +99,6 @@ struct MigrationFollower {
     }
 }
 
-extension RestoreProgressLine {
-    /// Shows the progress of a migration.
-    mutating func show(_ status: EtcdMigrationStatus) throws {
-        let percent: Int64 =
-            switch status.phase {
-            case .preflight: 0
-            case .seeding: status.progress * 80 / 100
-            case .replaying: 85
-            case .ready: 90
-            case .opening: 92
-            case .cutOver: 96
-            case .completed, .failed, .cancelled, .rolledBack: 100
-            }
-        let lag = status.lagRevisions.map { status.phase.isOver ? "" : "; \($0) revisions behind" } ?? ""
-        let message = status.message.isEmpty ? "waiting for the controller" : status.message
-        try show(status.phase.rawValue, percent, message + lag)
-    }
-}
-
 /// The state and result of a migration as text.
 struct MigrationFigures {
     private let rows: [(String, String)]

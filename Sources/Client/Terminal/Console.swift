@@ -1,5 +1,6 @@
 internal import CPlatform
 import Glibc
+import Model
 import Synchronization
 
 /// The outputs of a command: results go to `output`, messages and errors to `errors`.
@@ -216,4 +217,23 @@ private final class OpenProgress: Sendable {
 
     /// Returns whether there was a progress line.
     func end() -> Bool { isOpen.exchange(false, ordering: .relaxed) }
+}
+
+extension Console {
+    /// Writes a sentence about the result: to standard error if programs read standard output in this format.
+    func state(_ sentence: String, besides format: OutputFormat) throws(OutputClosed) {
+        switch format {
+        case .table, .wide: try print(sentence)
+        case .json, .yaml, .name: try note(sentence)
+        }
+    }
+
+    /// Writes a record in this format; for people a sentence instead.
+    func show(_ record: Value, as format: OutputFormat, or sentence: String) throws(OutputClosed) {
+        switch format {
+        case .table, .wide: try print(sentence)
+        case .json, .yaml: try write(format.text(of: record))
+        case .name: try print(record.reference)
+        }
+    }
 }

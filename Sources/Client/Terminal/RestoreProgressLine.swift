@@ -32,3 +32,22 @@ struct RestoreProgressLine {
     /// Ends the progress line on a terminal.
     mutating func finish() throws { try line.finish() }
 }
+
+extension RestoreProgressLine {
+    /// Shows the progress of a migration.
+    mutating func show(_ status: EtcdMigrationStatus) throws {
+        let percent: Int64 =
+            switch status.phase {
+            case .preflight: 0
+            case .seeding: status.progress * 80 / 100
+            case .replaying: 85
+            case .ready: 90
+            case .opening: 92
+            case .cutOver: 96
+            case .completed, .failed, .cancelled, .rolledBack: 100
+            }
+        let lag = status.lagRevisions.map { status.phase.isOver ? "" : "; \($0) revisions behind" } ?? ""
+        let message = status.message.isEmpty ? "waiting for the controller" : status.message
+        try show(status.phase.rawValue, percent, message + lag)
+    }
+}

@@ -62,3 +62,8 @@ extension Transaction.Operation: EncodableMessage {
         }
     }
 }
+
+extension Transaction {
+    /// The encoded transaction.
+    package var encodedBytes: [UInt8] { encoded }
+}

@@ -157,15 +157,3 @@ struct QuotaCheck: Check {
         return hasFallen ? growth : min(growth, slope(lately, last))
     }
 }
-
-extension CheckupEvidence {
-    /// The newest revision of a member.
-    fileprivate var revision: Int64 { samples.map(\.status.revision).max() ?? 0 }
-
-    /// The smallest quota of a member in bytes; negative if all members have switched it off, nil if it is unknown.
-    var quota: Double? {
-        let quotas = readings.compactMap { $0[QuotaCheck.quota] }
-        return quotas.filter { $0 >= 0 }.min() ?? quotas.min()
-            ?? cluster?.spec.storage.quota.map { Double($0.bytes) }
-    }
-}

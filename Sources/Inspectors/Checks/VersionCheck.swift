@@ -116,21 +116,3 @@ struct VersionCheck: Check {
         return possible.isEmpty ? text : "\(text), above all \(possible.listed)"
     }
 }
-
-extension CheckupEvidence {
-    /// How the cluster is used, as far as the evidence shows it.
-    var advisoryUse: AdvisoryUse {
-        var use = AdvisoryUse()
-        use.members = observation.members.count { !$0.isLearner }
-        use.hasLearner = observation.members.contains(where: \.isLearner)
-        use.hasAuthentication = cluster.flatMap { AdvisoryUse(of: $0).hasAuthentication }
-        if observation.members.contains(where: { $0.endpoint.hasPrefix("https://") }) { use.tls.insert("client") }
-        if observation.members.contains(where: { $0.peerCertificate != .notAsked }) { use.tls.insert("peer") }
-        let seen = observation.members.compactMap { flags(of: $0) }
-        for flags in seen { use.flags.merge(flags) { first, _ in first } }
-        // Other members can have settings from the environment or from a file, which nothing shows.
-        use.showsAllFlags = cluster?.spec.provider == .local && !seen.isEmpty
-        use.alarms = Set(samples.flatMap(\.status.alarms).map(\.kind.rawValue))
-        return use
-    }
-}

@@ -116,3 +116,33 @@ extension MetricSeries {
     /// When the process started; counters begin at 0 then.
     static let processStart = MetricSeries("process_start_time_seconds")
 }
+
+extension CheckupEvidence {
+    /// The newest revision of a member.
+    var revision: Int64 { samples.map(\.status.revision).max() ?? 0 }
+
+    /// The smallest quota of a member in bytes; negative if all members have switched it off, nil if it is unknown.
+    var quota: Double? {
+        let quotas = readings.compactMap { $0[QuotaCheck.quota] }
+        return quotas.filter { $0 >= 0 }.min() ?? quotas.min()
+            ?? cluster?.spec.storage.quota.map { Double($0.bytes) }
+    }
+}
+
+extension CheckupEvidence {
+    /// How the cluster is used, as far as the evidence shows it.
+    var advisoryUse: AdvisoryUse {
+        var use = AdvisoryUse()
+        use.members = observation.members.count { !$0.isLearner }
+        use.hasLearner = observation.members.contains(where: \.isLearner)
+        use.hasAuthentication = cluster.flatMap { AdvisoryUse(of: $0).hasAuthentication }
+        if observation.members.contains(where: { $0.endpoint.hasPrefix("https://") }) { use.tls.insert("client") }
+        if observation.members.contains(where: { $0.peerCertificate != .notAsked }) { use.tls.insert("peer") }
+        let seen = observation.members.compactMap { flags(of: $0) }
+        for flags in seen { use.flags.merge(flags) { first, _ in first } }
+        // Other members can have settings from the environment or from a file, which nothing shows.
+        use.showsAllFlags = cluster?.spec.provider == .local && !seen.isEmpty
+        use.alarms = Set(samples.flatMap(\.status.alarms).map(\.kind.rawValue))
+        return use
+    }
+}

@@ -192,3 +192,17 @@ public struct Field<Root: Sendable>: Sendable {
         }
     }
 }
+
+extension Rule where Content == Duration {
+    /// The duration must be in a range.
+    public static func between(_ shortest: Duration, _ longest: Duration) -> Rule {
+        Rule { value in
+            value >= shortest && value <= longest
+                ? nil
+                : (
+                    .invalid,
+                    "\(value.goText) is out of range; it must be between \(shortest.goText) and \(longest.goText)"
+                )
+        }
+    }
+}

@@ -95,17 +95,3 @@ extension Duration: FieldValue {
     /// The duration in the format of Go.
     public var encoded: Value { .string(goText) }
 }
-
-extension Rule where Content == Duration {
-    /// The duration must be in a range.
-    public static func between(_ shortest: Duration, _ longest: Duration) -> Rule {
-        Rule { value in
-            value >= shortest && value <= longest
-                ? nil
-                : (
-                    .invalid,
-                    "\(value.goText) is out of range; it must be between \(shortest.goText) and \(longest.goText)"
-                )
-        }
-    }
-}

@@ -304,3 +304,17 @@ public struct EndpointMapping: Structure {
         Field("reachable", \.reachable, "The URL to connect to instead.", required: true, .nonEmpty),
     ]
 }
+
+extension EtcdCluster {
+    /// Takes over labels and settings of the cluster whose data this cluster receives, except for the dropped fields.
+    public mutating func succeed(_ source: SourceSettings, without dropped: [String]) {
+        metadata.labels.merge(source.labels) { own, _ in own }
+        Inheritance.fill(&spec, from: source.spec, without: dropped)
+    }
+
+    /// Takes over labels and settings from a record, whose Secrets exist only in its own namespace.
+    public mutating func succeed(_ source: EtcdCluster, without dropped: [String] = []) {
+        let settings = SourceSettings(of: source)
+        succeed(source.metadata.namespace == metadata.namespace ? settings : settings.limited(to: []), without: dropped)
+    }
+}

@@ -1,6 +1,7 @@
 public import Archive
 internal import Etcd
 import Glibc
+import Model
 import System
 internal import Threads
 
@@ -144,5 +145,28 @@ extension LocalHost {
             try LocalFiles.removeTree(directory)
             try LocalFiles.makeDirectory(directory)
         }
+    }
+}
+
+extension LocalHost {
+    /// The directory for stored objects that were sent for a new cluster.
+    func objects(for cluster: String) -> String { "\(staging(of: cluster)).objects" }
+
+    /// Stores a piece of an object that a controller sends.
+    func receiveObject(_ message: Value) throws -> SentObject {
+        let (key, cluster) = (try ObjectKey(.read(message["key"])), try String.read(message["staging"]))
+        let (position, size) = (try Int.read(message["position"]), try Int.read(message["size"]))
+        let (directory, bytes) = (objects(for: cluster), try WireBytes.read(message["bytes"]).bytes)
+        let path = "\(directory)/\(key)"
+        var present = LocalFiles.size(path) ?? 0
+        // Such a file belongs to another object with the same name.
+        if present > size {
+            try LocalFiles.removeTree(path)
+            present = 0
+        }
+        guard !bytes.isEmpty, position == present else { return SentObject(position: present, directory: directory) }
+        try LocalFiles.makeDirectory(LocalFiles.parent(path))
+        try LocalFiles.append(bytes, to: path)
+        return SentObject(position: present + bytes.count, directory: directory)
     }
 }

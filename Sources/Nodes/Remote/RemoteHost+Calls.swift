@@ -207,13 +207,3 @@ extension RemoteHost: MemberHost {
         try await perform(HostCalls.extract, member, entry, version, staging: member.clusterUID)
     }
 }
-
-extension MemberSpec {
-    /// The spec with the flags for TLS, but without certificates and keys, which only a start needs.
-    var withoutCertificates: MemberSpec {
-        var spec = self
-        spec.certificates?.own = ""
-        spec.certificates?.authorities = ""
-        return spec
-    }
-}

@@ -139,17 +139,3 @@ final class SourceHistory: Sendable {
             remedy: "the destination keeps the data it has: restore the source, or fail over to the destination")
     }
 }
-
-extension RevisionSpool {
-    /// The last written keys that are recorded, as the source has them at their revisions.
-    func recentKeys() throws(ReplicationError) -> [KeyValue] {
-        guard last > base else { return [] }
-        let reader = try reader(after: max(last - 32, base))
-        var found: [KeyValue] = []
-        while let changes = try reader.read() {
-            // A later change of the same revision could delete the key again.
-            if let change = changes.events.last, change.kind == .put { found.append(change.keyValue) }
-        }
-        return found
-    }
-}

@@ -209,19 +209,3 @@ extension RecordWriter {
         }
     }
 }
-
-extension LoggedCommit {
-    /// Reduces the changes to the last one of each record, and all deletions.
-    init(_ changes: [Change], vault: RecordVault, base: Int64, revision: Int64, term: Int64?) {
-        var last: [RecordID: Int64] = [:]
-        for change in changes { last[change.record.id] = change.revision }
-        let logged = changes.compactMap { change -> LoggedChange? in
-            let (id, isDeletion) = (change.record.id, change.kind == .deleted)
-            guard isDeletion || last[id] == change.revision else { return nil }
-            return LoggedChange(
-                kind: change.kindName, namespace: id.namespace, name: id.name, revision: change.revision,
-                document: isDeletion ? nil : vault.stored(change.record.json, of: id, at: change.revision))
-        }
-        self.init(base: base, revision: revision, changes: logged, term: term)
-    }
-}

@@ -97,12 +97,3 @@ struct KeyPagePlan {
         KeyScale(depth: key.count - 1, steps: 1, alphabet: KeyAlphabet(samples: key.suffix(1)))
     }
 }
-
-extension KeyTrail {
-    /// Adds the keys of a range that was read completely.
-    mutating func append(_ keys: [[UInt8]]) {
-        let step = max(keys.count / 40, 1)
-        let sample = stride(from: keys.count - 1, through: 0, by: -step).reversed().map { keys[$0] }
-        append(KeyspacePlan.Page(keyCount: keys.count, count: Int64(keys.count), byteCount: 0, sample: sample))
-    }
-}

@@ -58,3 +58,12 @@ struct KeyTrail: Sendable {
         return (depth, max(position(last) - position(first), 0.01), alphabet)
     }
 }
+
+extension KeyTrail {
+    /// Adds the keys of a range that was read completely.
+    mutating func append(_ keys: [[UInt8]]) {
+        let step = max(keys.count / 40, 1)
+        let sample = stride(from: keys.count - 1, through: 0, by: -step).reversed().map { keys[$0] }
+        append(KeyspacePlan.Page(keyCount: keys.count, count: Int64(keys.count), byteCount: 0, sample: sample))
+    }
+}

@@ -115,8 +115,3 @@ extension EtcdClient {
         }
     }
 }
-
-extension Transaction {
-    /// The encoded transaction.
-    package var encodedBytes: [UInt8] { encoded }
-}

@@ -2,8 +2,12 @@ import Model
 import Store
 import Transport
 
-/// Deleting records.
-extension RecordEndpoint {
+/// Deletes records for clients.
+struct RecordRemoval: Sendable {
+    let store: RecordGate
+    let admission: Admission
+    let rules: AccessGuard
+
     /// The supported propagation policies, in the words of clients.
     ///
     /// Dependents are either deleted or kept. `Foreground` is the same as `Background`, because a record and its
@@ -72,7 +76,7 @@ extension RecordEndpoint {
     /// Deletes a record for a client; single deletions, collections and dry runs all use this method.
     ///
     /// - Throws: the error to respond with.
-    func remove(_ id: RecordID, _ options: DeleteOptions) async throws(APIStatus) -> Deletion {
+    private func remove(_ id: RecordID, _ options: DeleteOptions) async throws(APIStatus) -> Deletion {
         func forbidden(_ why: String) -> APIStatus {
             APIStatus(
                 .forbidden, "\(id.kind.qualifiedPlural) \"\(id.name)\" is forbidden: \(why)",
