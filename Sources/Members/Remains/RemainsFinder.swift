@@ -81,11 +81,7 @@ package struct RemainsFinder: Sendable {
     private static func servedIncarnations(of cluster: EtcdCluster, besides homes: [StoredHome]) -> [String] {
         let former = homes.filter { $0.entry.copy == nil }.compactMap(\.entry.owner)
             .filter { $0.clusterUID == cluster.metadata.uid }.map(\.incarnation)
-        // The homes of a recovery that has not succeeded yet contain only copies.
-        let current = cluster.status.recovery?.isBegun ?? false ? [] : [cluster.status.incarnation]
-        return (current + former).reduce(into: []) { all, one in
-            if !all.contains(one) { all.append(one) }
-        }
+        return cluster.servedIncarnations(besides: former)
     }
 
     /// Where the newest data of a member is.

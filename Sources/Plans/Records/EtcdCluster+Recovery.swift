@@ -8,4 +8,12 @@ extension ClusterRecoveryStatus {
 extension EtcdCluster {
     /// Whether a recovery has given up the members, and the cluster does not serve again yet.
     package var isRecoveryBegun: Bool { status.recovery?.isBegun ?? false }
+
+    /// The incarnations under which the cluster has served, the last one first; `former` has those in quarantine.
+    package func servedIncarnations(besides former: [String]) -> [String] {
+        // The homes of a recovery that has not succeeded yet contain only copies.
+        ((isRecoveryBegun ? [] : [status.incarnation]) + former).reduce(into: []) { all, one in
+            if !all.contains(one) { all.append(one) }
+        }
+    }
 }

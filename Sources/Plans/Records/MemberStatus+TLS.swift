@@ -42,7 +42,7 @@ extension MemberStatus {
         let isBracketed = authority.first == "["
         let host = isBracketed ? authority.dropFirst().prefix { $0 != "]" } : authority.prefix { $0 != ":" }
         let port = authority.dropFirst(host.count + (isBracketed ? 2 : 0))
-        guard !host.isEmpty, !host.contains(where: "/?#@ ".contains),
+        guard !host.isEmpty, !isBracketed || authority.contains("]"), !host.contains(where: "/?#@ ".contains),
             port.isEmpty || port.first == ":" && UInt16(port.dropFirst()) ?? 0 > 0
         else { return nil }
         return String(host)

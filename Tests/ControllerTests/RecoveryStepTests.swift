@@ -1,0 +1,65 @@
+import Model
+import Testing
+
+@testable import Plans
+
+/// The order in which a recovery gives up members and data.
+struct RecoveryStepTests {
+    private static let now = Timestamp(secondsSinceEpoch: 1000)
+
+    /// A cluster whose user has approved the data of `orders-0`, which lacks writes.
+    private static var approved: EtcdCluster {
+        var (cluster, recovery, choice) = (EtcdCluster(), ClusterRecoveryStatus(), RecoveryChoice())
+        cluster.metadata = ObjectMeta(name: "orders", namespace: "default")
+        (cluster.status.incarnation, cluster.status.clusterID) = ("old", "c1")
+        (choice.name, choice.revision, choice.loss) = ("orders-0", 7, .unknown)
+        (recovery.phase, recovery.choices, recovery.approved) = (.recovering, [choice], choice.name)
+        cluster.status.recovery = recovery
+        return cluster
+    }
+
+    /// The last round, and the effects before it.
+    private static func rounds(_ cluster: EtcdCluster, job: JobState<RestoreProgress, RestoreResult> = .absent)
+        -> (step: RecoveryStep.Result, effects: [RecoveryEffect])
+    {
+        var facts = RecoveryFacts()
+        (facts.job, facts.incarnation) = (job, "new")
+        var step = RecoveryStep.step(cluster, facts, now: now)
+        while let effect = step.effects.first {
+            #expect(step.record == cluster)
+            facts.done.append(effect)
+            step = RecoveryStep.step(cluster, facts, now: now)
+        }
+        return (step, facts.done)
+    }
+
+    @Test("Members stop before they are given up, and their data moves only after that is stored")
+    func order() {
+        let begun = Self.rounds(Self.approved, job: .succeeded(RestoreResult()))
+        #expect(begun.effects.prefix(3) == [.collect(.check), .members(.stopReachable), .planIncarnation])
+        #expect(begun.effects.count == 4 && begun.step.endsPass)
+        let cluster = begun.step.record
+        #expect(cluster.status.incarnation == "new" && cluster.status.clusterID.isEmpty)
+        let restoring = Self.rounds(cluster)
+        #expect(restoring.effects == [.members(.quarantineFormerData)] && !restoring.step.endsPass)
+        #expect(RecoveryStep.restoringSpec(of: cluster).restore?.revisionBump == RevisionRaise.usual)
+    }
+
+    @Test("A check that fails touches no member; only a refusal ends the recovery", arguments: [true, false])
+    func failedCheck(isRefusal: Bool) {
+        let error: any Error =
+            isRefusal
+            ? ChangeRefusal(reason: "QuorumServes", description: "") : AccessProblem(reason: "", description: "")
+        let result = Self.rounds(Self.approved, job: .failed(error))
+        #expect(result.effects == [.collect(.check)] && result.step.record.status.incarnation == "old")
+        #expect(result.step.record.status.recovery?.phase == (isRefusal ? nil : .waiting))
+    }
+
+    @Test("After a failed attempt no member starts in the empty homes", arguments: [true, false])
+    func failedAttempt(isBegun: Bool) {
+        var cluster = Self.approved
+        cluster.status.recovery?.phase = .failed
+        cluster.status.recovery?.startTime = isBegun ? Self.now : nil
+        #expect(Self.rounds(cluster).step.next == (isBegun ? .settled : nil))
+    }
+}

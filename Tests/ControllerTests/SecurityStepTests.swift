@@ -1,0 +1,70 @@
+import Model
+import Testing
+import Transport
+
+@testable import Plans
+
+/// What the steps for certificates and users read, and in which order they store it.
+struct SecurityStepTests {
+    @Test(
+        "The host in a member's URL is the one that clients connect to",
+        arguments: [
+            "http://127.0.0.1:2379", "HTTPS://etcd-0.example", "https://[fe80::1%eth0]:2380/", "http://a/",
+            "http://::1:1",
+            "http://fe80::1:2380", "http://a:0", "http://a:65536", "http://a:1/path", "http://u@a:1", "unix://a:1", "",
+            "http://[::1", "http://a:",
+        ])
+    func host(url: String) {
+        #expect(MemberStatus.host(of: url) == (try? Endpoint(url: url))?.host)
+    }
+
+    @Test(
+        "Missing Secrets are created up to the first one that cannot be used",
+        arguments: [
+            ([:], ["r", "a"], "missing r a"), (["r": "root"], ["r", "a"], "missing a"),
+            (["a": "other"], ["r", "a"], "missing r"), (["r": "root", "a": "other"], ["r", "a"], "SecretInvalid"),
+            (["r": "other"], ["r", "a"], "SecretInvalid"), ([:], ["r", "r"], "missing r"),
+            (["r": "root", "a": "app"], ["r", "a"], "of r, of a"),
+        ] as [([String: String], [String], String)])
+    func passwords(owners: [String: String], names: [String], expected: String) {
+        var (auth, user) = (ClusterAuth(), ClusterUser())
+        (user.name, user.secretRef) = ("app", LocalReference(name: names[1]))
+        (auth.secretRef, auth.users) = (LocalReference(name: names[0]), [user])
+        var secrets: [String: Secret] = [:]
+        for (name, owner) in owners {
+            secrets[name, default: Secret()].data = ["username": owner, "password": "of \(name)"].mapValues {
+                Base64.encode(Array($0.utf8))
+            }
+        }
+        let text =
+            switch UserPasswords.read(auth, from: secrets) {
+            case .missing(let missing): "missing " + missing.map(\.secret).joined(separator: " ")
+            case .invalid(let problem): problem.reason
+            case .complete(let passwords): "\(passwords.root), \(passwords.users["app"] ?? "")"
+            }
+        #expect(text == expected)
+    }
+
+    @Test("Only the general Secret of clients has the password of root, and nothing is given out after an error")
+    func distribution() {
+        var (cluster, facts) = (EtcdCluster(), CertificateFacts())
+        cluster.metadata.name = "orders"
+        (facts.trusted, facts.clients) = ("ca", ["": ("c", "k"), "app": ("app c", "app k")])
+        let step = CertificateStep.distribute(cluster, facts, rootPassword: "p", otherPeerURLs: ([:], nil))
+        #expect(
+            step.effects == [
+                .give([:], trusted: "ca"),
+                .putSecret(
+                    "orders-client-app", ["endpoints": "", "ca.crt": "ca", "tls.crt": "app c", "tls.key": "app k"]),
+                .putSecret(
+                    "orders-client",
+                    [
+                        "endpoints": "", "ca.crt": "ca", "tls.crt": "c", "tls.key": "k", "username": "root",
+                        "password": "p",
+                    ]),
+            ])
+        let problem = AccessProblem(reason: "PortsExhausted", description: "")
+        let failed = CertificateStep.distribute(cluster, facts, rootPassword: "p", otherPeerURLs: ([:], problem))
+        #expect(failed.effects.isEmpty && failed.failure as? AccessProblem == problem)
+    }
+}
