@@ -91,10 +91,19 @@ let package = Package(
                 "ControllerRuntime", "Plans",
             ], quick),
         library(
+            "Admission", ["Model", "Store", "Archive", "Nodes", "Inspectors", "Observers", "Plans", "Members"], quick),
+        library(
+            "Services",
+            [
+                "Model", "System", "Telemetry", "Crypto", "Store", "Etcd", "Archive", "Nodes", "Observers",
+                "ControllerRuntime", "Plans", "Members",
+            ], quick),
+        library(
             "Controller",
             [
                 "Model", "System", "Threads", "Telemetry", "Transport", "Crypto", "Store", "Etcd", "Archive",
                 "Replication", "Nodes", "Inspectors", "Observers", "Report", "ControllerRuntime", "Plans", "Members",
+                "Admission", "Services",
             ], quick),
         library(
             "API",
@@ -115,8 +124,8 @@ let package = Package(
             name: "lodestone",
             dependencies: [
                 "Model", "Telemetry", "Transport", "Crypto", "Manifests", "Store", "Etcd", "EtcdStore", "Archive",
-                "Nodes", "Inspectors", "ControllerRuntime", "Members", "Controller", "API", "Client", "Build",
-                "CPlatform",
+                "Nodes", "Inspectors", "ControllerRuntime", "Members", "Admission", "Services", "Controller", "API",
+                "Client", "Build", "CPlatform",
             ], swiftSettings: quick),
 
         // Programs that compare with stock tools; scripts/bench runs them.
@@ -159,6 +168,7 @@ let package = Package(
             [
                 "TestSupport", "Model", "System", "Threads", "Store", "ControllerRuntime", "Nodes", "Observers",
                 "Inspectors", "Telemetry", "Transport", "Etcd", "Archive", "Crypto", "Report", "Plans", "Members",
+                "Admission", "Services",
             ]),
         .testTarget(
             name: "EndToEndTests",

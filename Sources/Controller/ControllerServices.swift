@@ -1,3 +1,4 @@
+public import Admission
 import Archive
 public import ControllerRuntime
 import Inspectors
@@ -71,7 +72,7 @@ public struct ControllerServices: Sendable {
     ) {
         self.store = store
         secretUsers = SecretUsers()
-        reach = ReachControl(store: store, local: local, storeEndpoints: storeEndpoints)
+        reach = ReachControl(store: store, remains: local.remains, storeEndpoints: storeEndpoints)
         access = ClusterAccess(store: store, secretUsers: secretUsers, local: local, reach: reach)
         connections = ClusterConnections(access)
         members = MemberFinder(engine: engine)

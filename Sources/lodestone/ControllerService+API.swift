@@ -1,3 +1,5 @@
+import Services
+import Admission
 import API
 import Build
 import Controller
@@ -51,7 +53,7 @@ extension ControllerService {
             try await current.keys.value(query)
         }
         options.hosts = HostAdmission(machines)
-        options.admission = Self.admission(to: store, InstalledEtcd(current.services))
+        options.admission = Self.admission(RecordAdmission(store: store) { current.services.installedEtcd })
         options.admission.reach = { [reach = current.services.reach] new, old, kind, isStatus, mayWrite in
             await reach.admit(new, replacing: old, of: kind, isStatus: isStatus, mayWrite: mayWrite)
         }
@@ -87,8 +89,7 @@ extension ControllerService {
         return server
     }
 
-    private static func admission(to store: RecordStore, _ etcd: InstalledEtcd) -> Admission {
-        let rules = RecordAdmission(store: store, etcd: etcd)
+    private static func admission(_ rules: RecordAdmission) -> Admission {
         var admission = Admission { new, old, kind in await rules.problems(new, replacing: old, of: kind) }
         admission.condition = { new, old, kind in rules.condition(new, replacing: old, of: kind) }
         admission.warnings = { new, kind in await rules.warnings(new, of: kind) }

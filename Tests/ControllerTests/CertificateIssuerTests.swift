@@ -3,6 +3,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Members
 @testable import Plans
 
 /// The certificates of a cluster over many years, without waiting for them.

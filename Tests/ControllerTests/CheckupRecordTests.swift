@@ -9,6 +9,7 @@ import Transport
 
 @testable import Controller
 @testable import Plans
+@testable import Admission
 
 /// The record of a checkup: its results, its settings, and its rounds.
 @Suite(.timeLimit(.minutes(10)))

@@ -4,6 +4,7 @@ import Testing
 
 @testable import Controller
 @testable import Telemetry
+@testable import Services
 
 struct FleetMetricsTests {
     private static let now = Timestamp(secondsSinceEpoch: 1_795_237_200)

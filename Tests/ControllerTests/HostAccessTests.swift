@@ -8,6 +8,7 @@ import Telemetry
 import TestSupport
 import Testing
 import Transport
+@testable import Services
 
 /// Invitations for machines, and the certificates that machines get.
 @Suite(.timeLimit(.minutes(1)))

@@ -8,6 +8,7 @@ import Testing
 import Transport
 
 @testable import Controller
+@testable import Services
 
 /// Machines that ask whether they were removed.
 @Suite(.timeLimit(.minutes(1)))

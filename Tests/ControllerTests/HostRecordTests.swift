@@ -5,6 +5,7 @@ import Testing
 
 @testable import Controller
 @testable import Plans
+@testable import Admission
 
 /// The records of machines.
 struct HostRecordTests {

@@ -3,6 +3,7 @@ import Testing
 
 @testable import Controller
 @testable import Plans
+@testable import Admission
 
 /// How a completed migration watches its source.
 struct MigrationLateWritesTests {

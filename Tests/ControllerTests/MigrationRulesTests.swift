@@ -3,6 +3,7 @@ import Testing
 
 @testable import Controller
 @testable import Plans
+@testable import Admission
 
 /// Which fields of a migration can change, and when.
 struct MigrationRulesTests {

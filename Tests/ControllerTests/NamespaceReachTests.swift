@@ -4,6 +4,7 @@ import Store
 import Testing
 
 @testable import Controller
+@testable import Admission
 
 /// A namespace reaches only its own data.
 struct NamespaceReachTests {

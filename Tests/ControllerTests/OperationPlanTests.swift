@@ -3,6 +3,7 @@ import Testing
 
 @testable import Controller
 @testable import Plans
+@testable import Admission
 
 /// The steps of the operations that users request, as a table of situations.
 struct OperationPlanTests {

@@ -3,6 +3,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Members
 @testable import Plans
 
 struct PeerSourcesTests {

@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import Controller
+@testable import Admission
 
 /// Every field of every kind is classified: it can name something outside its namespace, or it cannot.
 struct ReachFieldsTests {

@@ -3,6 +3,7 @@ import Model
 import Store
 import TestSupport
 import Testing
+@testable import Admission
 
 /// The rules that depend on other records.
 @Suite(.timeLimit(.minutes(5)))

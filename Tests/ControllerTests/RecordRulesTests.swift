@@ -1,6 +1,7 @@
 import Controller
 import Model
 import Testing
+@testable import Admission
 
 struct RecordRulesTests {
     private func document(_ spec: String, kind: Kind = EtcdCluster.kind) throws -> Value {

@@ -4,6 +4,7 @@ import TestSupport
 import Testing
 
 @testable import Controller
+@testable import Services
 
 @Suite(.timeLimit(.minutes(5)))
 struct SnapshotUploadsTests {

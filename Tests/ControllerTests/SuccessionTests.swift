@@ -5,6 +5,7 @@ import Testing
 
 @testable import Controller
 @testable import Plans
+@testable import Admission
 
 struct SuccessionTests {
     private static func authority() throws -> CertificateAuthority {

@@ -10,6 +10,7 @@ import Transport
 
 @testable import Controller
 @testable import Plans
+@testable import Services
 
 /// What tests do with the records of machines and of clusters on them.
 struct TestFleet {

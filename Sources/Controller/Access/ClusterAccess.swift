@@ -1,3 +1,4 @@
+import Admission
 import Members
 import Model
 import Observers

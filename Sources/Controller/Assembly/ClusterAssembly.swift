@@ -1,4 +1,6 @@
-import Members
+import Model
+import Store
+package import Members
 import Plans
 
 extension ControllerServices {
@@ -13,7 +15,7 @@ extension ControllerServices {
     private var clusterReader: ClusterReader {
         ClusterReader(
             store: store, access: access, finder: members, observer: observing, hosts: local.hosts,
-            processes: local.processes, planner: local.planner, installed: InstalledEtcd(self), oldClients: oldClients,
+            processes: local.processes, planner: local.planner, installed: installedEtcd, oldClients: oldClients,
             restores: restores, changes: changes, users: users)
     }
 
@@ -25,17 +27,12 @@ extension ControllerServices {
             checker: {
                 RolloutChecker(
                     cluster: $0, before: $1, versions: $2, access: access, consistency: consistency, finder: members,
-                    engine: engine, installed: InstalledEtcd(self))
+                    engine: engine, installed: installedEtcd)
             })
     }
-}
 
-extension InstalledEtcd {
-    /// The binaries that the controller's services use; the services change with the leadership.
-    public init(_ services: @autoclosure @escaping @Sendable () -> ControllerServices) {
-        self.init(parts: {
-            let services = services()
-            return (services.local.hosts, services.store, services.upgradeWatch)
-        })
+    /// The etcd binaries on the hosts.
+    package var installedEtcd: InstalledEtcd {
+        InstalledEtcd(on: local.hosts, watch: upgradeWatch) { [store] in (try? await store.list(EtcdHost.self)) ?? [] }
     }
 }

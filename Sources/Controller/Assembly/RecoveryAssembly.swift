@@ -23,11 +23,6 @@ extension ControllerServices {
         ClusterCreator(store: store, reach: reach, local: local, succession: succession, events: events)
     }
 
-    /// The deleted clusters in the quarantine, which keeps data for `age`.
-    public func deletedClusters(keptFor age: Duration) -> DeletedClusters {
-        DeletedClusters(remains: local.remains, age: age)
-    }
-
     var certificates: CertificateKeeper {
         CertificateKeeper(
             reader: CertificateReader(store: store, access: access), store: store, local: local, events: events)

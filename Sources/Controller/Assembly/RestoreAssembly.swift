@@ -16,11 +16,6 @@ extension ControllerServices {
 
     var drills: DrillExecutor { DrillExecutor(store: store, hosts: local.hosts, turns: drillTurns, events: events) }
 
-    /// The receiver of the snapshots that clients send.
-    public var uploads: SnapshotUploads {
-        SnapshotUploads(store: store, staging: local.staging, installed: InstalledEtcd(self))
-    }
-
     private var restoreSources: RestoreSources {
         RestoreSources(store: store, access: access, reach: reach, archives: archives, events: events)
     }

@@ -1,3 +1,4 @@
+import Admission
 import ControllerRuntime
 import Members
 import Model

@@ -1,3 +1,4 @@
+import Services
 import ControllerRuntime
 import Members
 import Model

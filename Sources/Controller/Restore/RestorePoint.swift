@@ -10,9 +10,6 @@ extension ClusterRestore {
         return latest ? .latest : nil
     }
 
-    /// Whether the restored database differs from that of the backup.
-    var isRewritten: Bool { point != nil || revisionBump ?? 0 > 0 }
-
     /// The newest backup from which the change log reaches the wanted point in time; nil if the record names no such
     /// point.
     ///

@@ -1,3 +1,4 @@
+import Admission
 import Archive
 import ControllerRuntime
 import Model

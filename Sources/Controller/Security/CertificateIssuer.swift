@@ -1,5 +1,5 @@
 import Crypto
-import Glibc
+import Members
 import Model
 import Plans
 
@@ -19,17 +19,6 @@ struct CertificateIssuer {
     ///
     /// etcd accepts only this name from other members, so a client cannot pretend to be one.
     static let memberName = "lodestone member"
-
-    /// The lifetimes in use; tests shorten them with a number of seconds for certificates.
-    static let usualLifetimes: CertificateSchedule.Lifetimes = {
-        var lifetimes = CertificateSchedule.Lifetimes()
-        guard let text = getenv("LODESTONE_TEST_CERTIFICATE_SECONDS").map({ String(cString: $0) }),
-            let seconds = Int64(text), seconds > 0
-        else { return lifetimes }
-        (lifetimes.authority, lifetimes.certificate) = (.seconds(seconds * 4), .seconds(seconds))
-        lifetimes.overlap = .seconds(seconds / 2)
-        return lifetimes
-    }()
 
     var source = Source.own
     var members: [CertificateSubject]

@@ -1,3 +1,4 @@
+import Members
 import Crypto
 import Etcd
 import Model
@@ -19,7 +20,7 @@ struct CertificateReader {
         let issuer = CertificateIssuer(
             source: try await source(of: cluster), members: CertificateStep.subjects(of: cluster, peers),
             clients: CertificateStep.clients(of: cluster), organization: String(cluster.metadata.name.prefix(64)),
-            lifetimes: CertificateIssuer.usualLifetimes, now: now)
+            lifetimes: CertificateSchedule.Lifetimes.usual, now: now)
         if case .supplied(_, let own) = issuer.source {
             facts.objection =
                 peers.objection(of: cluster.plannedMembers) { KnownCertificates.covers(own.certificatePEM, [$0]) } ?? ""

@@ -1,3 +1,4 @@
+import Members
 import Crypto
 import Model
 import Plans

@@ -1,3 +1,4 @@
+import Members
 import ControllerRuntime
 import Etcd
 import Inspectors

@@ -1,3 +1,4 @@
+import Services
 import Controller
 import Nodes
 import Store

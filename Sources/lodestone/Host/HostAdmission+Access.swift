@@ -1,3 +1,4 @@
+import Services
 import API
 import Controller
 import Model

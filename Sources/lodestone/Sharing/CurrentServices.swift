@@ -1,3 +1,4 @@
+import Services
 import Controller
 import EtcdStore
 import Model
@@ -15,7 +16,7 @@ final class CurrentServices: Sendable {
         var copied: [Finding] = []
 
         init(_ services: ControllerServices) {
-            (self.services, logs, keys) = (services, MemberLogReader(services), KeyBrowser(services))
+            (self.services, logs, keys) = (services, services.makeLogReader(), services.makeKeyBrowser())
         }
     }
 

@@ -1,28 +1,28 @@
-import Members
-import Model
+package import Model
 import Nodes
-import Plans
-import Store
+package import Plans
 
-/// The etcd binaries with which the members of a cluster can run: those on their machines.
-public struct InstalledEtcd: Sendable {
-    /// The hosts, the records and ``watch``; they change with the leadership.
-    let parts: @Sendable () -> (hosts: HostBoard, store: RecordStore, watch: Duration)
-
+/// The etcd binaries with which the members of a cluster can run: those on their hosts.
+package struct InstalledEtcd: Sendable {
+    private let board: HostBoard
+    private let records: @Sendable () async -> [EtcdHost]
     /// How long the first member with a new version is watched.
-    var watch: Duration { parts().watch }
-    private var board: HostBoard { parts().hosts }
+    package let watch: Duration
+
+    package init(on board: HostBoard, watch: Duration, records: @escaping @Sendable () async -> [EtcdHost]) {
+        (self.board, self.watch, self.records) = (board, watch, records)
+    }
 
     /// The versions on each machine of a cluster.
-    func versions(for cluster: EtcdCluster) async -> MachineVersions {
+    package func versions(for cluster: EtcdCluster) async -> MachineVersions {
         var installed: [String: [String]] = [:]
         for name in Set(cluster.plannedMembers.map(\.machine)) { installed[name] = await versions(on: name) }
         return MachineVersions(byMachine: installed)
     }
 
     /// The versions that are installed on any machine, the oldest first.
-    func versionsOfFleet() async -> [String] {
-        let hosts = (try? await parts().store.list(EtcdHost.self)) ?? []
+    package func versionsOfFleet() async -> [String] {
+        let hosts = await records()
         let all = Set(await board.installedVersions() + hosts.flatMap(\.status.etcdVersions))
         return all.compactMap { text in EtcdVersion(text).map { ($0, text) } }.sorted { $0.0 < $1.0 }.map(\.1)
     }
@@ -31,12 +31,12 @@ public struct InstalledEtcd: Sendable {
         guard machine != board.own.name else { return await board.installedVersions() }
         if let known = board.views(at: .now).first(where: { $0.name == machine }) { return known.versions }
         // A controller that does not lead has only the records of the machines.
-        let hosts = (try? await parts().store.list(EtcdHost.self)) ?? []
+        let hosts = await records()
         return hosts.first { $0.metadata.name == machine }?.status.etcdVersions ?? []
     }
 
     /// Why a version rejects the flags of a cluster; nil if it accepts them, or if no machine of the cluster answers.
-    func objection(toFlagsOf cluster: EtcdCluster, by version: String) async throws -> FlagObjection? {
+    package func objection(toFlagsOf cluster: EtcdCluster, by version: String) async throws -> FlagObjection? {
         try await board.objection(toFlagsOf: cluster, by: version).map { FlagObjection($0, of: version) }
     }
 }

@@ -1,5 +1,6 @@
+package import Members
 public import Model
-public import Store
+package import Store
 
 /// The rules that the API applies before it writes or deletes a record: those of the record alone (``RecordRules``),
 /// and those that depend on other records.
@@ -7,15 +8,16 @@ public import Store
 /// Only requests of clients are checked; the controller's own writes follow its plans.
 public struct RecordAdmission: Sendable {
     let store: RecordStore
-    let etcd: InstalledEtcd?
+    private let installed: @Sendable () -> InstalledEtcd?
+    var etcd: InstalledEtcd? { installed() }
 
     /// Creates the rules for the records of a store.
     ///
     /// - Parameters:
     ///   - store: The store.
-    ///   - etcd: The etcd binaries for members; nil to leave out the rules that need them.
-    public init(store: RecordStore, etcd: InstalledEtcd? = nil) {
-        (self.store, self.etcd) = (store, etcd)
+    ///   - etcd: The etcd binaries for members, which change with the leadership; nil to leave out the rules that need them.
+    package init(store: RecordStore, etcd: @escaping @Sendable () -> InstalledEtcd? = { nil }) {
+        (self.store, installed) = (store, etcd)
     }
 
     /// The problems that forbid writing a record.

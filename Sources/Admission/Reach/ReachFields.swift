@@ -1,9 +1,9 @@
-import Model
+package import Model
 
 /// The table of all fields that can name something outside the namespace of their record.
 ///
 /// `ReachFieldsTests` lists the other fields, and fails for a field of the schema that is in neither list.
-enum ReachFields {
+package enum ReachFields {
     /// What the values of a field name.
     enum Meaning: Sendable {
         case namespaceOfBackups, directory, flags, address, annotations, owner
@@ -33,7 +33,7 @@ enum ReachFields {
     ]
 
     /// The claims that a user makes with a record, in the order of their fields.
-    static func claims(in record: Value, of kind: Kind) -> [Claim] {
+    package static func claims(in record: Value, of kind: Kind) -> [Claim] {
         let fields = metadata.merging(byKind[kind] ?? [:]) { first, _ in first }
         return fields.sorted { $0.key < $1.key }.flatMap { path, meaning in
             values(at: path.split(separator: ".")[...], in: record, FieldPath()).flatMap { claims($1, $0, meaning) }

@@ -1,7 +1,7 @@
-import Members
+package import Members
 public import Model
-import Observers
-import Store
+package import Observers
+package import Store
 import Synchronization
 
 /// Applies `NamespaceReach` when a user writes a record, and again when the controller uses one.
@@ -10,12 +10,12 @@ public final class ReachControl: Sendable {
     private static let lifetime: Duration = .seconds(3)
 
     private let store: RecordStore
-    private let local: LocalProvider
+    private let remains: RemainsFinder
     private let storeEndpoints: [String]
     private let recent: Mutex<(clusters: ManagedClusters, time: ContinuousClock.Instant)?> = Mutex(nil)
 
-    init(store: RecordStore, local: LocalProvider, storeEndpoints: [String]) {
-        (self.store, self.local, self.storeEndpoints) = (store, local, storeEndpoints)
+    package init(store: RecordStore, remains: RemainsFinder, storeEndpoints: [String]) {
+        (self.store, self.remains, self.storeEndpoints) = (store, remains, storeEndpoints)
     }
 
     // MARK: Admission
@@ -56,7 +56,7 @@ public final class ReachControl: Sendable {
     /// Judges values that the controller copies into a record, as if a user of its namespace wrote them.
     ///
     /// - Returns: The record with the grants for these values, and the problems that forbid them.
-    func admit(copy: EtcdCluster, replacing old: EtcdCluster) async -> (EtcdCluster, [FieldProblem]) {
+    package func admit(copy: EtcdCluster, replacing old: EtcdCluster) async -> (EtcdCluster, [FieldProblem]) {
         guard ReachGrants.limit(old.metadata.annotations[ReachGrants.key]) != nil else { return (copy, []) }
         let (problems, patch) = await admit(
             copy.document, replacing: old.document, of: EtcdCluster.kind, isStatus: false
@@ -71,7 +71,7 @@ public final class ReachControl: Sendable {
     /// Gives the destination of a migration the limit of the migration, and judges what it has from the source.
     ///
     /// - Returns: The record with its grants, and the problems that forbid it.
-    func admit(destination: EtcdCluster, of migration: EtcdMigration) async -> (EtcdCluster, [FieldProblem]) {
+    package func admit(destination: EtcdCluster, of migration: EtcdMigration) async -> (EtcdCluster, [FieldProblem]) {
         guard let grants = ReachGrants.limit(migration.metadata.annotations[ReachGrants.key]) else {
             return (destination, [])
         }
@@ -91,7 +91,7 @@ public final class ReachControl: Sendable {
             case .address, .clusterID: needsClusters = true
             case .directory, .flag: needsPrecedents = true
             case .deletedCluster(let uid):
-                let deleted = await local.remains.deletedClusters().first { $0.uid == uid }
+                let deleted = await remains.deletedClusters().first { $0.uid == uid }
                 reach.homes[subject] = deleted?.namespace
                 guard let deleted, deleted.namespace == namespace else { continue }
                 for own in Self.reusable(in: deleted.record) { reach.homes[own] = namespace }
@@ -138,7 +138,7 @@ public final class ReachControl: Sendable {
     /// - Returns: The addresses to which the record must not lead, because members can advertise any URL.
     /// - Throws: `AccessProblem` if the record reaches further than it was granted; `StoreError`.
     @discardableResult
-    func require<Object: Resource>(_ record: Object) async throws -> BarredAddresses {
+    package func require<Object: Resource>(_ record: Object) async throws -> BarredAddresses {
         let metadata = record.metadata
         guard let grants = ReachGrants.limit(metadata.annotations[ReachGrants.key]) else { return BarredAddresses() }
         let known = recent.withLock { $0 }.flatMap { ContinuousClock.now - $0.time < Self.lifetime ? $0.clusters : nil }

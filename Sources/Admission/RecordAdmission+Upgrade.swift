@@ -1,3 +1,4 @@
+import Members
 public import Model
 import Plans
 

@@ -1,8 +1,8 @@
-import Members
+package import Members
 public import Model
 import Nodes
 import Plans
-import Store
+package import Store
 import Synchronization
 
 /// Reads the logs of Local members for clients, merged by time.
@@ -14,12 +14,12 @@ public final class MemberLogReader: Sendable {
     /// How often new lines are looked for.
     private static let interval = Duration.milliseconds(500)
 
-    private let services: ControllerServices
+    private let store: RecordStore
+    private let hosts: HostBoard
     private let open = Mutex(0)
 
-    /// Creates the reader.
-    public init(_ services: ControllerServices) {
-        self.services = services
+    package init(store: RecordStore, hosts: HostBoard) {
+        (self.store, self.hosts) = (store, hosts)
     }
 
     /// Finds the selected logs.
@@ -27,7 +27,7 @@ public final class MemberLogReader: Sendable {
         let name = selection.cluster
         let found: EtcdCluster?
         do {
-            found = try await services.store.find(EtcdCluster.self, named: name, in: selection.namespace)
+            found = try await store.find(EtcdCluster.self, named: name, in: selection.namespace)
         } catch {
             return .refused("the record of \(name) cannot be read: \(error)")
         }
@@ -92,7 +92,7 @@ public final class MemberLogReader: Sendable {
 
     private func read(_ feed: inout Feed, of cluster: EtcdCluster) async throws -> [LogLines.Line] {
         let limit = feed.end == nil ? Self.limit : 1 << 20
-        var part = try await services.local.hosts.log(of: feed.member, in: cluster, from: feed.end, limit: limit)
+        var part = try await hosts.log(of: feed.member, in: cluster, from: feed.end, limit: limit)
         // The first line of a part from the middle of a log is not whole.
         if feed.end == nil, part.bytes.count == limit, let end = part.bytes.firstIndex(of: UInt8(ascii: "\n")) {
             part.bytes.removeSubrange(...end)

@@ -1,8 +1,9 @@
+import System
 import Etcd
 public import Model
-import Observers
+package import Observers
 import Plans
-import Store
+package import Store
 import Synchronization
 
 /// Reads keys of clusters for people, without disturbing the clients of the clusters.
@@ -13,13 +14,17 @@ public final class KeyBrowser: Sendable {
     /// The longest time for one answer.
     private static let deadline = Duration.seconds(5)
 
-    private let services: ControllerServices
-    private let turns = ClusterTurns(waiting: 4)
+    private let store: RecordStore
+    private let finder: MemberFinder
+    private let target: @Sendable (EtcdCluster) async throws -> ClusterTarget
+    private let turns: Limiter = Limiter(waiting: 4)
     private let places = Mutex<[String: KeyPlaces]>([:])
 
-    /// Creates the reader.
-    public init(_ services: ControllerServices) {
-        self.services = services
+    package init(
+        store: RecordStore, finder: MemberFinder,
+        target: @escaping @Sendable (EtcdCluster) async throws -> ClusterTarget
+    ) {
+        (self.store, self.finder, self.target) = (store, finder, target)
     }
 
     /// Reads a page of keys.
@@ -140,7 +145,7 @@ public final class KeyBrowser: Sendable {
         _ query: KeyQuery, _ read: @escaping @Sendable (EtcdCluster, EtcdEndpoints) async throws -> Answer
     ) async throws(KeyReadingError) -> Answer {
         let name = "\(query.namespace)/\(query.cluster)"
-        guard await turns.take(name) else {
+        guard await turns.wait(name) else {
             throw KeyReadingError(.busy, "too many requests for keys of EtcdCluster \"\(query.cluster)\" are waiting")
         }
         defer { turns.release(name) }
@@ -171,7 +176,7 @@ public final class KeyBrowser: Sendable {
     }
 
     private func cluster(_ query: KeyQuery) async throws -> EtcdCluster {
-        guard let cluster = try await services.store.find(EtcdCluster.self, named: query.cluster, in: query.namespace)
+        guard let cluster = try await store.find(EtcdCluster.self, named: query.cluster, in: query.namespace)
         else {
             throw KeyReadingError(.notFound, "\(EtcdCluster.kind.qualifiedPlural) \"\(query.cluster)\" not found")
         }
@@ -180,8 +185,8 @@ public final class KeyBrowser: Sendable {
 
     /// The voting members, the leader last.
     private func members(of cluster: EtcdCluster, named name: String) async throws -> EtcdEndpoints {
-        let target = try await services.access.target(for: cluster)
-        let membership = await services.members.members(of: target, named: name, timeout: .seconds(1))
+        let target = try await target(cluster)
+        let membership = await finder.members(of: target, named: name, timeout: .seconds(1))
         let roles = Dictionary(cluster.status.members.map { ($0.name, $0) }) { first, _ in first }
         func rank(_ member: DialledMember) -> Int {
             guard let status = roles[member.name], status.phase == .running else { return 2 }
@@ -202,7 +207,7 @@ public final class KeyBrowser: Sendable {
         of cluster: EtcdCluster, _ members: EtcdEndpoints, below prefix: [UInt8]
     ) async throws -> [[UInt8]] {
         let name = EtcdCluster.inspectionName(.checkup, of: cluster.metadata.name)
-        let checkup = try await services.store.find(EtcdInspection.self, named: name, in: cluster.metadata.namespace)
+        let checkup = try await store.find(EtcdInspection.self, named: name, in: cluster.metadata.namespace)
         let reported = checkup?.status.keyspace.map { KeyPlaces.fences(from: $0, below: prefix) } ?? []
         guard prefix.starts(with: Array("/registry/".utf8)) else { return reported + KeyPlaces.kubernetes }
         let namespaces = Array("/registry/namespaces/".utf8)

@@ -1,3 +1,4 @@
+import Members
 public import ControllerRuntime
 import Crypto
 public import Model
@@ -22,7 +23,7 @@ public actor HostAccess: Component {
     let now: @Sendable () -> Timestamp
     private let hosts: RemoteHosts
     private let logger: Logger
-    private let lifetimes = CertificateIssuer.usualLifetimes
+    private let lifetimes = CertificateSchedule.Lifetimes.usual
 
     /// Creates the authority without reading anything yet.
     ///

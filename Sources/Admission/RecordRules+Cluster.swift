@@ -1,11 +1,11 @@
 import Archive
 import Inspectors
-import Model
+package import Model
 import Nodes
 
 /// The rules for clusters.
 extension RecordRules {
-    static func problems(ofCluster new: EtcdCluster, replacing old: EtcdCluster?) -> [FieldProblem] {
+    package static func problems(ofCluster new: EtcdCluster, replacing old: EtcdCluster?) -> [FieldProblem] {
         var problems = new.spec.args.keys.sorted().compactMap { flag in
             MemberSpec.reservation(of: flag).map { reason in
                 FieldProblem(FieldPath("spec.args").appending(flag), .forbidden, "cannot be set, because \(reason)")

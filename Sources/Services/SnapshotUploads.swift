@@ -1,7 +1,8 @@
 import Archive
-import Members
+import Plans
+package import Members
 public import Model
-import Store
+package import Store
 
 /// Receives the snapshots that clients send for new clusters, piece by piece.
 ///
@@ -10,6 +11,10 @@ public struct SnapshotUploads: Sendable {
     let store: RecordStore
     let staging: SnapshotStaging
     let installed: InstalledEtcd
+
+    package init(store: RecordStore, staging: SnapshotStaging, installed: InstalledEtcd) {
+        (self.store, self.staging, self.installed) = (store, staging, installed)
+    }
 
     /// The etcd versions for new clusters that are installed on this machine.
     public func installedVersions() async -> [String] { await installed.versionsOfFleet() }

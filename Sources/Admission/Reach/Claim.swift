@@ -1,9 +1,9 @@
 import Model
 
 /// A value in a record that may name something outside its namespace.
-struct Claim: Sendable, Hashable {
+package struct Claim: Sendable, Hashable {
     /// What a value names.
-    enum Subject: Sendable, Hashable {
+    package enum Subject: Sendable, Hashable {
         /// The backups of a namespace in a storage.
         case backups(namespace: String)
         /// A directory of the controller's machine.
@@ -23,7 +23,7 @@ struct Claim: Sendable, Hashable {
     /// The field with the value.
     let field: FieldPath
     /// What the value names.
-    let subject: Subject
+    package let subject: Subject
 }
 
 /// What a user must be allowed before a record names something outside its namespace.

@@ -1,12 +1,12 @@
-import Model
-import Store
+package import Model
+package import Store
 
 /// The machines that had a record, kept in a Secret, so that a missing record proves a removal.
 ///
 /// Without the ledger it would prove nothing: the records can come from a backup that is older than the machine, or a
 /// controller that follows others may not have the record yet. The ledger does not have the machine then either,
 /// because it is written after the record.
-struct HostLedger {
+package struct HostLedger {
     private static let name = "host-records"
     /// The entry of a machine that has a record; that of a removed one is the time at which the record was missing.
     private static let present = "present"
@@ -17,6 +17,10 @@ struct HostLedger {
 
     let store: RecordStore
 
+    package init(store: RecordStore) {
+        self.store = store
+    }
+
     /// The uids of the records.
     func uids() async throws(StoreError) -> [String] {
         guard let secret = try await secret() else { return [] }
@@ -24,7 +28,7 @@ struct HostLedger {
     }
 
     /// Adds new machines, and notes which records are missing.
-    func update(at now: Timestamp = .now) async throws(StoreError) {
+    package func update(at now: Timestamp = .now) async throws(StoreError) {
         let joined = try await store.list(EtcdHost.self).filter { !$0.spec.url.isEmpty }
         let existing = try await secret()
         var known: [String: String] = [:]

@@ -1,4 +1,4 @@
-import Members
+package import Members
 public import Model
 
 /// The deleted clusters whose data is still in quarantine.
@@ -6,6 +6,10 @@ public struct DeletedClusters: Sendable {
     let remains: RemainsFinder
     /// How long the quarantine keeps data.
     let age: Duration
+
+    package init(remains: RemainsFinder, age: Duration) {
+        (self.remains, self.age) = (remains, age)
+    }
 
     /// The deleted clusters of a namespace, or of all, the newest first.
     public func all(in namespace: String?) async -> [DeletedCluster] {
