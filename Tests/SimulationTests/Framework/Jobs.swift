@@ -55,6 +55,8 @@ final class Jobs<Progress: Sendable, Output: Sendable> {
     /// Ends a job before its work, and drops its result.
     func cancel(_ name: String) { entries.removeAll { $0.name == name } }
 
+    func cancelAll() { entries = [] }
+
     /// Loses all jobs and results, as a killed controller does; a job that runs may have done its work.
     func kill() {
         let running = entries.filter(\.state.isUnderway)

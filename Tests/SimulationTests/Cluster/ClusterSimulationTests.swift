@@ -1,0 +1,40 @@
+import Model
+import Testing
+
+@testable import Plans
+
+@Suite struct ClusterSimulationTests {
+    @Test func clustersKeepTheirPromisesThroughFaultsAndEdits() async {
+        await Simulation<ClusterScenario>.check(lives: 500)
+    }
+}
+
+/// A cluster is created, meets a few edits and faults that overlap, and must then reach its spec.
+enum ClusterScenario: Scenario {
+    static let expected = ["write", "quarantine", "the spec is reached"]
+
+    static func live(_ life: Life) {
+        let simulator = Simulator(life, hosts: life.either(1, 4, 4)) { cluster in
+            cluster.spec.size = life.either(1, 3, 3, 3, 3, 5)
+            cluster.spec.version = life.either("3.4.37", "3.5.30", "3.5.30")
+            cluster.spec.backup = BackupPolicy()
+        }
+        let user = User(simulator)
+        // Most faults meet a cluster that has formed.
+        if life.chance(85) { simulator.run(atMost: 30) { simulator.gap == nil } }
+        simulator.controller.mishaps = ControllerModel.Mishaps(
+            kills: life.either(0, 0, 10, 25), lostAnswers: life.either(0, 0, 30), lostWrites: life.either(0, 0, 15))
+        user.saveRecord()
+        for _ in 0..<life.draw(1...4) where !life.hasEnded {
+            if life.chance(50) {
+                simulator.faults.strike(in: simulator.raft)
+            } else {
+                user.make(life.pick(User.Edit.allCases + [.size, .size, .flag, .operation, .operation]) ?? .size)
+            }
+            simulator.run(steps: life.draw(0...12))
+            if life.chance(20) { user.saveRecord() }
+        }
+        user.relent()
+        simulator.settle(with: user.help)
+    }
+}

@@ -1,0 +1,111 @@
+import Model
+
+@testable import Plans
+
+/// The facts and effects of the stages that give a cluster its members and their certificates.
+enum CreationModel {
+    static func create(_ controller: ControllerModel, _ cluster: inout EtcdCluster, _ pass: inout ClusterPass) throws
+        -> Outcome?
+    {
+        let now = pass.now
+        func perform(_ effect: CreationEffect, _ cluster: EtcdCluster, _ facts: inout CreationFacts) throws {
+            switch effect {
+            case .requireReach: break
+            case .plan:
+                facts.members = try controller.members.planMembers(of: cluster)
+                facts.incarnation = "token-\(controller.world.newID())"
+            case .members(let effect): try controller.perform(effect, for: cluster)
+            case .findAdoptable(let wish):
+                facts.adoption = try Adoption(of: found(in: controller.world, for: cluster), wish, for: cluster)
+            case .findDeleted: controller.life.require(false, .modelled, "\(effect)")
+            }
+        }
+        if let end = try controller.take(CreationStep.claim(cluster, expectsAnswers: false), &cluster, { _, _ in }) {
+            return end
+        }
+        do {
+            return try controller.rounds(
+                &cluster, from: CreationFacts(), { CreationStep.takeOver($0, $1, now: now) }, perform: perform)
+                ?? controller.rounds(
+                    &cluster, from: CreationFacts(), { CreationStep.plan($0, $1, now: now) }, perform: perform)
+        } catch let problem as AccessProblem {
+            return try controller.take(CreationStep.refuse(cluster, problem, now: now), &cluster) { _, _ in }
+        }
+    }
+
+    /// Certificates never expire, and all members trust them.
+    static func issueCertificates(_ controller: ControllerModel, _ cluster: inout EtcdCluster, _: inout ClusterPass)
+        throws
+        -> Outcome?
+    {
+        cluster = CertificateStep.settle(cluster).record
+        guard CertificateStep.isEncrypted(cluster) else {
+            if cluster.status.tls != nil { cluster = CertificateStep.cleared(cluster).record }
+            return nil
+        }
+        var (facts, urls) = (CertificateFacts(), [String: String]())
+        facts.trust = "authority"
+        for member in cluster.status.members where CertificateStep.lacksOtherPeerURL(member, in: cluster) {
+            urls[member.name] = try controller.members.planOtherPeerURL(of: member)
+        }
+        cluster = CertificateStep.distribute(cluster, facts, rootPassword: nil, otherPeerURLs: (urls, nil)).record
+        cluster = CertificateStep.report(cluster, facts).record
+        return nil
+    }
+
+    static func search(_ controller: ControllerModel, _ cluster: inout EtcdCluster, _ pass: inout ClusterPass) throws
+        -> Outcome?
+    {
+        guard let question = MemberSearch.question(about: cluster, pass.observed) else { return nil }
+        let facts = facts(for: question, about: cluster, in: controller.world)
+        return try controller.take(MemberSearch.step(cluster, facts), &cluster) { _, _ in controller.forgetMembers() }
+    }
+
+    /// The answer of the hosts; nil if they have no member that the record lacks.
+    static func facts(for question: MemberSearch.Question, about cluster: EtcdCluster, in world: World) -> MemberSearch
+        .Facts?
+    {
+        let found = found(in: world, for: cluster)
+        var plain = cluster
+        plain.spec.restore = nil
+        guard !UnrecordedMembers(of: cluster, among: found).missing(listed: question.listed).isEmpty,
+            var adoption = try? Adoption(of: found, cluster.status.incarnation, for: plain)
+        else { return nil }
+        var versions: [String: String] = [:]
+        for (index, member) in adoption.members.enumerated() {
+            let address = MemberStatus.host(of: member.peerURL)
+            if member.host.isEmpty {
+                adoption.members[index].host = world.hosts.first { $0.address == address }?.name ?? HostName.own
+            }
+            versions[member.name] =
+                world.home(of: adoption.members[index], in: cluster)?.process?.launch.settings.version
+        }
+        adoption.note(versions)
+        return MemberSearch.Facts(question, found: found, adopted: adoption.members)
+    }
+
+    /// What the files on the hosts that answer show.
+    static func found(in world: World, for cluster: EtcdCluster) -> [FoundHome] {
+        world.homes.filter(\.host.answers).map { home in
+            var found = FoundHome(
+                host: home.host.name, path: "/\(home.incarnation)/\(home.name)", incarnation: home.incarnation,
+                name: home.name)
+            (found.isRunning, found.holdsData) = (home.process != nil, home.data != nil)
+            found.owner = FoundHome.Owner(
+                cluster: cluster.displayName, clusterUID: cluster.metadata.uid, incarnation: home.incarnation,
+                member: home.name)
+            let launch = home.process?.launch ?? home.lastLaunch
+            (found.clientURL, found.peerURL) = (launch?.clientURL, launch?.peerURL)
+            guard let data = home.data else { return found }
+            found.identity = FoundHome.Identity(member: data.id, cluster: data.raft.id)
+            let members = data.state.members.map {
+                FoundHome.Entry(
+                    id: $0.id, name: $0.name, clientURL: $0.clientURL.isEmpty ? nil : $0.clientURL, peerURL: $0.peerURL,
+                    isLearner: $0.isLearner)
+            }
+            found.stored =
+                data.damage == .corrupt ? nil : FoundHome.MemberList(members: members, index: data.state.index)
+            return found
+        }
+    }
+}

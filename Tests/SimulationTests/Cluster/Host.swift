@@ -1,0 +1,142 @@
+import Model
+
+@testable import Plans
+
+/// A machine that runs members.
+final class Host {
+    /// What is wrong with a host.
+    enum Trouble {
+        /// Only its agent gives no answer; its members continue.
+        case agentSilent
+        /// Neither the controller nor other hosts reach it.
+        case cut
+        /// It is switched off, and has its data when it starts again.
+        case off
+        case destroyed
+    }
+
+    let name: String
+    let address: String
+    var trouble: Trouble?
+    var silentSince: Timestamp?
+    var isDiskFull = false
+    var isDrained = false
+    var homes: [Home] = []
+    /// The homes in quarantine, the oldest first.
+    var quarantine: [(home: Home, time: Timestamp, reason: String, isCopy: Bool)] = []
+    private var lastPort = 20_000
+
+    init(name: String, address: String) { (self.name, self.address) = (name, address) }
+
+    var isOwn: Bool { name == HostName.own }
+    /// Whether the controller gets answers from it.
+    var answers: Bool { trouble == nil }
+    /// Whether the network reaches its members.
+    var isOnline: Bool { trouble == nil || trouble == .agentSilent }
+
+    func allocatePort() -> Int {
+        lastPort += 1
+        return lastPort
+    }
+
+    func home(_ name: String, of incarnation: String) -> Home? {
+        homes.first { $0.name == name && $0.incarnation == incarnation }
+    }
+
+    /// The home of a member, which is created if it does not exist.
+    func claim(_ name: String, of incarnation: String) -> Home {
+        if let home = home(name, of: incarnation) { return home }
+        let home = Home(name: name, incarnation: incarnation, host: self)
+        homes.append(home)
+        return home
+    }
+}
+
+/// The directory of a member, with its process and what the host's supervisor knows about that.
+final class Home {
+    /// The write-ahead log and the database.
+    struct Data {
+        /// What is wrong with data.
+        enum Damage { case corrupt, panics }
+
+        unowned let raft: Raft
+        let id: UInt64
+        var state: Raft.State
+        var fileSize: Int64 = 1 << 20
+        var damage: Damage?
+    }
+
+    /// How a member is started.
+    struct Launch: Equatable {
+        var settings: MemberSettings
+        var clientURL: String
+        var peerURL: String
+        var peers: [MemberPeer]
+        var isJoining = false
+        var mustHoldData = true
+        /// Whether no client knows `clientURL`.
+        var isFenced = false
+    }
+
+    struct Process {
+        let pid: Int64
+        let launch: Launch
+        let startTime: Timestamp
+        /// When it has read its data; nil afterwards.
+        var readyTime: Timestamp?
+        var connectedSince: Timestamp?
+        /// A member answers clients only after it has announced itself through the log, which needs a quorum.
+        var answers = false
+        var hangs = false
+        /// Whether the controller stopped a serving process for this one, which has not served yet.
+        var isChange = false
+    }
+
+    let name: String
+    let incarnation: String
+    unowned let host: Host
+    var data: Data?
+    /// The marker beside the data.
+    var hasHeldData = false
+    var process: Process?
+    /// Whether the other members do not reach it, although clients and the controller do.
+    var isIsolated = false
+
+    /// What the supervisor keeps running; nil if it was stopped or the supervisor is new.
+    var launch: Launch?
+    /// The last launch, whose addresses the marker has.
+    var lastLaunch: Launch?
+    /// Why the process does not run.
+    var trouble: MemberTrouble?
+    /// Whether the start was refused, so that each pass tries it again.
+    var isBlocked = false
+    var restartTime: Timestamp?
+    var failures = 0
+    /// The exits that the controller has not seen yet.
+    var newExits: Int64 = 0
+
+    init(name: String, incarnation: String, host: Host) {
+        (self.name, self.incarnation, self.host) = (name, incarnation, host)
+    }
+
+    /// Whether its process can exchange messages with other members.
+    var isConnectable: Bool {
+        guard let process else { return false }
+        return process.readyTime == nil && !process.hangs && !isIsolated && host.isOnline
+    }
+
+    /// Whether its process answers a Status.
+    var answers: Bool {
+        guard let process else { return false }
+        return process.answers && !process.hangs && host.isOnline
+    }
+
+    /// Whether its process answers a linearizable read.
+    var serves: Bool {
+        guard answers, let data, process?.connectedSince != nil else { return false }
+        return data.raft.hasQuorum && data.raft[data.id]?.isLearner == false
+    }
+
+    /// Makes the supervisor forget the member; its process continues.
+    func forget() { (launch, trouble, isBlocked, restartTime, failures) = (nil, nil, false, nil, 0) }
+}

@@ -1,0 +1,235 @@
+import Model
+
+@testable import Plans
+
+/// What the module `Members` does, in the world: it performs ``MemberEffect``, reports processes and hosts, and finds
+/// places for new members.
+struct MemberModel {
+    let world: World
+
+    private var life: Life { world.life }
+
+    // MARK: Effects
+
+    func perform(_ effect: MemberEffect, for cluster: EtcdCluster) throws {
+        switch effect {
+        case .run(let peers):
+            for launch in MemberLaunch.all(in: cluster, joining: peers) { start(launch, of: cluster) }
+        case .runFenced(let fence):
+            for launch in MemberLaunch.all(in: cluster, behind: fence) { start(launch, of: cluster, isFenced: true) }
+        case .restart(let member, _): try restart(member, of: cluster)
+        case .leaveAlone:
+            for home in reachableHomes(of: cluster) { (home.launch, home.restartTime) = (nil, nil) }
+        case .stop: try stop(cluster)
+        case .stopReachable:
+            let homes = reachableHomes(of: cluster)
+            requireNoClients(at: homes, of: cluster)
+            for home in homes { world.stop(home) }
+        case .retire(let member, let cause, let reason):
+            guard world.host(member.machine)?.answers ?? false else {
+                guard cause == .repair else { return }
+                throw ChangeRefusal(reason: "HostSilent", description: "\(member.machine) does not answer")
+            }
+            if let home = world.home(of: member, in: cluster) { retire(home, reason: reason) }
+        case .retireFormer(let member):
+            if let home = try host(member.host).home(member.name, of: member.incarnation) {
+                retire(home, reason: member.reason)
+            }
+        case .quarantineData(let reason, _):
+            try stop(cluster)
+            for home in reachableHomes(of: cluster) { world.quarantine(home, reason: reason, isCopy: true) }
+        case .quarantineFormerData:
+            for home in world.homes where home.host.answers && home.incarnation != cluster.status.incarnation {
+                world.stop(home)
+                world.quarantine(home, reason: "the cluster was created again")
+            }
+        case .disposeOfData:
+            for member in cluster.plannedMembers {
+                guard let home = try host(member.machine).home(member.name, of: cluster.status.incarnation) else {
+                    continue
+                }
+                world.quarantine(home, reason: "the cluster was deleted")
+            }
+        case .handOver: if cluster.plannedMembers.contains(where: \.usesTLS) { try stop(cluster) }
+        case .takeBack:
+            for member in cluster.plannedMembers {
+                let host = try host(member.machine)
+                guard host.home(member.name, of: cluster.status.incarnation) == nil,
+                    let index = host.quarantine.lastIndex(where: {
+                        $0.home.name == member.name && $0.home.incarnation == cluster.status.incarnation && !$0.isCopy
+                    })
+                else { continue }
+                host.homes.append(host.quarantine.remove(at: index).home)
+            }
+        // No port is used twice in the model, and snapshots need no space.
+        case .removeStaging, .reserve, .releaseFence, .retirePorts, .releaseOtherPeerURL: break
+        }
+    }
+
+    /// A host that must answer.
+    func host(_ name: String) throws -> Host {
+        guard let host = world.host(name), host.answers else { throw ModelError("\(name) does not answer") }
+        return host
+    }
+
+    private func reachableHomes(of cluster: EtcdCluster) -> [Home] {
+        cluster.plannedMembers.compactMap { world.home(of: $0, in: cluster) }.filter(\.host.answers)
+    }
+
+    private func start(_ launch: MemberLaunch, of cluster: EtcdCluster, isFenced: Bool = false) {
+        let member = launch.member
+        guard let host = world.host(member.machine), host.answers else { return }
+        world.ensureRunning(
+            host.claim(member.name, of: cluster.status.incarnation),
+            Home.Launch(
+                settings: launch.settings, clientURL: launch.clientURL, peerURL: member.peerURL, peers: launch.peers,
+                isJoining: member.isJoining, mustHoldData: launch.mustHoldData, isFenced: isFenced))
+    }
+
+    private func restart(_ member: MemberStatus, of cluster: EtcdCluster) throws {
+        let home = try host(member.machine).claim(member.name, of: cluster.status.incarnation)
+        let served = home.serves
+        requireDispensable(home, "is restarted")
+        world.stop(home)
+        start(MemberLaunch(of: member, in: cluster), of: cluster)
+        home.process?.isChange = served
+    }
+
+    private func stop(_ cluster: EtcdCluster) throws {
+        let homes = reachableHomes(of: cluster)
+        requireNoClients(at: homes, of: cluster)
+        for home in homes { world.stop(home) }
+        for member in cluster.plannedMembers { _ = try host(member.machine) }
+    }
+
+    private func retire(_ home: Home, reason: String) {
+        if let data = home.data {
+            let isListed = data.raft[data.id] != nil && data.raft.hasQuorum
+            life.require(!isListed, .quorumKept, "\(home.name) loses its data while it is in the member list")
+        }
+        world.stop(home)
+        world.quarantine(home, reason: reason)
+    }
+
+    // MARK: Invariants
+
+    /// Checks that the cluster can do without a member for a moment; the only one has to be disturbed.
+    func requireDispensable(_ home: Home, _ what: String) {
+        guard home.serves, let data = home.data, data.raft.voters.count > 1 else { return }
+        requireNoOtherChange(than: home, what)
+        life.require(
+            data.raft.isQuorum(among: data.raft.voters, without: data.id), .quorumKept,
+            "\(home.name) \(what), and the others are no quorum")
+    }
+
+    /// Checks that no other member is still starting after the controller has stopped it.
+    func requireNoOtherChange(than home: Home, _ what: String) {
+        let other = world.homes.first { $0 !== home && $0.process?.readyTime != nil && $0.process?.isChange == true }
+        life.require(other == nil, .oneAtATime, "\(home.name) \(what) while \(other?.name ?? "") is being restarted")
+    }
+
+    /// Checks that members which serve clients are stopped together only because a user wants that.
+    private func requireNoClients(at homes: [Home], of cluster: EtcdCluster) {
+        guard !cluster.spec.hibernated, cluster.metadata.deletionTimestamp == nil,
+            cluster.status.phase != .hibernated, cluster.status.lastOperation?.type != "Adopt"
+        else { return }
+        let serving = homes.first { $0.serves && $0.process?.launch.isFenced == false }
+        life.require(serving == nil, .quorumKept, "all members are stopped while \(serving?.name ?? "") serves clients")
+    }
+
+    // MARK: Facts
+
+    /// The processes of a cluster's members, by name.
+    func views(of cluster: EtcdCluster) -> [String: ProcessView] {
+        var views: [String: ProcessView] = [:]
+        for member in cluster.plannedMembers {
+            guard let host = world.host(member.machine), host.answers else {
+                views[member.name] = ProcessView(newRestarts: 0, message: "its host does not answer", isUnknown: true)
+                continue
+            }
+            var view = ProcessView(phase: .stopped, newRestarts: 0, message: "")
+            if let home = host.home(member.name, of: cluster.status.incarnation) {
+                view = self.view(of: home)
+                view.isOutdated = home.process.map { $0.launch.settings != member.settings } ?? false
+                (view.newRestarts, view.lastExit) = (home.newExits, home.newExits > 0 ? "it ended" : "")
+                home.newExits = 0
+            }
+            views[member.name] = view
+        }
+        return views
+    }
+
+    func view(of home: Home) -> ProcessView {
+        if let process = home.process {
+            return ProcessView(
+                phase: life.now - process.startTime < .seconds(30) ? .starting : nil, pid: process.pid,
+                startTime: process.startTime.wholeSeconds, newRestarts: 0, message: "")
+        }
+        guard let trouble = home.trouble else { return ProcessView(phase: .stopped, newRestarts: 0, message: "") }
+        return ProcessView(
+            phase: home.restartTime == nil ? .failed : .backingOff, newRestarts: 0, message: "it cannot run",
+            trouble: trouble, isRestarting: home.restartTime != nil && home.failures <= 3)
+    }
+
+    func placement(for cluster: EtcdCluster) -> Placement {
+        let hosts = world.hosts.map { host in
+            var view = Machine(name: host.name, isOwn: host.isOwn)
+            (view.address, view.isDrained, view.silentSince) = (host.address, host.isDrained, host.silentSince)
+            view.isExpected = host.silentSince.map { life.now - $0 < Machine.patience } ?? false
+            (view.versions, view.members) = (World.versions, host.homes.count)
+            view.freeDisk = host.isDiskFull ? 0 : 1 << 40
+            return view
+        }
+        return Placement(for: cluster, on: hosts)
+    }
+
+    // MARK: Places for new members
+
+    /// The members of a new cluster.
+    func planMembers(of cluster: EtcdCluster) throws(AccessProblem) -> [MemberStatus] {
+        let places = try choose { () throws(ChangeRefusal) in try placement(for: cluster).spread(cluster.spec.size ?? 3)
+        }
+        var cluster = cluster
+        if world.hosts.count > 1 { cluster.requireTLS() }
+        return places.enumerated().compactMap { number, place in
+            world.host(place.name).map { planMember(number, of: cluster, on: $0) }
+        }
+    }
+
+    /// One more member, with the lowest number that has no home on its host.
+    func planMember(of cluster: EtcdCluster, for cause: ClusterAction.Cause) throws -> MemberStatus {
+        let placement = placement(for: cluster)
+        let place = try choose { () throws(ChangeRefusal) in
+            try placement.next(besides: placement.staying(cluster.plannedMembers))
+        }
+        let host = try host(place.name)
+        let taken =
+            cluster.status.members.map(\.name)
+            + host.homes.filter { $0.incarnation == cluster.status.incarnation && $0.hasHeldData }.map(\.name)
+        let number = (0...).first { !taken.contains("\(cluster.metadata.name)-\($0)") } ?? 0
+        var member = planMember(number, of: cluster, on: host)
+        member.joiningFor = cause
+        return member
+    }
+
+    /// The peer URL of a member for the other way of connecting.
+    func planOtherPeerURL(of member: MemberStatus) throws -> String {
+        let host = try host(member.machine)
+        return "\(member.peerURL.hasPrefix("https") ? "http" : "https")://\(host.address):\(host.allocatePort())"
+    }
+
+    private func planMember(_ number: Int, of cluster: EtcdCluster, on host: Host) -> MemberStatus {
+        let ports = [host.allocatePort(), host.allocatePort()]
+        var member = MemberStatus(number, of: cluster, on: host.name, at: host.address, ports: ports)
+        if member.settings?.tls == .optional { member.otherPeerURL = (try? planOtherPeerURL(of: member)) ?? "" }
+        return member
+    }
+
+    private func choose<Choice>(_ choice: () throws(ChangeRefusal) -> Choice) throws(AccessProblem) -> Choice {
+        do {
+            return try choice()
+        } catch {
+            throw AccessProblem(reason: error.reason, description: error.description)
+        }
+    }
+}

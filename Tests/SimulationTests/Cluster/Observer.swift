@@ -1,0 +1,120 @@
+import Model
+
+@testable import Plans
+
+/// What `MemberFinder` and `HealthObserver` see of the world; it lives and dies with the controller.
+final class Observer {
+    /// How long a member list is used before it is read again.
+    private static let listLifetime = Duration.seconds(30)
+
+    /// The members with their names in the record.
+    struct Listing {
+        var members: [Raft.Member]
+        var problem: EvidenceFailure?
+        /// Whether a member has given the list; otherwise the members are those of the record, without IDs.
+        var isKnown = true
+    }
+
+    private let world: World
+    private var known: (list: [Raft.Member], target: [String], expiry: Timestamp)?
+
+    init(_ world: World) { self.world = world }
+
+    /// Makes the next observation read the member list again.
+    func refresh() { known = nil }
+
+    /// The members that any member of the record lists.
+    func listing(of cluster: EtcdCluster) -> Listing {
+        let recorded = cluster.status.members.filter(\.mayRun)
+        let target = recorded.map(\.endpoint) + [cluster.status.clusterID]
+        var problem: EvidenceFailure?
+        if known?.target != target { known = nil }
+        if known.map({ $0.expiry <= world.life.now }) ?? true {
+            // A learner does not give its list.
+            var answers = recorded.compactMap { world.listener(at: $0.endpoint) }.filter(\.answers).compactMap(\.data)
+                .filter { data in !data.state.members.contains { $0.id == data.id && $0.isLearner } }
+            if let raft = world.raft(of: cluster) { answers.removeAll { $0.raft !== raft } }
+            var list: [Raft.Member] = []
+            for answer in answers.sorted(by: { $0.state.index > $1.state.index }) {
+                list += answer.state.members.filter { member in !list.contains { $0.id == member.id } }
+            }
+            if answers.contains(where: { $0.state.members.count != list.count }) {
+                problem = EvidenceFailure(.other, "the members' lists differ")
+            }
+            if !list.isEmpty { known = (list, target, world.life.now + (problem == nil ? Self.listLifetime : .zero)) }
+        }
+        guard let list = known?.list else {
+            let members = recorded.map {
+                Raft.Member(id: 0, name: $0.name, peerURL: $0.peerURL, clientURL: $0.endpoint)
+            }
+            return Listing(members: members, problem: Self.refused, isKnown: false)
+        }
+        let members = list.map { member in
+            var member = member
+            let own = recorded.first {
+                $0.name == member.name || $0.endpoint == member.clientURL || $0.peerURL == member.peerURL
+            }
+            member.clientURL = own?.endpoint ?? member.clientURL
+            if member.name.isEmpty { member.name = own?.name ?? String(member.id, radix: 16) }
+            return member
+        }
+        return Listing(members: members.sorted { $0.name < $1.name }, problem: problem)
+    }
+
+    /// Probes every member.
+    func observe(_ cluster: EtcdCluster) -> HealthObservation {
+        var listing = listing(of: cluster)
+        var members = listing.members.map(probe)
+        if members.contains(where: { $0.status.failure?.failureClass == .otherMember }) {
+            refresh()
+            listing = self.listing(of: cluster)
+            members = listing.members.map(probe)
+        }
+        var observation = HealthObservation(
+            takenAt: world.life.now, members: members, membershipProblem: listing.problem,
+            quota: cluster.spec.storage.quota ?? .gibibytes(2),
+            expectedClusterID: UInt64(cluster.status.clusterID, radix: 16))
+        observation.removedMembers = cluster.status.members.filter { old in
+            old.mayRun && !members.contains { $0.name == old.name || $0.endpoint == old.endpoint }
+        }.map(\.name)
+        observation.knownFreezes = []
+        return observation
+    }
+
+    private static let refused = EvidenceFailure(.unreachable, "connection refused")
+    private static let timeout = EvidenceFailure(.timeout, "no answer in time")
+    private static let quick = Duration.milliseconds(1)
+
+    private func probe(_ member: Raft.Member) -> MemberHealth {
+        var health = MemberHealth(
+            name: member.name, id: member.id == 0 ? nil : member.id, endpoint: member.clientURL,
+            isLearner: member.isLearner)
+        guard let home = world.listener(at: member.clientURL), home.host.isOnline, let process = home.process else {
+            (health.status, health.connection) = (.failed(Self.refused), .failed(Self.refused))
+            return health
+        }
+        guard home.answers, let data = home.data else {
+            (health.status, health.connection) = (.failed(Self.timeout), .answered(Self.quick))
+            return health
+        }
+        guard member.id == 0 || member.id == data.id else {
+            health.status = .failed(EvidenceFailure(.otherMember, "another member answers at this URL"))
+            return health
+        }
+        let (state, isConnected) = (data.state, process.connectedSince != nil)
+        (health.id, health.isLearner) = (data.id, state.members.contains { $0.id == data.id && $0.isLearner })
+        let sample = StatusSample(
+            clusterID: data.raft.id, memberID: data.id, version: process.launch.settings.version,
+            leader: isConnected ? data.raft.leader : 0, raftTerm: data.raft.term, raftIndex: state.index,
+            raftAppliedIndex: state.index, revision: state.keys.revision, dbSize: data.fileSize,
+            dbSizeInUse: min(data.fileSize, state.inUse), isLearner: health.isLearner, alarms: state.alarms)
+        health.status = .answered(Timed(sample, Self.quick))
+        if home.serves {
+            health.linearizableRead = .answered(Self.quick)
+        } else {
+            if !health.isLearner { health.linearizableRead = .failed(EvidenceFailure(.noLeader, "no leader")) }
+            health.serializableRead = .answered(Self.quick)
+        }
+        return health
+    }
+}

@@ -1,0 +1,136 @@
+import Model
+
+/// The keys of a cluster at one moment, as far as clients can notice a difference.
+struct Keyspace: Equatable {
+    /// The writes that it contains, in their order; no two writes of a life have the same number.
+    var writes: [Int] = []
+    var revision: Int64 = 1
+    /// A client that asks for an earlier revision is made to read everything again.
+    var compactRevision: Int64 = 0
+
+    /// Whether it contains all writes of an earlier state.
+    func continues(_ earlier: Keyspace) -> Bool {
+        guard let last = earlier.writes.last else { return true }
+        return writes.count >= earlier.writes.count && writes[earlier.writes.count - 1] == last
+    }
+
+    /// How many writes of another state it lacks.
+    func lacks(_ other: Keyspace) -> Int { other.writes.count - zip(writes, other.writes).count { $0 == $1 } }
+
+    /// The same keys at a higher revision, before which everything is compacted.
+    func raised(by amount: Int64) -> Keyspace {
+        amount > 0 ? Keyspace(writes: writes, revision: revision + amount, compactRevision: revision + amount) : self
+    }
+}
+
+/// One etcd cluster: what its quorum has committed.
+///
+/// Raft itself is trusted. A majority that is connected has the whole log at once, and elects a leader at once; a member
+/// that is away keeps the state that it had.
+final class Raft {
+    /// An entry of the member list.
+    struct Member: Equatable {
+        let id: UInt64
+        /// Empty until the member has started for the first time.
+        var name: String
+        var peerURL: String
+        var clientURL = ""
+        var isLearner = false
+    }
+
+    /// What the log has made of the cluster up to an index.
+    struct State {
+        var index: UInt64 = 1
+        var members: [Member]
+        var keys = Keyspace()
+        var alarms: [RaisedAlarm] = []
+        /// The bytes of the database that are in use.
+        var inUse: Int64 = 1 << 20
+    }
+
+    /// Why etcd rejects a change of the member list for a moment.
+    struct NotYet: Error, CustomStringConvertible { let description: String }
+
+    let id: UInt64
+    /// What decides the cluster ID: members with the same token and the same peers belong together.
+    let origin: [String]
+    var state: State
+    /// The members that have had data, which must never take part again without it.
+    var started: Set<UInt64> = []
+    /// How much of the log the leader has sent to each member.
+    var copied: [UInt64: UInt64] = [:]
+    /// 0 without a quorum.
+    var leader: UInt64 = 0
+    var term: UInt64 = 1
+    /// The release line of the cluster, which follows the oldest member once all of them run.
+    var line = EtcdVersion(0, 0, 0)
+    /// The homes whose processes take part now.
+    var connected: [Home] = []
+
+    init(id: UInt64, origin: [String], members: [Member]) {
+        (self.id, self.origin, state) = (id, origin, State(members: members))
+    }
+
+    var idText: String { String(id, radix: 16) }
+    var voters: [Member] { state.members.filter { !$0.isLearner } }
+    var hasQuorum: Bool { leader != 0 }
+
+    subscript(id: UInt64) -> Member? { state.members.first { $0.id == id } }
+
+    /// The home of a member that takes part now.
+    func home(of id: UInt64) -> Home? { connected.first { $0.data?.id == id } }
+
+    /// Whether more than half of these members take part.
+    func isQuorum(among voters: [Member], without absent: UInt64 = 0) -> Bool {
+        voters.count { $0.id != absent && home(of: $0.id) != nil } * 2 > voters.count
+    }
+
+    /// Commits one entry.
+    func commit(_ change: (inout State) -> Void) {
+        change(&state)
+        state.index += 1
+        for home in connected {
+            home.data?.state = state
+            copied[home.data?.id ?? 0] = state.index
+        }
+    }
+
+    func update(_ id: UInt64, _ change: (inout Member) -> Void) {
+        guard let index = state.members.firstIndex(where: { $0.id == id }) else { return }
+        commit { change(&$0.members[index]) }
+    }
+
+    // MARK: Changes of the member list
+
+    /// How long members must have been connected before etcd counts on them.
+    private static let healthInterval = Duration.seconds(5)
+
+    private func isSteady(_ member: Member, at now: Timestamp) -> Bool {
+        guard let since = home(of: member.id)?.process?.connectedSince else { return false }
+        return member.id == leader || now - since >= Self.healthInterval
+    }
+
+    func addLearner(_ id: UInt64, at peerURL: String, now: Timestamp) throws {
+        guard voters.allSatisfy({ isSteady($0, at: now) }) else { throw NotYet(description: "unhealthy cluster") }
+        if state.members.contains(where: \.isLearner) { throw ModelError("too many learner members in cluster") }
+        if state.members.contains(where: { $0.peerURL == peerURL }) { throw ModelError("Peer URLs already exists") }
+        commit { $0.members.append(Member(id: id, name: "", peerURL: peerURL, isLearner: true)) }
+    }
+
+    /// The leader knows only how much of the log a learner has, not whether it still runs.
+    func promote(_ id: UInt64, hasIndex index: UInt64) throws {
+        guard self[id]?.isLearner ?? false else { throw ModelError("can only promote a learner member") }
+        guard index * 10 >= state.index * 9 else { throw NotYet(description: "the learner is not in sync with leader") }
+        update(id) { $0.isLearner = false }
+    }
+
+    /// A member that is away can always be removed.
+    func remove(_ id: UInt64, now: Timestamp) throws {
+        guard let member = self[id] else { throw ModelError("member not found") }
+        if !member.isLearner, home(of: id) != nil {
+            let steady = voters.count { isSteady($0, at: now) }
+            guard steady - 1 >= 1 + (voters.count - 1) / 2 else { throw NotYet(description: "unhealthy cluster") }
+        }
+        commit { $0.members.removeAll { $0.id == id } }
+    }
+}

@@ -1,0 +1,114 @@
+import Model
+
+@testable import Plans
+
+/// A person who changes a cluster at any moment, within the rules of admission, and who acts when the status asks for it.
+final class User {
+    enum Edit: String, CaseIterable {
+        case size = "the size is changed"
+        case flag = "a flag is changed"
+        case badFlag = "a flag is set that etcd rejects"
+        case version = "the version is changed"
+        case quota = "the quota is raised"
+        case encryption = "TLS is switched"
+        case pause = "the cluster is paused"
+        case manualRepair = "repairs become manual"
+        case hibernation = "the hibernation is switched"
+        case operation = "an operation is requested"
+        case drain = "a host is drained"
+        case olderRecord = "an older record is restored"
+        case deletion = "the record is deleted"
+    }
+
+    private let simulator: Simulator
+    private var saved: EtcdCluster?
+    private var requests = 0
+
+    init(_ simulator: Simulator) { self.simulator = simulator }
+
+    private var life: Life { simulator.life }
+    private var controller: ControllerModel { simulator.controller }
+
+    /// Backs up the records.
+    func saveRecord() {
+        guard let record = controller.record, !record.status.clusterID.isEmpty else { return }
+        saved = record
+        life.note("USER the records are saved")
+    }
+
+    func make(_ edit: Edit) {
+        guard let cluster = controller.record, cluster.metadata.deletionTimestamp == nil else { return }
+        var spec = cluster.spec
+        var detail = ""
+        switch edit {
+        case .size:
+            spec.size = life.pick([1, 3, 3, 5].filter { $0 != spec.size })
+            detail = "\(spec.size ?? 0)"
+        case .flag: spec.args["snapshot-count"] = "\(life.draw(1000...9999))"
+        case .badFlag: spec.args[World.badFlag] = "1"
+        case .version:
+            guard spec.backup != nil else { return }
+            spec.version = spec.version == "3.5.30" ? "3.5.33" : "3.5.30"
+            detail = spec.version ?? ""
+        case .quota: spec.storage.quota = ByteCount((spec.storage.quota ?? .gibibytes(2)).bytes + 1 << 30)
+        case .encryption:
+            guard simulator.world.hosts.count == 1 else { return }
+            spec.tls = spec.tls == nil ? ClusterTLS() : nil
+            spec.tls?.automatic = true
+        case .pause: spec.paused.toggle()
+        case .manualRepair: spec.repair = .manual
+        case .hibernation:
+            guard spec.backup != nil else { return }
+            spec.hibernated.toggle()
+        case .operation:
+            let type = life.either(ClusterOperation.Kind.restart, .restart, .defragment, .moveLeader, .compact)
+            request(type) { if type == .compact { $0.all = true } }
+            detail = type.rawValue
+        case .drain:
+            guard let host = life.pick(simulator.world.hosts.filter { !$0.isOwn && !$0.homes.isEmpty }) else { return }
+            (host.isDrained, detail) = (true, host.name)
+            controller.wake()
+        case .olderRecord:
+            guard let saved else { return }
+            controller.restore(saved)
+            spec = saved.spec
+        case .deletion: controller.edit { $0.metadata.deletionTimestamp = life.now }
+        }
+        life.count(edit.rawValue, "USER \(edit.rawValue) \(detail)")
+        controller.edit { $0.spec = spec }
+    }
+
+    func request(_ type: ClusterOperation.Kind, _ configure: (inout ClusterOperation) -> Void = { _ in }) {
+        requests += 1
+        var operation = ClusterOperation()
+        (operation.id, operation.type) = ("request-\(requests)", type)
+        configure(&operation)
+        controller.edit { $0.metadata.annotations[EtcdCluster.operationKey] = operation.request }
+    }
+
+    /// Takes back what keeps the controller from reaching the spec.
+    func relent() {
+        controller.edit { cluster in
+            (cluster.spec.paused, cluster.spec.repair, cluster.spec.args[World.badFlag]) = (false, .automatic, nil)
+            if life.chance(60) { cluster.spec.hibernated = false }
+        }
+    }
+
+    /// Does what the status advises, where the controller stops on purpose.
+    func help() {
+        // Without a quorum the controller changes no member, not even one that hangs.
+        if [.quorumLost, .unknown].contains(controller.record?.status.phase) {
+            for home in simulator.world.homes where home.process?.hangs ?? false {
+                life.count("a user ends a process that hangs", "USER \(home.name) is killed")
+                simulator.world.exit(home, .crashing(1))
+            }
+        }
+        guard let cluster = controller.record, let progress = cluster.status.conditions[.progressing],
+            progress.status == .false, progress.observedGeneration == cluster.metadata.generation
+        else { return }
+        if progress.reason == cluster.status.rollout?.stopReason {
+            life.count("a stopped change is tried again", "USER the change is tried again")
+            controller.edit { $0.spec.args["snapshot-count"] = "\(life.draw(10_000...99_999))" }
+        }
+    }
+}

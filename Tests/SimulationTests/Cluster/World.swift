@@ -1,0 +1,322 @@
+import Model
+
+@testable import Plans
+
+/// Hosts, the etcd processes on them, and clients: everything that happens without the controller.
+///
+/// The model is right only as far as etcd and `Nodes` behave like it. These tests on real etcd hold it to them:
+///
+/// | in the model | real tests |
+/// |---|---|
+/// | learners, promotion, removal, new settings | `ClusterChangeTests`, `UpgradeTests` |
+/// | lost, damaged and hanging members; what a probe of them shows | `LostMemberTests`, `LocalTroubleTests` |
+/// | a directory that held data is not started empty; quarantine | `MemberHostConformance` |
+/// | members outlive the controller | `KilledControllerTests` |
+/// | silent, drained and lost hosts | `MachineFailureTests`, `HostTests` |
+/// | full databases, operations | `OperationTests` |
+/// | a quorum keeps what it has acknowledged | `AcknowledgedWritesTests` |
+/// | an empty member has the same cluster ID; raised revisions | `LostHistoryTests`, `RecoverTests` |
+final class World {
+    /// The etcd versions of every host.
+    static let versions = ["3.4.37", "3.5.30", "3.5.33"]
+    /// A flag with which etcd does not start.
+    static let badFlag = "no-such-flag"
+
+    let life: Life
+    /// The controller's own host first.
+    let hosts: [Host]
+    let clients: Clients
+    private(set) var rafts: [Raft] = []
+    /// Whether a process has ended since this was last reset, which wakes its cluster.
+    var hasNews = false
+    /// How often a process has started or ended; an observation from before is stale.
+    private(set) var events = 0
+    private var lastPID: Int64 = 100
+
+    /// With one host, members listen on loopback; with more, they need TLS.
+    init(_ life: Life, hosts count: Int) {
+        self.life = life
+        clients = Clients(life)
+        hosts = (0..<count).map {
+            Host(name: $0 == 0 ? HostName.own : "host-\($0)", address: count == 1 ? "127.0.0.1" : "10.0.0.\($0 + 1)")
+        }
+    }
+
+    var homes: [Home] { hosts.flatMap(\.homes) }
+
+    func host(_ name: String) -> Host? { hosts.first { $0.name == name } }
+
+    func raft(of cluster: EtcdCluster) -> Raft? {
+        guard let id = UInt64(cluster.status.clusterID, radix: 16) else { return nil }
+        return rafts.first { $0.id == id }
+    }
+
+    func home(of member: MemberStatus, in cluster: EtcdCluster) -> Home? {
+        host(member.machine)?.home(member.name, of: cluster.status.incarnation)
+    }
+
+    /// The home whose process listens at a client URL, with or without TLS.
+    func listener(at url: String) -> Home? {
+        for host in hosts {
+            for home in host.homes {
+                guard let launch = home.process?.launch else { continue }
+                if launch.clientURL == url { return home }
+                if launch.settings.tls == .optional, MemberStatus.otherScheme(of: launch.clientURL) == url {
+                    return home
+                }
+            }
+        }
+        return nil
+    }
+
+    // MARK: Data
+
+    /// The cluster that a token and a list of peers make; the same ones always make the same cluster.
+    func raft(token: String, peers: [MemberPeer]) -> Raft {
+        let origin = [token] + peers.map(\.url).sorted()
+        if let raft = rafts.first(where: { $0.origin == origin }) { return raft }
+        let members = peers.map { Raft.Member(id: newID(), name: $0.name, peerURL: $0.url) }
+        let raft = Raft(id: newID(), origin: origin, members: members)
+        rafts.append(raft)
+        return raft
+    }
+
+    /// An ID for a member or a cluster.
+    func newID() -> UInt64 { life.number() >> 36 | 1 << 28 }
+
+    /// Creates the data of a new cluster's member from a snapshot, as a restore does.
+    func createData(in home: Home, peers: [MemberPeer], keys: Keyspace) {
+        life.require(home.data == nil, .quarantined, "the data of \(home.name) is overwritten")
+        let raft = raft(token: home.incarnation, peers: peers)
+        guard let member = raft.state.members.first(where: { $0.name == home.name }) else { return }
+        // Members that are all created again begin a new log under the former IDs.
+        if !homes.contains(where: { $0.data?.raft === raft }) {
+            raft.state = Raft.State(members: raft.state.members, keys: keys)
+        }
+        give(home, Home.Data(raft: raft, id: member.id, state: Raft.State(members: raft.state.members, keys: keys)))
+    }
+
+    private func give(_ home: Home, _ data: Home.Data) {
+        (home.data, home.hasHeldData) = (data, true)
+        data.raft.started.insert(data.id)
+    }
+
+    /// Moves the home of a stopped member into quarantine.
+    func quarantine(_ home: Home, reason: String, isCopy: Bool = false) {
+        life.require(home.process == nil, .quarantined, "\(home.name) runs while its data is moved")
+        home.host.homes.removeAll { $0 === home }
+        home.host.quarantine.append((home, life.now, reason, isCopy))
+        life.count("quarantine", "\(home.name) on \(home.host.name) is quarantined: \(reason)")
+    }
+
+    // MARK: Processes
+
+    /// Starts a member if it does not run; while it waits for a restart or has failed, only with other settings.
+    func ensureRunning(_ home: Home, _ launch: Home.Launch) {
+        let isSame = home.launch == launch
+        (home.launch, home.lastLaunch) = (launch, launch)
+        guard home.process == nil, !isSame || home.isBlocked || home.trouble == nil else { return }
+        start(home)
+    }
+
+    func stop(_ home: Home) {
+        if home.process != nil {
+            life.count("stop", "\(home.name) is stopped")
+            events += 1
+        }
+        home.process = nil
+        home.forget()
+        connect()
+    }
+
+    private func start(_ home: Home) {
+        guard let launch = home.launch else { return }
+        home.restartTime = nil
+        if home.data == nil, home.hasHeldData || launch.mustHoldData || home.host.isDiskFull {
+            home.trouble = home.hasHeldData || launch.mustHoldData ? .dataLost : .environment
+            home.isBlocked = true
+            return
+        }
+        (lastPID, events) = (lastPID + 1, events + 1)
+        // A new member copies the database first.
+        let time = home.data == nil && launch.isJoining ? life.either(400, 400, 9000) : life.either(300, 300, 300, 2500)
+        home.process = Home.Process(
+            pid: lastPID, launch: launch, startTime: life.now, readyTime: life.now + .milliseconds(time))
+        (home.trouble, home.isBlocked) = (nil, false)
+        life.count("start", "\(home.name) starts on \(home.host.name)\(launch.isFenced ? ", fenced" : "")")
+    }
+
+    /// Ends a process by itself; the supervisor restarts it unless that is useless.
+    func exit(_ home: Home, _ trouble: MemberTrouble) {
+        guard let process = home.process else { return }
+        life.note("\(home.name) ends: \(trouble)")
+        (home.process, events) = (nil, events + 1)
+        guard home.launch != nil else { return }
+        home.failures = life.now - process.startTime >= .seconds(30) ? 1 : home.failures + 1
+        home.newExits += 1
+        home.trouble = if case .crashing = trouble { .crashing(home.failures) } else { trouble }
+        hasNews = true
+        guard home.trouble == .environment || home.trouble == .crashing(home.failures) else { return }
+        home.restartTime = life.now + .milliseconds(min(60_000, 250 << min(home.failures - 1, 10)))
+    }
+
+    /// What etcd does when it has read its flags and its directory.
+    private func boot(_ home: Home, _ launch: Home.Launch) {
+        home.process?.readyTime = nil
+        if launch.settings.args[Self.badFlag] != nil { return exit(home, .settingsRefused) }
+        if home.host.isDiskFull { return exit(home, .environment) }
+        if home.data == nil { launch.isJoining ? join(home, launch) : bootstrap(home, launch) }
+        guard let data = home.data else { return }
+        if let damage = data.damage { return exit(home, damage == .corrupt ? .dataDamaged : .crashing(1)) }
+        if Self.line(of: launch) < data.raft.line { exit(home, .settingsRefused) }
+    }
+
+    private static func line(of launch: Home.Launch) -> EtcdVersion {
+        EtcdVersion(3, launch.settings.version.hasPrefix("3.4") ? 4 : 5, 0)
+    }
+
+    private func bootstrap(_ home: Home, _ launch: Home.Launch) {
+        let raft = raft(token: home.incarnation, peers: launch.peers)
+        guard let member = raft.state.members.first(where: { $0.peerURL == launch.peerURL }) else {
+            return exit(home, .removed)
+        }
+        let hasServed = rafts.contains { other in
+            other.origin.first == home.incarnation && (other !== raft || other.started.contains(member.id))
+                && other.state.index > 1
+        }
+        life.require(!hasServed, .neverStartsEmpty, "\(home.name) starts as the member of a new cluster")
+        give(home, Home.Data(raft: raft, id: member.id, state: Raft.State(members: raft.state.members)))
+    }
+
+    private func join(_ home: Home, _ launch: Home.Launch) {
+        let peer = homes.first { other in
+            other.isConnectable && other.data != nil
+                && launch.peers.contains { $0.url == other.process?.launch.peerURL }
+        }
+        // etcd rejects a new member that knows more or fewer members than there are.
+        guard home.isConnectable, let known = peer?.data, known.state.members.count == launch.peers.count,
+            let member = known.state.members.first(where: { $0.peerURL == launch.peerURL })
+        else { return exit(home, .environment) }
+        // The leader counts on the log that the member had, and the member panics at its first heartbeat.
+        let damage: Home.Data.Damage? = known.raft.started.contains(member.id) ? .panics : nil
+        let state = Raft.State(index: 0, members: known.state.members)
+        give(home, Home.Data(raft: known.raft, id: member.id, state: state, damage: damage))
+    }
+
+    // MARK: Time
+
+    /// When a process has started or is restarted next.
+    var nextEvent: Timestamp? {
+        var next: Timestamp?
+        for host in hosts {
+            for home in host.homes {
+                if let time = home.process?.readyTime ?? home.restartTime { next = min(next ?? time, time) }
+            }
+        }
+        return next
+    }
+
+    /// Lets everything happen that is due.
+    func tick() {
+        for host in hosts {
+            for home in host.homes {
+                if let time = home.restartTime, time <= life.now { start(home) }
+                if let process = home.process, let time = process.readyTime, time <= life.now {
+                    boot(home, process.launch)
+                }
+            }
+        }
+        connect()
+    }
+
+    /// Finds the members that take part in each cluster, and gives them the log if they are a quorum.
+    func connect() {
+        let homes = homes
+        for raft in rafts {
+            let own = homes.filter { $0.data?.raft === raft }
+            raft.connected = own.filter { $0.isConnectable && raft[$0.data?.id ?? 0] != nil }
+            for home in own {
+                let isListed = raft[home.data?.id ?? 0] != nil
+                if !isListed, home.isConnectable, !raft.connected.isEmpty { exit(home, .removed) }
+                let since = isListed && home.isConnectable ? home.process?.connectedSince ?? life.now : nil
+                home.process?.connectedSince = since
+            }
+            let voters = raft.voters
+            guard raft.isQuorum(among: voters) else {
+                if raft.hasQuorum { life.note("cluster \(raft.idText) has no quorum") }
+                raft.leader = 0
+                continue
+            }
+            if raft.home(of: raft.leader) == nil {
+                raft.leader = life.pick(voters.filter { raft.home(of: $0.id) != nil })?.id ?? 0
+                raft.term += 1
+                life.note("\(raft[raft.leader]?.name ?? "") leads")
+            }
+            for home in raft.connected { follow(raft, home) }
+        }
+    }
+
+    private func follow(_ raft: Raft, _ home: Home) {
+        guard let data = home.data, let process = home.process else { return }
+        if data.state.index != raft.state.index { home.data?.state = raft.state }
+        raft.copied[data.id] = raft.state.index
+        guard !process.answers else { return }
+        home.process?.answers = true
+        home.process?.isChange = false
+        home.data?.fileSize = max(data.fileSize, raft.state.inUse)
+        raft.update(data.id) { ($0.name, $0.clientURL) = (home.name, process.launch.clientURL) }
+        guard raft.connected.count == raft.state.members.count else { return }
+        raft.line = raft.connected.compactMap { $0.process.map { Self.line(of: $0.launch) } }.min() ?? raft.line
+    }
+}
+
+/// Clients, which use every address that is not fenced, and remember what was acknowledged and what they saw.
+final class Clients {
+    /// The state after the last write that was acknowledged.
+    private(set) var acknowledged = Keyspace()
+    /// The state that was last read at each address.
+    private(set) var seen: [String: Keyspace] = [:]
+    /// How many acknowledged writes the controller has stated as lost, at most; `.max` if it said that this is unknown.
+    var statedLoss = 0
+    /// Whether a user has asked for revisions that go back.
+    var acceptsLowerRevisions = false
+    /// The last time at which a member served, and at which all voting members of its cluster did.
+    private(set) var servedTime: (one: Timestamp?, all: Timestamp?)
+    private let life: Life
+    private var lastWrite = 0
+
+    init(_ life: Life) { self.life = life }
+
+    /// Reads at every address that serves, and may write at one.
+    func work(in world: World) {
+        let serving = world.homes.filter { $0.serves && $0.process?.launch.isFenced == false }
+        guard let raft = life.pick(serving)?.data?.raft else { return }
+        servedTime.one = life.now
+        if serving.count >= raft.voters.count { servedTime.all = life.now }
+        for home in serving { read(at: home) }
+        guard raft.state.alarms.isEmpty, life.chance(40) else { return }
+        lastWrite += 1
+        raft.commit { state in
+            state.keys.writes.append(lastWrite)
+            state.keys.revision += 1
+        }
+        acknowledged = raft.state.keys
+        life.count("write")
+    }
+
+    private func read(at home: Home) {
+        guard let keys = home.data?.raft.state.keys, let address = home.process?.launch.clientURL else { return }
+        if !keys.continues(acknowledged) {
+            let lost = keys.lacks(acknowledged)
+            life.count("writes are lost", "\(home.name) serves without \(lost) acknowledged writes")
+            life.require(
+                lost <= statedLoss, .writesKept, "\(home.name) lacks \(lost) writes, and \(statedLoss) were stated")
+            (acknowledged, statedLoss) = (keys, 0)
+        }
+        if let before = seen.updateValue(keys, forKey: address), !keys.continues(before) {
+            life.require(
+                keys.compactRevision > before.revision || acceptsLowerRevisions, .revisionsRise,
+                "\(address) serves another history at revision \(keys.revision); clients saw \(before.revision)")
+        }
+    }
+}
