@@ -14,7 +14,7 @@ extension RecordAdmission {
         // A lost machine can be given up with the members that are still on it.
         if host.spec.drained, host.status.conditions[.ready]?.status != .true { return nil }
         let members = try await store.list(EtcdCluster.self).flatMap { cluster in
-            cluster.plannedMembers.filter { $0.machine == name }.map { "\($0.name) of \(cluster.displayName)" }
+            cluster.plannedMembers.filter { $0.hostName == name }.map { "\($0.name) of \(cluster.displayName)" }
         }
         guard let first = members.first else { return nil }
         let others = members.count == 1 ? "" : " and \(members.count - 1) more"
@@ -26,11 +26,11 @@ extension RecordAdmission {
         guard new.spec.drained, !old.spec.drained,
             let records = try? await store.list(EtcdHost.self), let clusters = try? await store.list(EtcdCluster.self)
         else { return [] }  // A store that cannot be read rejects the write too.
-        var machines: [Machine] = []
+        var machines: [HostView] = []
         for var record in records {
             if record.metadata.name == new.metadata.name { record.spec = new.spec }
             let (isOwn, ready) = (record.metadata.name == HostName.own, record.status.conditions[.ready])
-            let machine = Machine(record, isOwn: isOwn, isSilent: !isOwn && ready?.status != .true, at: .now)
+            let machine = HostView(record, isOwn: isOwn, isSilent: !isOwn && ready?.status != .true, at: .now)
             machines.insert(machine, at: isOwn ? 0 : machines.endIndex)
         }
         let lines = DrainOutline(of: new.metadata.name, clusters, on: machines).lines

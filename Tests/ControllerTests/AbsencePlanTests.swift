@@ -334,7 +334,7 @@ struct AbsencePlanTests {
     }
 
     @Test("A member whose machine is silent keeps its new settings")
-    func silentMachine() {
+    func silentHost() {
         let next = Self.next {
             $0.status.members[1].formerSettings = $0.status.members[1].settings
             $0.status.rollout = ClusterRolloutStatus()

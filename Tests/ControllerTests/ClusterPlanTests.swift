@@ -15,7 +15,7 @@ struct ClusterPlanTests {
         (spec.version, spec.size) = ("3.4.23", 3)
         var situation = ClusterSituation(
             spec: spec, generation: 1, status: EtcdClusterStatus(), health: nil,
-            installed: MachineVersions(byMachine: ["local": ["3.4.23", "3.5.30"]]),
+            installed: HostVersions(byHost: ["local": ["3.4.23", "3.5.30"]]),
             now: Timestamp(secondsSinceEpoch: 1_000_000))
         for number in 0..<3 { add(number, to: &situation) }
         change(&situation)

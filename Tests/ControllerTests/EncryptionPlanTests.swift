@@ -17,7 +17,7 @@ struct EncryptionPlanTests {
             spec.tls = encrypted ? ClusterTLS() : nil
             situation = ClusterSituation(
                 spec: spec, generation: 1, status: EtcdClusterStatus(), health: nil,
-                installed: MachineVersions(byMachine: ["local": ["3.5.30"]]),
+                installed: HostVersions(byHost: ["local": ["3.5.30"]]),
                 now: Timestamp(secondsSinceEpoch: 1_000_000))
             situation.status.tls = ClusterTLSStatus()
             situation.status.tls?.trust = "t1"

@@ -85,7 +85,7 @@ struct MachineDataTests {
             return found.status.phase == .ready
         }
         let moved = try await fleet.parts.store.get(EtcdCluster.self, named: "moved", in: "default")
-        #expect(Set(moved.status.members.map(\.machine)).count == 3)
+        #expect(Set(moved.status.members.map(\.hostName)).count == 3)
         #expect(moved.status.restore?.fence.values.allSatisfy { $0.hasPrefix("https://") } ?? false)
         try await fleet.parts.store.delete(fleet.parts.store.get(EtcdMigration.self, named: "move", in: "default"))
         try await fleet.parts.store.delete(moved)

@@ -14,7 +14,7 @@ struct PeerSourcesTests {
         let authority = try CertificateAuthority(commonName: "test", lifetime: .seconds(3600))
         let own = try authority.issueServerCertificate(commonName: "etcd", hosts: hosts, lifetime: .seconds(600))
         let members = Array(repeating: MemberStatus(), count: size)
-        let sources = PeerSources(byHost: [members[0].machine: ["10.9.0.4", "192.168.1.2"]])
+        let sources = PeerSources(byHost: [members[0].hostName: ["10.9.0.4", "192.168.1.2"]])
         let covers = { KnownCertificates.covers(own.certificatePEM, [$0]) }
         let objection = sources.objection(of: members, covers: covers)
         #expect((objection?.contains("not valid for 10.9.0.4") ?? false) == isObjected)

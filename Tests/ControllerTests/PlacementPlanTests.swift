@@ -10,10 +10,10 @@ struct PlacementPlanTests {
     private static func decision(_ change: (inout ClusterSituation) -> Void) -> ClusterPlan.Decision {
         ClusterPlan(
             situation: ClusterPlanTests.situation { situation in
-                var machines = ["local", "b", "c", "d"].map { Machine(name: $0, address: "127.0.0.1") }
+                var machines = ["local", "b", "c", "d"].map { HostView(name: $0, address: "127.0.0.1") }
                 machines[0].isOwn = true
                 for index in machines.indices { machines[index].versions = ["3.4.23"] }
-                situation.placement = Placement(machines: machines, version: "3.4.23")
+                situation.placement = Placement(hosts: machines, version: "3.4.23")
                 situation.spec.tls = ClusterTLS()
                 situation.status.tls = ClusterTLSStatus()
                 situation.status.tls?.trust = "own-1"
@@ -35,7 +35,7 @@ struct PlacementPlanTests {
     }
 
     private static func silence(_ index: Int, for time: Duration, in situation: inout ClusterSituation) {
-        situation.placement?.machines[index].silentSince = situation.now - time
+        situation.placement?.hosts[index].silentSince = situation.now - time
         let name = "m-\(index)"
         situation.processes[name] = ProcessView(newRestarts: 0, message: "", isUnknown: true)
         ClusterPlanTests.observe(name, in: &situation, serving: false)
@@ -46,19 +46,19 @@ struct PlacementPlanTests {
 
     @Test("A drained machine loses its member after another one has joined elsewhere")
     func drain() {
-        guard case .extend(let reason) = Self.decision({ $0.placement?.machines[1].isDrained = true }) else {
+        guard case .extend(let reason) = Self.decision({ $0.placement?.hosts[1].isDrained = true }) else {
             Issue.record("no member is added")
             return
         }
         #expect(reason.contains("m-1 moves to machine d"))
         let surplus = Self.action { situation in
-            situation.placement?.machines[1].isDrained = true
+            situation.placement?.hosts[1].isDrained = true
             ClusterPlanTests.add(3, to: &situation)
             situation.status.members[3].host = "d"
         }
         #expect(surplus == "Remove m-1 Size")
         let down = Self.decision { situation in
-            situation.placement?.machines[1].isDrained = true
+            situation.placement?.hosts[1].isDrained = true
             ClusterPlanTests.observe("m-2", in: &situation, serving: false)
         }
         if case .extend = down { Issue.record("a member moves while another one is down") }
@@ -75,7 +75,7 @@ struct PlacementPlanTests {
                     situation.status.members[index].settings?.tls = .off
                     situation.status.members[index].settings?.trust = ""
                 }
-                situation.placement?.machines[0].isDrained = true
+                situation.placement?.hosts[0].isDrained = true
                 change(&situation)
             }
         }
@@ -137,7 +137,7 @@ struct PlacementPlanTests {
         #expect(refused == .revert("m-1", reason: "SettingsRefused", ""))
         #expect(
             stop {
-                for index in [0, 1, 3] { $0.placement?.machines[index].isCordoned = true }
+                for index in [0, 1, 3] { $0.placement?.hosts[index].isCordoned = true }
                 Self.silence(2, for: .seconds(300), in: &$0)
             } == "NoMachineFits")
         guard
@@ -188,7 +188,7 @@ struct PlacementPlanTests {
         let hanging = Self.action { situation in
             situation.spec.size = 5
             for number in 3..<5 { ClusterPlanTests.add(number, to: &situation) }
-            for index in [0, 1, 3] { situation.placement?.machines[index].isCordoned = true }
+            for index in [0, 1, 3] { situation.placement?.hosts[index].isCordoned = true }
             Self.silence(2, for: .seconds(300), in: &situation)
             ClusterPlanTests.observe("m-1", in: &situation, serving: false)
             situation.status.members[1].unhealthyTime = situation.now - .seconds(60)
@@ -200,7 +200,7 @@ struct PlacementPlanTests {
     func full() {
         let next = Self.action { situation in
             (situation.spec.size, situation.spec.storage.quota) = (5, .gibibytes(4))
-            for index in 0..<4 { situation.placement?.machines[index].isCordoned = true }
+            for index in 0..<4 { situation.placement?.hosts[index].isCordoned = true }
             for number in 0..<3 {
                 ClusterPlanTests.observe(
                     "m-\(number)", in: &situation, revision: 1000, size: 2 << 30,
@@ -219,7 +219,7 @@ struct PlacementPlanTests {
                 change(&situation)
             }
         }
-        guard case .act(let removal) = crowded({ $0.placement?.machines[1].silentSince = $0.now }) else {
+        guard case .act(let removal) = crowded({ $0.placement?.hosts[1].silentSince = $0.now }) else {
             Issue.record("no member leaves")
             return
         }
@@ -234,7 +234,7 @@ struct PlacementPlanTests {
     func moving() {
         func joining(_ change: (inout ClusterSituation) -> Void) -> String? {
             Self.action { situation in
-                situation.placement?.machines[1].isDrained = true
+                situation.placement?.hosts[1].isDrained = true
                 ClusterPlanTests.add(3, to: &situation)
                 (situation.status.members[3].host, situation.status.members[3].joiningFor) = ("d", .size)
                 ClusterPlanTests.observe("m-3", in: &situation, learner: true)
@@ -245,34 +245,34 @@ struct PlacementPlanTests {
         #expect(
             joining { situation in
                 situation.placement?.dataSize = 1 << 40
-                situation.placement?.machines[3].freeDisk = 1
-                for index in [1, 3] { situation.placement?.machines[index].silentSince = situation.now }
+                situation.placement?.hosts[3].freeDisk = 1
+                for index in [1, 3] { situation.placement?.hosts[index].silentSince = situation.now }
             } == "Promote m-3 Size")
-        #expect(joining { $0.placement?.machines[1].isDrained = false } == "Remove m-3 Size")
-        #expect(joining { $0.placement?.machines[3].isDrained = true } == "Remove m-3 Size")
+        #expect(joining { $0.placement?.hosts[1].isDrained = false } == "Remove m-3 Size")
+        #expect(joining { $0.placement?.hosts[3].isDrained = true } == "Remove m-3 Size")
     }
 
     @Test("A member that cannot run on its drained machine is replaced, if another machine fits")
     func stuck() {
         func stopped(_ change: (inout ClusterSituation) -> Void) -> String? {
             Self.action { situation in
-                situation.placement?.machines[1].isDrained = true
+                situation.placement?.hosts[1].isDrained = true
                 situation.processes["m-1"]?.pid = nil
                 ClusterPlanTests.observe("m-1", in: &situation, serving: false)
                 change(&situation)
             }
         }
         #expect(stopped { _ in } == "Remove m-1 Placement")
-        #expect(stopped { $0.placement?.machines[1].isDrained = false } == nil)
+        #expect(stopped { $0.placement?.hosts[1].isDrained = false } == nil)
         #expect(stopped { $0.processes["m-1"]?.pid = 1 } == nil)
-        #expect(stopped { for index in [0, 2, 3] { $0.placement?.machines[index].isCordoned = true } } == nil)
+        #expect(stopped { for index in [0, 2, 3] { $0.placement?.hosts[index].isCordoned = true } } == nil)
     }
 
     @Test("The successor of a member gets other addresses if its machine has a new one")
     func newAddress() {
         func retired(at address: String) -> String? {
             Self.action { situation in
-                situation.placement?.machines[1].address = address
+                situation.placement?.hosts[1].address = address
                 situation.status.members[1].peerURL = "https://10.0.0.5:2380"
                 situation.health?.members.removeAll { $0.name == "m-1" }
                 situation.health?.removedMembers = ["m-1"]

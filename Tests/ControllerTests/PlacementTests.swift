@@ -7,15 +7,15 @@ import Testing
 /// Where members run, as tables of machines.
 struct PlacementTests {
     /// Machines `a`, `b` and so on; the first one is the controller's own.
-    private static func machines(_ zones: String..., change: (inout [Machine]) -> Void = { _ in }) -> Placement {
+    private static func machines(_ zones: String..., change: (inout [HostView]) -> Void = { _ in }) -> Placement {
         var machines = zones.enumerated().map { index, zone in
-            var machine = Machine(name: index == 0 ? "local" : String("abcdefgh".dropFirst(index).prefix(1)))
+            var machine = HostView(name: index == 0 ? "local" : String("abcdefgh".dropFirst(index).prefix(1)))
             (machine.isOwn, machine.zone, machine.address) = (index == 0, zone, "127.0.0.\(index + 1)")
             (machine.versions, machine.freeDisk, machine.freeTenths) = (["3.4.23"], 1 << 40, 5)
             return machine
         }
         change(&machines)
-        return Placement(machines: machines, version: "3.4.23")
+        return Placement(hosts: machines, version: "3.4.23")
     }
 
     private static func spread(_ count: Int, _ placement: Placement) -> [String]? {
@@ -62,7 +62,7 @@ struct PlacementTests {
 
     @Test("The members of a new cluster do not share a machine while others may answer soon")
     func expected() {
-        func machines(_ change: (inout [Machine]) -> Void = { _ in }) -> Placement {
+        func machines(_ change: (inout [HostView]) -> Void = { _ in }) -> Placement {
             Self.machines("", "", "", "") { machines in
                 machines[0].isTemporary = true
                 for index in 2..<4 {
@@ -102,8 +102,8 @@ struct PlacementTests {
         #expect(Self.refusal(Self.machines("") { $0[0].isTemporary = true }).contains("lodestone host"))
         var cluster = EtcdCluster()
         (cluster.status.clusterID, cluster.status.members) = ("1", Self.members("local"))
-        #expect(Placement(for: cluster, on: Self.machines("").machines).isHomebound)
-        #expect(!Placement(for: cluster, on: placement.machines).isHomebound)
+        #expect(Placement(for: cluster, on: Self.machines("").hosts).isHomebound)
+        #expect(!Placement(for: cluster, on: placement.hosts).isHomebound)
     }
 
     @Test("A machine that must not get members gets none, and the refusal names the rule that each machine fails")
@@ -177,7 +177,7 @@ struct PlacementTests {
         cluster.status.members = Self.members("local", "local", "local")
         let machines = Self.machines("", "") { machines in
             for index in 0..<2 { machines[index].address = "10.0.0.\(index + 1)" }
-        }.machines
+        }.hosts
         #expect(Self.refusal(Placement(for: cluster, on: machines)) == "local")
         for index in 0..<3 { cluster.status.members[index].peerURL = "http://127.0.0.1:\(index)" }
         #expect(Self.refusal(Placement(for: cluster, on: machines)) == "b")
@@ -191,7 +191,7 @@ struct PlacementTests {
             cluster.status.members[0].peerURL = drained == 0 ? "http://127.0.0.1:1" : "https://10.0.0.2:1"
             let machines = Self.machines("", "") { machines in
                 (machines[1].address, machines[drained].isDrained) = ("10.0.0.2", true)
-            }.machines
+            }.hosts
             let placement = Placement(for: cluster, on: machines)
             #expect(placement.nextMove(of: cluster.status.members) == nil)
             #expect(Self.refusal(placement).contains("--member-address"))
@@ -212,7 +212,7 @@ struct PlacementTests {
         var other = EtcdCluster()
         other.status.members = Self.members("c", "d")
         #expect(ports.vacant(on: "d", among: [other]) == [5], "another cluster has port 1 now")
-        let placement = Placement(for: cluster, on: Self.machines("", "", "", "").machines)
+        let placement = Placement(for: cluster, on: Self.machines("", "", "", "").hosts)
         #expect(placement.nextMove(of: cluster.status.members)?.target == "d")
         #expect(placement.surplus(of: cluster.status.members)?.name == "m-0")
     }
@@ -223,10 +223,10 @@ struct PlacementTests {
         cluster.metadata = ObjectMeta(name: "orders", namespace: "default")
         (cluster.spec.version, cluster.status.clusterID) = ("3.4.23", "9")
         cluster.status.members = Self.members("local", "b", "c")
-        let machines = Self.machines("", "", "", "") { $0[1].isDrained = true }.machines
+        let machines = Self.machines("", "", "", "") { $0[1].isDrained = true }.hosts
         #expect(DrainOutline(of: "b", [cluster], on: machines).lines == ["m-1 of default/orders moves to d"])
         let full = Self.machines("", "") { machines in for index in 0..<2 { machines[index].isDrained = true } }
-            .machines
+            .hosts
         let lines = DrainOutline(of: "b", [cluster], on: full).lines
         #expect(lines.count == 1 && lines[0].contains("stays") && lines[0].contains("local is drained"))
     }

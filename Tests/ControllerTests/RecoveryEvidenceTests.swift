@@ -153,12 +153,12 @@ struct RecoveryEvidenceTests {
     }
 
     @Test("A member on a silent machine may have its data; the refusal says how to give the machine up")
-    func silentMachine() throws {
+    func silentHost() throws {
         var members = [
             MemberRemains(name: "m-0", isInPlace: true), MemberRemains(name: "m-1"), MemberRemains(name: "m-2"),
         ]
         try MemberRemains.requireLostQuorum(members, of: ObjectMeta(name: "orders"))
-        members[1].silentMachine = "rack2"
+        members[1].silentHost = "rack2"
         let refusal = #expect(throws: ChangeRefusal.self) {
             try MemberRemains.requireLostQuorum(members, of: ObjectMeta(name: "orders"))
         }

@@ -90,7 +90,7 @@ struct TestFleet {
         cluster.metadata.annotations[EtcdCluster.undeletionKey] = deleted.uid
         cluster.spec = former.spec
         try await parts.store.create(cluster)
-        let machines = former.plannedMembers.map(\.machine).sorted()
+        let machines = former.plannedMembers.map(\.hostName).sorted()
         _ = try await hosts(of: name) { $0 == machines }
     }
 
@@ -100,7 +100,7 @@ struct TestFleet {
     func hosts(of name: String, _ isWanted: ([String]) -> Bool) async throws -> [String] {
         try await eventually("the members of \(name) are where they belong", timeout: .seconds(60)) {
             let cluster = try await parts.store.get(EtcdCluster.self, named: name, in: "default")
-            let hosts = cluster.status.members.map(\.machine).sorted()
+            let hosts = cluster.status.members.map(\.hostName).sorted()
             return cluster.status.phase == .running && isWanted(hosts) ? hosts : nil
         }
     }

@@ -77,7 +77,7 @@ struct UnrecordedMembersTests {
     }
 
     @Test("A retired member and a silent machine prevent a recovery, because the successor may run there")
-    func silentMachine() throws {
+    func silentHost() throws {
         var member = MemberRemains(name: "orders-0")
         try MemberRemains.requireNoSuccessor(of: [member], on: ["h1"])
         member.quarantineTime = Timestamp(secondsSinceEpoch: 1)

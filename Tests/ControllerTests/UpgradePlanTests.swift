@@ -97,10 +97,10 @@ struct UpgradePlanTests {
 
     @Test("A version that cannot be reached stops the change before a member is touched")
     func refused() {
-        #expect(Self.reason(Self.decision { $0.installed.byMachine["h1"] = ["3.4.23"] }) == "stop: VersionMissing")
+        #expect(Self.reason(Self.decision { $0.installed.byHost["h1"] = ["3.4.23"] }) == "stop: VersionMissing")
         let unsafe = Self.decision {
             $0.spec.version = "3.5.1"
-            $0.installed.byMachine["local"]?.append("3.5.1")
+            $0.installed.byHost["local"]?.append("3.5.1")
         }
         #expect(Self.reason(unsafe) == "stop: VersionUnsafe")
         let back = Self.decision(upgraded: 3) { $0.spec.version = "3.4.23" }
@@ -110,9 +110,9 @@ struct UpgradePlanTests {
     @Test("A version must be on the machine of every member, and a refusal names the machine that lacks it")
     func machines() throws {
         let (old, new) = ([EtcdVersion(3, 4, 23)], EtcdVersion(3, 6, 14))
-        var installed = MachineVersions(byMachine: ["h1": ["3.5.30", "3.5.33", "3.6.14"], "h2": ["3.5.30", "3.6.14"]])
+        var installed = HostVersions(byHost: ["h1": ["3.5.30", "3.5.33", "3.6.14"], "h2": ["3.5.30", "3.6.14"]])
         #expect(try installed.path(from: old, to: new).steps == [EtcdVersion(3, 5, 30), new])
-        installed.byMachine["h3"] = ["3.5.30"]
+        installed.byHost["h3"] = ["3.5.30"]
         let refusal = #expect(throws: ChangeRefusal.self) { try installed.path(from: old, to: new) }
         #expect(refusal?.description.hasPrefix("machine \"h3\": etcd 3.6.14 is not installed") == true)
     }
@@ -123,7 +123,7 @@ struct UpgradePlanTests {
             Self.decision(upgraded: 3) {
                 $0.spec.version = "3.6.14"
                 $0.status.rollout?.next = "3.6.14"
-                $0.installed.byMachine["local"]?.append("3.6.14")
+                $0.installed.byHost["local"]?.append("3.6.14")
                 change(&$0)
             }
         }

@@ -10,13 +10,13 @@ extension ControllerServices {
         try await local.executor.perform(.reserve, for: cluster)
     }
 
-    /// Connects with all machines that have a record; a failure is shown by the loop of the leading controller.
+    /// Connects with all hosts that have a record; a failure is shown by the loop of the leading controller.
     public func connectHosts() async {
         // Records that cannot be read now are read again later.
         for record in (try? await store.list(EtcdHost.self)) ?? [] { _ = try? local.hosts.connect(record) }
     }
 
-    /// Creates the record of the controller's own machine if it does not exist, and connects with the other machines.
+    /// Creates the record of the controller's own host if it does not exist, and connects with the other hosts.
     ///
     /// - Throws: `StoreError` if the records cannot be read or written.
     public func prepareHosts() async throws {
@@ -31,9 +31,9 @@ extension ControllerServices {
         for record in try await store.list(EtcdHost.self) {
             let name = record.metadata.name
             if HostName.isController(name), name != own.metadata.name,
-                !clusters.contains(where: { $0.plannedMembers.contains { $0.machine == name } })
+                !clusters.contains(where: { $0.plannedMembers.contains { $0.hostName == name } })
             {
-                // A former leader has created it for its own machine, which no other controller can use.
+                // A former leader has created it for its own host, which no other controller can use.
                 try await store.delete(record)
                 continue
             }

@@ -261,7 +261,7 @@ struct MigrationPreflight: MigrationJob {
         if cluster.plannedMembers.isEmpty {
             var placement = hosts.placement(for: cluster)
             placement.dataSize = size
-            var machines: [Machine] = []
+            var machines: [HostView] = []
             do throws(ChangeRefusal) {
                 machines = try placement.spread(cluster.spec.size ?? 3)
             } catch {
@@ -277,7 +277,7 @@ struct MigrationPreflight: MigrationJob {
         do {
             try await staging.requireRoom(for: cluster, backupSize: Int(size), isReplayed: false)
             // The source's changes are recorded on this machine, also if no member runs here.
-            cluster.status.members.removeAll { $0.machine != hosts.own.name }
+            cluster.status.members.removeAll { $0.hostName != hosts.own.name }
             try await staging.requireRoom(for: cluster, backupSize: Int(size), isReplayed: true)
             guard cluster.plannedMembers.isEmpty, migration.spec.method == .exact else { return }
             let space = try await hosts.own.space()

@@ -85,7 +85,7 @@ enum ReportedProblems {
         var joined: [Problem] = []
         for finding in findings {
             var id = place
-            (id.code, id.object) = (finding.code, machine(of: finding))
+            (id.code, id.object) = (finding.code, host(of: finding))
             guard let index = joined.firstIndex(where: { $0.id == id }) else {
                 joined.append(Problem(id: id, finding: finding))
                 continue
@@ -101,7 +101,7 @@ enum ReportedProblems {
     }
 
     /// The silent machine that a finding is about, which is the quoted name in its message; empty for other findings.
-    private static func machine(of finding: Finding) -> String {
+    private static func host(of finding: Finding) -> String {
         guard finding.code == .hostSilent else { return "" }
         return finding.message.split(separator: "\"").dropFirst().first.map(String.init) ?? ""
     }

@@ -47,10 +47,10 @@ package struct MemberExecutor: EffectExecutor {
         case .reserve: try await reserve(cluster)
         case .releaseFence(let fence): try await release(fence: fence, of: cluster)
         case .retirePorts(let member):
-            _ = try? await hosts.reach(member.machine) { try await $0.retirePorts([member].ports()) }
+            _ = try? await hosts.reach(member.hostName) { try await $0.retirePorts([member].ports()) }
         case .releaseOtherPeerURL(let member):
             let port = member.otherPeerURL.split(separator: ":").suffix(1).compactMap { Int($0) }
-            _ = try? await hosts.reach(member.machine) { try await $0.releasePorts(port) }
+            _ = try? await hosts.reach(member.hostName) { try await $0.releasePorts(port) }
         }
         return ""
     }
@@ -65,7 +65,7 @@ package struct MemberExecutor: EffectExecutor {
             do {
                 // A cluster that serves replaces a member whose host has no record; one that is restored cannot.
                 if isFenced { _ = try hosts.host(of: launch.member) }
-                try await hosts.reach(launch.member.machine) { try await start(spec, on: $0) }
+                try await hosts.reach(launch.member.hostName) { try await start(spec, on: $0) }
             } catch  where !(error is CancellationError) {
                 problem = problem ?? error
             }
@@ -92,7 +92,7 @@ package struct MemberExecutor: EffectExecutor {
         try await reserve(cluster)
         for member in cluster.plannedMembers {
             let spec = processes.spec(of: member, in: cluster)
-            try await hosts.reach(member.machine) { try await $0.leaveAlone(spec) }
+            try await hosts.reach(member.hostName) { try await $0.leaveAlone(spec) }
         }
     }
 
@@ -110,7 +110,7 @@ package struct MemberExecutor: EffectExecutor {
     private func stopReachable(_ cluster: EtcdCluster) async throws {
         for member in cluster.plannedMembers {
             let identity = cluster.identity(of: member)
-            try await hosts.reach(member.machine) { try await $0.stop(identity, grace: MemberEffect.stopGrace) }
+            try await hosts.reach(member.hostName) { try await $0.stop(identity, grace: MemberEffect.stopGrace) }
         }
     }
 
@@ -120,7 +120,7 @@ package struct MemberExecutor: EffectExecutor {
         _ member: MemberStatus, of cluster: EtcdCluster, for cause: ClusterAction.Cause, reason: String
     ) async throws -> String {
         let identity = cluster.identity(of: member)
-        let place = try await hosts.reach(member.machine) { host in
+        let place = try await hosts.reach(member.hostName) { host in
             try await host.stop(identity, grace: MemberEffect.stopGrace)
             return try await host.quarantine(identity, reason: reason, copy: nil, record: nil)?.path
         }
@@ -128,10 +128,10 @@ package struct MemberExecutor: EffectExecutor {
             guard cause != .repair else {
                 throw ChangeRefusal(
                     reason: "HostSilent",
-                    description: "machine \(member.machine) does not answer, and the data of \(member.name) must be "
+                    description: "machine \(member.hostName) does not answer, and the data of \(member.name) must be "
                         + "quarantined there before a new member starts")
             }
-            return "\(member.name) is stopped and its data is quarantined when machine \(member.machine) answers again"
+            return "\(member.name) is stopped and its data is quarantined when machine \(member.hostName) answers again"
         }
         return "stopped \(member.name)" + (place.map { "; its data is in quarantine: \($0)" } ?? "")
     }

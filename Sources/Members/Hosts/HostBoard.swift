@@ -93,14 +93,14 @@ package final class HostBoard: Sendable {
     package func noteSilence(of name: String, _ reason: String) { entries.withLock { $0[name]?.note(reason) } }
 
     /// What decides where members run, the controller's own host first.
-    package func views(at now: Timestamp) -> [Machine] {
-        var local = Machine(name: own.name, isOwn: true)
-        if let record = ownRecord.withLock(\.self) { local = Machine(record, isOwn: true, isSilent: false, at: now) }
+    package func views(at now: Timestamp) -> [HostView] {
+        var local = HostView(name: own.name, isOwn: true)
+        if let record = ownRecord.withLock(\.self) { local = HostView(record, isOwn: true, isSilent: false, at: now) }
         (local.address, local.isTemporary) = (own.address, isShared)
         let views =
             [local]
             + entries.withLock { $0.sorted { $0.key < $1.key } }.map { _, entry in
-                var host = Machine(entry.record, isOwn: false, isSilent: entry.silence != nil, at: now)
+                var host = HostView(entry.record, isOwn: false, isSilent: entry.silence != nil, at: now)
                 // The record may have the time of another clock, and the time without a controller does not count.
                 if entry.silence != nil {
                     host.silentSince = entry.silentSince.map { now - (ContinuousClock.now - $0) } ?? now
@@ -109,7 +109,7 @@ package final class HostBoard: Sendable {
                 return host
             }
             + unusable.withLock(\.self).filter { !HostName.isController($0) }.sorted().map { name in
-                var host = Machine(name: name)
+                var host = HostView(name: name)
                 host.silentSince = now
                 return host
             }

@@ -21,7 +21,7 @@ extension HostBoard {
     ///
     /// - Throws: `AccessProblem` if the controller does not know the host.
     func host(of member: MemberStatus) throws(AccessProblem) -> any MemberHost {
-        guard let host = self[member.machine] else {
+        guard let host = self[member.hostName] else {
             throw AccessProblem(
                 reason: "HostMissing",
                 description: "member \(member.name) is on the machine \"\(member.host)\", which this controller does "
@@ -148,7 +148,7 @@ extension HostBoard {
     /// - Throws: `AccessProblem` if no member runs here and one of the addresses is in use.
     package func requireOwnAddresses(of cluster: EtcdCluster) async throws {
         guard cluster.spec.provider == .local, !cluster.status.clusterID.isEmpty,
-            cluster.plannedMembers.allSatisfy({ $0.machine == own.name })
+            cluster.plannedMembers.allSatisfy({ $0.hostName == own.name })
         else { return }
         for member in cluster.plannedMembers {
             guard try await !host(of: member).isRunning(cluster.identity(of: member)) else { return }

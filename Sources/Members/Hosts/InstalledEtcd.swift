@@ -13,29 +13,29 @@ package struct InstalledEtcd: Sendable {
         (self.board, self.watch, self.records) = (board, watch, records)
     }
 
-    /// The versions on each machine of a cluster.
-    package func versions(for cluster: EtcdCluster) async -> MachineVersions {
+    /// The versions on each host of a cluster.
+    package func versions(for cluster: EtcdCluster) async -> HostVersions {
         var installed: [String: [String]] = [:]
-        for name in Set(cluster.plannedMembers.map(\.machine)) { installed[name] = await versions(on: name) }
-        return MachineVersions(byMachine: installed)
+        for name in Set(cluster.plannedMembers.map(\.hostName)) { installed[name] = await versions(on: name) }
+        return HostVersions(byHost: installed)
     }
 
-    /// The versions that are installed on any machine, the oldest first.
+    /// The versions that are installed on any host, the oldest first.
     package func versionsOfFleet() async -> [String] {
         let hosts = await records()
         let all = Set(await board.installedVersions() + hosts.flatMap(\.status.etcdVersions))
         return all.compactMap { text in EtcdVersion(text).map { ($0, text) } }.sorted { $0.0 < $1.0 }.map(\.1)
     }
 
-    private func versions(on machine: String) async -> [String] {
-        guard machine != board.own.name else { return await board.installedVersions() }
-        if let known = board.views(at: .now).first(where: { $0.name == machine }) { return known.versions }
-        // A controller that does not lead has only the records of the machines.
+    private func versions(on host: String) async -> [String] {
+        guard host != board.own.name else { return await board.installedVersions() }
+        if let known = board.views(at: .now).first(where: { $0.name == host }) { return known.versions }
+        // A controller that does not lead has only the records of the hosts.
         let hosts = await records()
-        return hosts.first { $0.metadata.name == machine }?.status.etcdVersions ?? []
+        return hosts.first { $0.metadata.name == host }?.status.etcdVersions ?? []
     }
 
-    /// Why a version rejects the flags of a cluster; nil if it accepts them, or if no machine of the cluster answers.
+    /// Why a version rejects the flags of a cluster; nil if it accepts them, or if no host of the cluster answers.
     package func objection(toFlagsOf cluster: EtcdCluster, by version: String) async throws -> FlagObjection? {
         try await board.objection(toFlagsOf: cluster, by: version).map { FlagObjection($0, of: version) }
     }

@@ -100,7 +100,7 @@ package actor MemberPlanner {
         for member in cluster.plannedMembers {
             let identity = cluster.identity(of: member)
             // Nothing is known about a host that does not answer.
-            guard try await hosts.reach(member.machine, { try await $0.isUntouched(identity) }) ?? false else {
+            guard try await hosts.reach(member.hostName, { try await $0.isUntouched(identity) }) ?? false else {
                 return false
             }
         }
@@ -171,7 +171,7 @@ package actor MemberPlanner {
     package func replaceSilentHosts(of cluster: inout EtcdCluster) async throws {
         for index in cluster.status.members.indices where !cluster.status.members[index].peerURL.isEmpty {
             let former = cluster.status.members[index]
-            guard hosts[former.machine] == nil || hosts.isSilent(former.machine) else { continue }
+            guard hosts[former.hostName] == nil || hosts.isSilent(former.hostName) else { continue }
             let host = try nextHost(for: cluster)
             let ports = try await allocate(2, on: host)
             var member = try await planMember(former.ordinal, of: cluster, on: host, ports: ports[...])
@@ -216,7 +216,7 @@ package actor MemberPlanner {
         var versions: [String: String] = [:]
         for member in adoption.members {
             let spec = executor.processes.spec(of: member, in: adopted)
-            let reports = try await hosts.reach(member.machine) { try await $0.observe([spec]) }
+            let reports = try await hosts.reach(member.hostName) { try await $0.observe([spec]) }
             versions[member.name] = reports?.first?.process?.version
         }
         return versions

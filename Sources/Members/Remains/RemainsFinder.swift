@@ -30,7 +30,7 @@ package struct RemainsFinder: Sendable {
                         MemberTrouble(state), processes.view(of: state, restarts: 0).message
                     )
                 } else if hosts[name] != nil {
-                    remains.silentMachine = name
+                    remains.silentHost = name
                 }
                 if !remains.hasData, let entry = stored[member.name]?.entry {
                     (remains.quarantineTime, remains.lastWrite) = (entry.at, entry.lastWrite)
@@ -92,8 +92,8 @@ package struct RemainsFinder: Sendable {
             cluster.identity(of: member), member.settings?.version ?? cluster.spec.version ?? ""
         )
         // While the cluster is created again, its homes contain copies.
-        if cluster.status.recovery?.phase != .recovering, let host = hosts[member.machine] {
-            let homes = try await hosts.reach(member.machine) { try await $0.homes() } ?? []
+        if cluster.status.recovery?.phase != .recovering, let host = hosts[member.hostName] {
+            let homes = try await hosts.reach(member.hostName) { try await $0.homes() } ?? []
             if homes.contains(where: { $0.place == identity.place && $0.lastWrite != nil }) {
                 return (host, identity, nil, version)
             }
@@ -190,7 +190,7 @@ package struct RemainsFinder: Sendable {
         for member in former.plannedMembers {
             let ports = [member].ports()
             let planned = others.flatMap { other in
-                other.plannedMembers.filter { $0.machine == member.machine }.ports(with: other.status.restore?.fence)
+                other.plannedMembers.filter { $0.hostName == member.hostName }.ports(with: other.status.restore?.fence)
             }
             let used = try await hosts.host(of: member).portsInUse(among: ports) + planned
             let taken = ports.filter { used.contains($0) }

@@ -3,13 +3,13 @@ package import Model
 /// What ``ClusterPlan`` needs beside the record and the observation.
 package struct DecisionFacts {
     /// The etcd versions that are installed on the members' hosts.
-    package var installed: MachineVersions
+    package var installed: HostVersions
     /// What is known for a change of the etcd version, with all backups of the cluster if it waits for one.
     package var upgrade: UpgradeEvidence
     package var oldClients: OldClients
     package var placement: Placement
 
-    package init(installed: MachineVersions, upgrade: UpgradeEvidence, oldClients: OldClients, placement: Placement) {
+    package init(installed: HostVersions, upgrade: UpgradeEvidence, oldClients: OldClients, placement: Placement) {
         (self.installed, self.upgrade, self.oldClients, self.placement) = (installed, upgrade, oldClients, placement)
     }
 }

@@ -12,7 +12,7 @@ package struct ClusterPlan {
         case done
         /// Plan the name and the addresses of another member, which then joins.
         case extend(because: String)
-        /// Give the cluster TLS, so that a member can run on another machine.
+        /// Give the cluster TLS, so that a member can run on another host.
         case requireTLS(because: String)
         /// Store new settings for a member; the next decision is its restart.
         case configure(String, MemberSettings, for: ClusterAction.Cause)
@@ -35,7 +35,7 @@ package struct ClusterPlan {
         /// The change cannot continue until a person acts.
         case stop(reason: String, String)
 
-        /// Whether the change cannot continue until a missing member or machine returns or a person acts, which may be
+        /// Whether the change cannot continue until a missing member or host returns or a person acts, which may be
         /// never.
         var isBlocked: Bool {
             switch self {

@@ -16,13 +16,13 @@ package struct ClusterSituation {
     package var accused: Set<String> = []
     /// Whether all voting members are accused, so that nothing shows which data is right.
     package var isUndecided = false
-    /// The etcd versions that are installed on the members' machines.
-    package var installed: MachineVersions
+    /// The etcd versions that are installed on the members' hosts.
+    package var installed: HostVersions
     /// What is known for a change of the etcd version.
     package var upgrade = UpgradeEvidence()
     /// The clients that still connect in the old way while `spec.tls` is being applied.
     package var oldClients = OldClients.quiet
-    /// What decides where members run; nil if nothing about the machines is known.
+    /// What decides where members run; nil if nothing about the hosts is known.
     package var placement: Placement?
     /// The name and the namespace of the record, for commands in messages.
     package var metadata: ObjectMeta = ObjectMeta(name: "")
@@ -31,7 +31,7 @@ package struct ClusterSituation {
 
     package init(
         spec: EtcdClusterSpec, generation: Int64? = nil, status: EtcdClusterStatus, health: HealthObservation? = nil,
-        installed: MachineVersions = MachineVersions(), now: Timestamp
+        installed: HostVersions = HostVersions(), now: Timestamp
     ) {
         self.installed = installed
         (self.spec, self.generation, self.status, self.health, self.now) = (spec, generation, status, health, now)
@@ -83,23 +83,23 @@ package struct ClusterSituation {
         let member = planned.first { $0.name == name }
         var since = member?.unhealthyTime
         if process.isUnknown {
-            // A machine without a record is gone.
-            guard let member, let machine = placement?.machine(of: member) else { return true }
-            since = machine.silentSince
+            // A host without a record is gone.
+            guard let member, let host = placement?.host(of: member) else { return true }
+            since = host.silentSince
         } else if process.pid == nil {
             return !process.isRestarting
         }
         return since.map { now - $0 >= MemberLimits.hang } ?? false
     }
 
-    /// Whether the machine of a member was removed, or has been silent for as long as the spec allows.
-    package func hasLostMachine(_ member: MemberStatus) -> Bool {
+    /// Whether the host of a member was removed, or has been silent for as long as the spec allows.
+    package func hasLostHost(_ member: MemberStatus) -> Bool {
         guard let placement = placement else { return false }
-        guard let machine = placement.machine(of: member) else { return true }
-        return machine.silentSince.map { now - $0 >= replacementLimit } ?? false
+        guard let host = placement.host(of: member) else { return true }
+        return host.silentSince.map { now - $0 >= replacementLimit } ?? false
     }
 
-    /// How long a machine may be silent before its members are replaced.
+    /// How long a host may be silent before its members are replaced.
     package var replacementLimit: Duration { (spec.placement ?? ClusterPlacement()).replaceAfter }
 
     /// The voting members, for the guard of the quorum.

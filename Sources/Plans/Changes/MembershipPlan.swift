@@ -26,7 +26,7 @@ struct MembershipPlan {
         // A member that never had a vote is not repaired: it only joins again.
         let member = removed.last { isSurplus || $0.isJoining || situation.spec.repair == .automatic }
         guard let member else { return nil }
-        // Its successor runs on another machine, under another name.
+        // Its successor runs on another host, under another name.
         let isLeaving = situation.placement.map { $0.mustLeave(member) || $0.hasNewAddress(member) } ?? false
         return .act(
             ClusterAction(
@@ -46,7 +46,7 @@ struct MembershipPlan {
         // As a learner that cannot start, it would hold up everything else.
         if situation.processes[member.name]?.isUnknown ?? false {
             return .hold(
-                reason: "HostSilent", "\(member.name) joins the cluster when machine \(member.machine) answers")
+                reason: "HostSilent", "\(member.name) joins the cluster when machine \(member.hostName) answers")
         }
         guard situation.allServe else {
             return remedy
@@ -60,7 +60,7 @@ struct MembershipPlan {
     /// Removes a member that has no vote yet if the spec requires fewer members again.
     private func withdrawal(of member: MemberStatus) -> Decision? {
         guard situation.planned.count > situation.size else { return nil }
-        // While a member moves to another machine, there is one more.
+        // While a member moves to another host, there is one more.
         let others = situation.planned.filter { $0.name != member.name }
         if others.count == situation.size, situation.placement?.needs(member, besides: others) ?? false { return nil }
         return .act(
@@ -127,7 +127,7 @@ struct MembershipPlan {
         }
         if let change = remedy, !change.isBlocked { return change }
         guard hasFailed else {
-            // What its machine lacks, such as disk space, may be missing for ever.
+            // What its host lacks, such as disk space, may be missing for ever.
             let isHeldUp = process?.trouble == .environment && !(process?.isRestarting ?? false)
             return .wait(
                 reason: isHeldUp ? "MembersMissing" : "Joining",
@@ -173,10 +173,10 @@ struct MembershipPlan {
 
     /// Whether a member that does not serve has no process, or has been silent for longer than a restart takes.
     ///
-    /// If its machine is silent, the member is down when it would be replaced.
+    /// If its host is silent, the member is down when it would be replaced.
     private func isDown(_ member: MemberStatus) -> Bool {
         let isUnknown = situation.processes[member.name]?.isUnknown ?? false
-        return isUnknown ? situation.hasLostMachine(member) : situation.isAway(member.name)
+        return isUnknown ? situation.hasLostHost(member) : situation.isAway(member.name)
     }
 
     /// Says that a member left the cluster and gets no successor; otherwise the members would seem to match the spec.

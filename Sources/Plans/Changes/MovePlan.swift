@@ -1,24 +1,24 @@
 import Model
 
-/// How members move between machines.
+/// How members move between hosts.
 struct MovePlan {
     typealias Decision = ClusterPlan.Decision
 
     let situation: ClusterSituation
 
-    /// Replaces a member whose machine is gone: it leaves first, because etcd adds none while a voting member is away.
+    /// Replaces a member whose host is gone: it leaves first, because etcd adds none while a voting member is away.
     ///
-    /// A member that serves is kept, even if only the machine's agent is silent.
+    /// A member that serves is kept, even if only the host's agent is silent.
     var replacement: Decision? {
         guard let placement = situation.placement else { return nil }
         let serving = situation.health?.servingMembers ?? []
-        let lost = situation.planned.filter { !serving.contains($0.name) && situation.hasLostMachine($0) }
+        let lost = situation.planned.filter { !serving.contains($0.name) && situation.hasLostHost($0) }
         guard let gone = lost.first(where: \.isJoining) ?? lost.first else {
             return evacuation(by: placement, besides: serving)
         }
-        let isKnown = placement.machine(of: gone) != nil
+        let isKnown = placement.host(of: gone) != nil
         let limit = situation.replacementLimit.goText
-        let why = "machine \(gone.machine) " + (isKnown ? "has not answered for \(limit)" : "was removed")
+        let why = "machine \(gone.hostName) " + (isKnown ? "has not answered for \(limit)" : "was removed")
         // A member without a vote has nothing to repair, and the others would wait for it.
         if gone.isJoining {
             let type: ClusterAction.Kind = gone.id.isEmpty ? .retire : .remove
@@ -36,16 +36,16 @@ struct MovePlan {
         return .act(ClusterAction(.remove, gone.name, id: gone.id, for: .placement, because: why))
     }
 
-    /// Replaces a member that does not run on its drained machine, such as one with a full disk.
+    /// Replaces a member that does not run on its drained host, such as one with a full disk.
     ///
     /// A move would wait until it serves.
     private func evacuation(by placement: Placement, besides serving: Set<String>) -> Decision? {
         guard situation.spec.repair == .automatic else { return nil }
         let stuck = situation.planned.first { member in
             guard !serving.contains(member.name), let process = situation.processes[member.name] else { return false }
-            return process.pid == nil && !process.isUnknown && placement.machine(of: member)?.isDrained ?? false
+            return process.pid == nil && !process.isUnknown && placement.host(of: member)?.isDrained ?? false
         }
-        // Without another machine, the member is repaired where it is. Without TLS, the others would have to restart before
+        // Without another host, the member is repaired where it is. Without TLS, the others would have to restart before
         // one runs elsewhere, which two of three cannot.
         guard let stuck, situation.planned.allSatisfy({ $0.isMoved(toTLS: true) }),
             (try? placement.next(besides: placement.staying(situation.planned))) != nil
@@ -53,10 +53,10 @@ struct MovePlan {
         return .act(
             ClusterAction(
                 stuck.id.isEmpty ? .retire : .remove, stuck.name, id: stuck.id, for: .placement,
-                because: "machine \(stuck.machine) is drained, and \(stuck.name) does not run there"))
+                because: "machine \(stuck.hostName) is drained, and \(stuck.name) does not run there"))
     }
 
-    /// Moves a member to a better machine: another one joins there, and then this one leaves.
+    /// Moves a member to a better host: another one joins there, and then this one leaves.
     var relocation: Decision? {
         guard let placement = situation.placement, situation.planned.count == situation.size, situation.allServe,
             let move = placement.nextMove(of: situation.planned)
@@ -64,11 +64,11 @@ struct MovePlan {
         return add(because: "\(move.member) moves to machine \(move.target), because \(move.reason)")
     }
 
-    /// Adds a member; on another machine only after the members connect to each other with TLS.
+    /// Adds a member; on another host only after the members connect to each other with TLS.
     func add(because reason: String) -> Decision? {
         if let doubt = RepairPlan(situation: situation).doubt { return doubt }
         guard let placement = situation.placement else { return .extend(because: reason) }
-        let target: Machine
+        let target: HostView
         do throws(ChangeRefusal) {
             target = try placement.next(besides: placement.staying(situation.planned))
         } catch {

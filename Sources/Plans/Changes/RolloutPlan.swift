@@ -47,7 +47,7 @@ struct RolloutPlan {
         if seen?.isServing ?? false {
             return changed.cause == .version ? upgrade.watch(changed) : .accept(changed.name)
         }
-        // The settings are not the reason if the whole machine is silent.
+        // The settings are not the reason if the whole host is silent.
         if process?.isUnknown ?? false {
             return repair
                 ?? .wait(

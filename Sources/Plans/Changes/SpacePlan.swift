@@ -35,7 +35,7 @@ struct SpacePlan {
 
     /// Frees space before another step, unless the members get a higher quota soon, which saves the old revisions.
     ///
-    /// A member that does not serve for a moment only delays the quota, but a step that waits for a person or a machine
+    /// A member that does not serve for a moment only delays the quota, but a step that waits for a person or a host
     /// may do so forever.
     func relief(before step: Decision?) -> Decision? {
         switch step {

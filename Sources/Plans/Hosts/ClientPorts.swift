@@ -1,6 +1,6 @@
 package import Model
 
-/// The client ports that the members of a cluster have had, so that a member which returns to a machine gets one again.
+/// The client ports that the members of a cluster have had, so that a member which returns to a host gets one again.
 ///
 /// Clients know the oldest ports best: these are used first, and their members leave last.
 package struct ClientPorts: Equatable, Sendable {
@@ -23,20 +23,20 @@ package struct ClientPorts: Equatable, Sendable {
         }
     }
 
-    /// The former ports on a machine that no member of these clusters has now, the oldest first.
-    package func vacant(on machine: String, among clusters: [EtcdCluster] = []) -> [Int] {
-        let own = all.filter { $0.hasPrefix("\(machine):") && !present.contains($0) }
+    /// The former ports on a host that no member of these clusters has now, the oldest first.
+    package func vacant(on host: String, among clusters: [EtcdCluster] = []) -> [Int] {
+        let own = all.filter { $0.hasPrefix("\(host):") && !present.contains($0) }
         guard !own.isEmpty else { return [] }
         let taken = clusters.flatMap { cluster in
-            cluster.plannedMembers.filter { $0.machine == machine }.ports(with: cluster.status.restore?.fence)
+            cluster.plannedMembers.filter { $0.hostName == host }.ports(with: cluster.status.restore?.fence)
         }
-        return own.compactMap { Int($0.dropFirst(machine.count + 1)) }.filter { !taken.contains($0) }
+        return own.compactMap { Int($0.dropFirst(host.count + 1)) }.filter { !taken.contains($0) }
     }
 
     /// The position of a member's port in the order of first use.
     package func rank(of member: MemberStatus) -> Int { Self.entry(member).flatMap(all.firstIndex(of:)) ?? all.count }
 
     private static func entry(_ member: MemberStatus) -> String? {
-        member.endpoint.split(separator: ":").last.flatMap { Int($0) }.map { "\(member.machine):\($0)" }
+        member.endpoint.split(separator: ":").last.flatMap { Int($0) }.map { "\(member.hostName):\($0)" }
     }
 }

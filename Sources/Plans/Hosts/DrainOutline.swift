@@ -1,6 +1,6 @@
 package import Model
 
-/// The moves that empty a machine: a pure function of the records.
+/// The moves that empty a host: a pure function of the records.
 package struct DrainOutline {
     /// How many moves are listed; HTTP headers carry them.
     private static let limit = 40
@@ -11,14 +11,14 @@ package struct DrainOutline {
     /// Plans the moves.
     ///
     /// - Parameters:
-    ///   - name: The name of the machine that is drained.
+    ///   - name: The name of the host that is drained.
     ///   - clusters: All clusters.
-    ///   - machines: All machines, this one as drained.
-    package init(of name: String, _ clusters: [EtcdCluster], on machines: [Machine]) {
+    ///   - hosts: All hosts, this one as drained.
+    package init(of name: String, _ clusters: [EtcdCluster], on hosts: [HostView]) {
         for cluster in clusters where cluster.spec.provider == .local {
-            let placement = Placement(for: cluster, on: machines)
+            let placement = Placement(for: cluster, on: hosts)
             var members = cluster.plannedMembers
-            while let leaving = members.firstIndex(where: { $0.machine == name }) {
+            while let leaving = members.firstIndex(where: { $0.hostName == name }) {
                 let member = "\(members[leaving].name) of \(cluster.displayName)"
                 do throws(ChangeRefusal) {
                     let target = try placement.next(besides: placement.staying(members)).name

@@ -1,65 +1,65 @@
 import Model
 
-/// Chooses machines for the members of one cluster: a pure function of what is known about the machines.
+/// Chooses hosts for the members of one cluster: a pure function of what is known about the hosts.
 ///
-/// Each member gets a machine of its own where there are enough, in the zones with the fewest members. Then a machine
+/// Each member gets a host of its own where there are enough, in the zones with the fewest members. Then a host
 /// that the cluster has used before is best, and then the one with the most free disk and memory. If there are too few
-/// machines, the members share them evenly.
+/// hosts, the members share them evenly.
 package struct Placement: Equatable, Sendable {
-    /// The machines, the controller's own first.
-    package var machines: [Machine] = []
-    /// The labels that a machine must have.
+    /// The hosts, the controller's own first.
+    package var hosts: [HostView] = []
+    /// The labels that a host must have.
     package var selector: [String: String] = [:]
     /// The etcd version that must be installed.
     package var version = ""
-    /// The size of the cluster's database, for which a machine needs room.
+    /// The size of the cluster's database, for which a host needs room.
     package var dataSize: Int64 = 0
-    /// Whether the members stay on the controller's machine.
+    /// Whether the members stay on the controller's host.
     package var isHomebound = false
-    /// A member that listens on a loopback address although its machine has another one now; nil if there is none.
+    /// A member that listens on a loopback address although its host has another one now; nil if there is none.
     package var hiddenMember: String?
-    /// Whether the members that have the data are on machines with a loopback address; nil for a new cluster.
+    /// Whether the members that have the data are on hosts with a loopback address; nil for a new cluster.
     ///
     /// A new member must reach them, even if all of them leave.
     package var isOnLoopback: Bool?
     /// The ports at which clients know the members.
     package var clientPorts: ClientPorts = ClientPorts()
 
-    /// The machine on which a new member runs best.
+    /// The host on which a new member runs best.
     ///
-    /// - Parameter taken: The machines of the other members; a machine with two members is in the list twice.
-    /// - Returns: The machine.
-    /// - Throws: `ChangeRefusal` that names the rule which each machine fails.
-    package func next(besides taken: [String]) throws(ChangeRefusal) -> Machine {
+    /// - Parameter taken: The hosts of the other members; a host with two members is in the list twice.
+    /// - Returns: The host.
+    /// - Throws: `ChangeRefusal` that names the rule which each host fails.
+    package func next(besides taken: [String]) throws(ChangeRefusal) -> HostView {
         let group = reachable(from: taken)
         let fitting = group.filter { objection(to: $0) == nil }
         guard let best = fitting.min(by: { order($0, taken) < order($1, taken) }) else { throw refusal(taken) }
         return best
     }
 
-    /// The machines for all members of a new cluster.
+    /// The hosts for all members of a new cluster.
     ///
-    /// - Throws: `ChangeRefusal` that names the rule which each machine fails.
-    package func spread(_ count: Int) throws(ChangeRefusal) -> [Machine] {
-        // Members cannot reach each other if only some of their machines listen on a loopback address.
+    /// - Throws: `ChangeRefusal` that names the rule which each host fails.
+    package func spread(_ count: Int) throws(ChangeRefusal) -> [HostView] {
+        // Members cannot reach each other if only some of their hosts listen on a loopback address.
         let groups = [true, false].map { isLoopback in
-            machines.filter { $0.isLoopback == isLoopback && objection(to: $0) == nil }
+            hosts.filter { $0.isLoopback == isLoopback && objection(to: $0) == nil }
         }
-        let own = machines.first?.isLoopback ?? true
+        let own = hosts.first?.isLoopback ?? true
         let best = groups.max { first, second in
             let (left, right) = (min(first.count, count), min(second.count, count))
             return left == right ? second.first?.isLoopback == own : left < right
         }
         guard let start = best?.first else {
-            try expectMachines(or: "no machine can run the members yet")
+            try expectHosts(or: "no machine can run the members yet")
             throw refusal([])
         }
         var placement = self
         placement.isOnLoopback = nil
-        placement.machines = machines.filter { $0.isLoopback == start.isLoopback }
-        var chosen: [Machine] = []
+        placement.hosts = hosts.filter { $0.isLoopback == start.isLoopback }
+        var chosen: [HostView] = []
         for _ in 0..<count { chosen.append(try placement.next(besides: chosen.map(\.name))) }
-        if Set(chosen.map(\.name)).count < count { try expectMachines(or: "the members would share a machine") }
+        if Set(chosen.map(\.name)).count < count { try expectHosts(or: "the members would share a machine") }
         return chosen
     }
 
@@ -69,60 +69,60 @@ package struct Placement: Equatable, Sendable {
     /// The reason of a refusal that ends by itself.
     package static let waiting = "MachinesExpected"
 
-    /// Checks that no machine that fits may answer soon.
-    private func expectMachines(or consequence: String) throws(ChangeRefusal) {
-        let expected = machines.filter(isExpected).map(\.name)
+    /// Checks that no host that fits may answer soon.
+    private func expectHosts(or consequence: String) throws(ChangeRefusal) {
+        let expected = hosts.filter(isExpected).map(\.name)
         guard !expected.isEmpty else { return }
         throw ChangeRefusal(
             reason: Self.waiting, description: "\(consequence), and \(expected.joined(separator: ", ")) may answer soon"
         )
     }
 
-    /// Whether a machine would fit if it answered, which it may do soon.
-    private func isExpected(_ machine: Machine) -> Bool {
-        guard machine.isExpected else { return false }
-        var machine = machine
-        (machine.silentSince, machine.versions) = (nil, [version])
-        return objection(to: machine) == nil
+    /// Whether a host would fit if it answered, which it may do soon.
+    private func isExpected(_ host: HostView) -> Bool {
+        guard host.isExpected else { return false }
+        var host = host
+        (host.silentSince, host.versions) = (nil, [version])
+        return objection(to: host) == nil
     }
 
-    /// Whether the move of a member to another machine spreads the cluster better.
+    /// Whether the move of a member to another host spreads the cluster better.
     ///
     /// - Parameters:
-    ///   - target: The machine to which it would move.
-    ///   - source: The machine of the member.
-    ///   - taken: The machines of all members.
-    /// - Returns: Whether fewer members would share a machine, or else a zone.
-    package func isBetter(_ target: Machine, than source: String, for taken: [String]) -> Bool {
+    ///   - target: The host to which it would move.
+    ///   - source: The host of the member.
+    ///   - taken: The hosts of all members.
+    /// - Returns: Whether fewer members would share a host, or else a zone.
+    package func isBetter(_ target: HostView, than source: String, for taken: [String]) -> Bool {
         let (from, to) = (taken.count { $0 == source }, taken.count { $0 == target.name })
         if to + 1 != from { return to + 1 < from }
         let zones = zones(of: taken)
-        guard let zone = machines.first(where: { $0.name == source })?.zone, zone != target.zone else { return false }
+        guard let zone = hosts.first(where: { $0.name == source })?.zone, zone != target.zone else { return false }
         return zones.count { $0 == target.zone } + 1 < zones.count { $0 == zone }
     }
 
-    /// Why a machine gets no member; nil if it may.
-    package func objection(to machine: Machine) -> String? {
-        if isHomebound, !machine.isOwn { return "is not the controller's machine, where this cluster runs" }
-        if let hiddenMember, !machine.isOwn {
+    /// Why a host gets no member; nil if it may.
+    package func objection(to host: HostView) -> String? {
+        if isHomebound, !host.isOwn { return "is not the controller's machine, where this cluster runs" }
+        if let hiddenMember, !host.isOwn {
             return "cannot reach \(hiddenMember), which listens on a loopback address"
         }
-        if machine.isDrained { return "is drained" }
-        if machine.isTemporary, !isHomebound {
+        if host.isDrained { return "is drained" }
+        if host.isTemporary, !isHomebound {
             return "is one of several controllers; let machines with `lodestone host` run the members"
         }
-        if machine.isCordoned { return "is cordoned" }
-        if let label = selector.sorted(by: { $0.key < $1.key }).first(where: { machine.labels[$0.key] != $0.value }) {
+        if host.isCordoned { return "is cordoned" }
+        if let label = selector.sorted(by: { $0.key < $1.key }).first(where: { host.labels[$0.key] != $0.value }) {
             return "does not have the label \(label.key)=\(label.value)"
         }
-        // A cluster on the only machine is checked when its members start.
-        guard machines.count > 1 else { return nil }
-        if machine.silentSince != nil { return "does not answer" }
-        if !version.isEmpty, !machine.versions.contains(where: { EtcdVersion($0) == EtcdVersion(version) }) {
+        // A cluster on the only host is checked when its members start.
+        guard hosts.count > 1 else { return nil }
+        if host.silentSince != nil { return "does not answer" }
+        if !version.isEmpty, !host.versions.contains(where: { EtcdVersion($0) == EtcdVersion(version) }) {
             return "has no etcd \(version)"
         }
         let needed = dataSize * 2 + Self.memberOverhead
-        if let free = machine.freeDisk, free < needed {
+        if let free = host.freeDisk, free < needed {
             let space = ByteCount(max(0, free)).rounded
             return "has \(space) of free disk space, and \(ByteCount(needed).rounded) are needed"
         }
@@ -131,37 +131,37 @@ package struct Placement: Equatable, Sendable {
 
     // MARK: Rules
 
-    /// Machines whose members can connect to the members on the given ones.
-    package func reachable(from taken: [String]) -> [Machine] {
-        guard let isLoopback = machines.first(where: { taken.contains($0.name) })?.isLoopback ?? isOnLoopback else {
-            return machines
+    /// Hosts whose members can connect to the members on the given ones.
+    package func reachable(from taken: [String]) -> [HostView] {
+        guard let isLoopback = hosts.first(where: { taken.contains($0.name) })?.isLoopback ?? isOnLoopback else {
+            return hosts
         }
-        return machines.filter { $0.isLoopback == isLoopback }
+        return hosts.filter { $0.isLoopback == isLoopback }
     }
 
     private func zones(of taken: [String]) -> [String] {
-        taken.compactMap { name in machines.first { $0.name == name }?.zone }
+        taken.compactMap { name in hosts.first { $0.name == name }?.zone }
     }
 
     /// The order of preference: lower values come first.
-    private func order(_ machine: Machine, _ taken: [String]) -> (Int, Int, Int, Int, Int, String) {
+    private func order(_ host: HostView, _ taken: [String]) -> (Int, Int, Int, Int, Int, String) {
         (
-            taken.count { $0 == machine.name }, zones(of: taken).count { $0 == machine.zone },
-            clientPorts.vacant(on: machine.name).isEmpty ? 1 : 0, -machine.freeTenths,
-            machine.members, machine.name
+            taken.count { $0 == host.name }, zones(of: taken).count { $0 == host.zone },
+            clientPorts.vacant(on: host.name).isEmpty ? 1 : 0, -host.freeTenths,
+            host.members, host.name
         )
     }
 
     private func refusal(_ taken: [String]) -> ChangeRefusal {
         let group = reachable(from: taken).map(\.name)
-        let reasons = machines.map { machine in
+        let reasons = hosts.map { host in
             let reason =
-                objection(to: machine)
-                ?? (group.contains(machine.name)
+                objection(to: host)
+                ?? (group.contains(host.name)
                     ? "fits"
                     : "cannot reach the other members, because only one side listens on a loopback address; start the "
                         + "controller with --member-address and an address that the other machines reach")
-            return "\(machine.name) \(reason)"
+            return "\(host.name) \(reason)"
         }
         return ChangeRefusal(
             reason: "NoMachineFits",

@@ -78,10 +78,10 @@ extension [MemberStatus] {
     package var byHost: [(name: String, members: [MemberStatus])] {
         var groups: [(name: String, members: [MemberStatus])] = []
         for member in self {
-            if let index = groups.firstIndex(where: { $0.name == member.machine }) {
+            if let index = groups.firstIndex(where: { $0.name == member.hostName }) {
                 groups[index].members.append(member)
             } else {
-                groups.append((member.machine, [member]))
+                groups.append((member.hostName, [member]))
             }
         }
         return groups

@@ -16,8 +16,8 @@ package struct MemberRemains: Equatable, Sendable {
     package var message: String = ""
     /// When its database was last written.
     package var lastWrite: Timestamp?
-    /// Its machine, if it does not answer; the member may have its data there.
-    package var silentMachine: String?
+    /// Its host, if it does not answer; the member may have its data there.
+    package var silentHost: String?
 
     package init(name: String, isInPlace: Bool = false, trouble: MemberTrouble? = nil) {
         (self.name, self.isInPlace, self.trouble) = (name, isInPlace, trouble)
@@ -28,7 +28,7 @@ package struct MemberRemains: Equatable, Sendable {
 
     /// Whether the member can serve again with the data in its home.
     package var canReturn: Bool {
-        if silentMachine != nil { return true }
+        if silentHost != nil { return true }
         guard isInPlace else { return false }
         return switch trouble {
         case .dataLost, .dataDamaged, .removed: false
@@ -38,9 +38,9 @@ package struct MemberRemains: Equatable, Sendable {
     }
 
     /// Rejects a recovery if a member was retired without the knowledge of the record, and its successor may run on a
-    /// machine that does not answer.
+    /// host that does not answer.
     ///
-    /// - Throws: `ChangeRefusal` with the machines.
+    /// - Throws: `ChangeRefusal` with the hosts.
     package static func requireNoSuccessor(of members: [MemberRemains], on silent: [String]) throws(ChangeRefusal) {
         let retired = members.filter { $0.quarantineTime != nil }.map(\.name)
         guard !retired.isEmpty, let first = silent.first else { return }
@@ -61,7 +61,7 @@ package struct MemberRemains: Equatable, Sendable {
         let quorum = members.count / 2 + 1
         guard hopeful.count >= quorum else { return }
         let reasons = hopeful.compactMap { member in
-            let silence = member.silentMachine.map { name in
+            let silence = member.silentHost.map { name in
                 "its machine \(name) does not answer. If it never returns, run `lodestone host remove \(name)`, and "
                     + "then recover the cluster."
             }
@@ -71,7 +71,7 @@ package struct MemberRemains: Equatable, Sendable {
         throw ChangeRefusal(
             reason: "QuorumCanReturn",
             description: "\(hopeful.count) of \(members.count) members have their data"
-                + (hopeful.contains { $0.silentMachine != nil } ? ", or may have it " : " ")
+                + (hopeful.contains { $0.silentHost != nil } ? ", or may have it " : " ")
                 + "(\(hopeful.map(\.name).joined(separator: ", "))), and \(quorum) are enough to serve again without any "
                 + "loss. Run \(cluster.command("describe ec \(cluster.name)")) to see why they do not serve"
                 + (reasons.isEmpty ? "" : ". \(reasons.joined(separator: " "))"))

@@ -15,7 +15,7 @@ package struct ProcessView: Equatable, Sendable {
     package var trouble: MemberTrouble?
     /// Whether the process runs with other settings than the stored ones.
     package var isOutdated: Bool = false
-    /// Whether the machine gives no answer, so that nothing is known about the process.
+    /// Whether the host gives no answer, so that nothing is known about the process.
     package var isUnknown: Bool = false
     /// Whether the process ended a moment ago and starts again within seconds.
     package var isRestarting: Bool = false

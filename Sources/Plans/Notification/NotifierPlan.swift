@@ -42,7 +42,7 @@ package struct NotifierPlan: Sendable {
         }
         alerts = []
         var known: Set<Problem.ID> = []
-        for alert in status.alerts.flatMap({ perMachine($0) }) where known.insert(alert.id).inserted {
+        for alert in status.alerts.flatMap({ perHost($0) }) where known.insert(alert.id).inserted {
             if let next = follow(alert.withTimes(until: now), fleet) { alerts.append(next) }
         }
         let new = open.values.filter { !known.contains($0.id) }.sorted { left, right in
@@ -60,7 +60,7 @@ package struct NotifierPlan: Sendable {
     private static let reserve = 1000
 
     /// The entries for the silent machines, of which earlier versions had only one entry; other entries stay the same.
-    private func perMachine(_ alert: NotifierAlert) -> [NotifierAlert] {
+    private func perHost(_ alert: NotifierAlert) -> [NotifierAlert] {
         guard alert.code == .hostSilent, alert.object.isEmpty, alert.endTime == nil else { return [alert] }
         let machines = (Array(open.keys) + Array(silenced.keys)).filter { $0.code == .hostSilent }
         guard !machines.isEmpty else { return [alert] }

@@ -1,8 +1,8 @@
 package import Model
 
-/// The rule for TLS without `spec.tls`: members that other machines can reach always use it.
+/// The rule for TLS without `spec.tls`: members that other hosts can reach always use it.
 extension EtcdCluster {
-    /// How connections to the members are encrypted: by `spec.tls`, or automatically if other machines reach them.
+    /// How connections to the members are encrypted: by `spec.tls`, or automatically if other hosts reach them.
     package var appliedTLS: ClusterTLS? {
         guard spec.provider == .local, spec.tls == nil,
             status.tls?.required ?? false || plannedMembers.contains(where: \.isReachable)
@@ -12,7 +12,7 @@ extension EtcdCluster {
         return tls
     }
 
-    /// Gives the cluster TLS before its first member runs on another machine.
+    /// Gives the cluster TLS before its first member runs on another host.
     package mutating func requireTLS() {
         guard spec.tls == nil else { return }
         var status = status.tls ?? ClusterTLSStatus()
@@ -23,8 +23,8 @@ extension EtcdCluster {
 }
 
 extension MemberStatus {
-    /// Whether other machines than the controller's can connect to the member.
+    /// Whether other hosts than the controller's can connect to the member.
     fileprivate var isReachable: Bool {
-        !HostName.isController(machine) || !HostName.isLoopback(Self.host(of: peerURL) ?? "")
+        !HostName.isController(hostName) || !HostName.isLoopback(Self.host(of: peerURL) ?? "")
     }
 }

@@ -12,7 +12,7 @@ extension EtcdCluster {
 
 extension MemberStatus {
     /// The name of its host; a record without one is from an earlier version.
-    package var machine: String { host.isEmpty ? HostName.own : host }
+    package var hostName: String { host.isEmpty ? HostName.own : host }
 }
 
 /// What the name or the address of a host shows.

@@ -34,7 +34,7 @@ package struct RecoveryEvidence: Equatable, Sendable {
 
         /// A member has no data that can be used; without a reason, none was found.
         package static func loss(of remains: MemberRemains, _ reason: String? = nil) -> Finding {
-            let silence = remains.silentMachine.map { "its machine \($0) does not answer" }
+            let silence = remains.silentHost.map { "its machine \($0) does not answer" }
             return .loss(Loss(name: remains.name, reason: reason ?? silence ?? "its data is missing"))
         }
     }

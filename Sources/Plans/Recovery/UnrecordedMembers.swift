@@ -48,7 +48,7 @@ package struct UnrecordedMembers {
     package func members(taking adopted: [MemberStatus], listed: Set<UInt64>?) -> [MemberStatus] {
         let (missing, planned) = (missing(listed: listed), cluster.plannedMembers)
         let new = adopted.compactMap { member -> MemberStatus? in
-            let home = missing.first { $0.name == member.name && $0.host == member.machine }
+            let home = missing.first { $0.name == member.name && $0.host == member.hostName }
             // Without a quorum, the members that lost their data count too.
             guard home != nil || listed == nil && !planned.contains(where: { $0.name == member.name }) else {
                 return nil
@@ -92,7 +92,7 @@ package struct UnrecordedMembers {
 
     private func isRecorded(_ member: FoundHome) -> Bool {
         member.incarnation == cluster.status.incarnation
-            && cluster.plannedMembers.contains { $0.name == member.name && $0.machine == member.host }
+            && cluster.plannedMembers.contains { $0.name == member.name && $0.hostName == member.host }
     }
 
     private static func newestList(_ members: [FoundHome]) -> FoundHome.MemberList? {

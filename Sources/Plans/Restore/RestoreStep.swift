@@ -57,7 +57,7 @@ package enum RestoreStep {
     ///
     /// The destination of a migration is filled again by the migration itself.
     private static func beginAgain(_ draft: inout RestoreDraft) throws(Awaited<RestoreEffect>) -> Outcome? {
-        let (facts, hosts) = (draft.facts, draft.cluster.plannedMembers.map(\.machine))
+        let (facts, hosts) = (draft.facts, draft.cluster.plannedMembers.map(\.hostName))
         guard draft.cluster.spec.restore?.migrationRef == nil, draft.restore.phase != .failed,
             let former = hosts.first(where: { HostName.isController($0) && $0 != facts.ownHost })
         else { return nil }

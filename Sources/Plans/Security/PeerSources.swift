@@ -11,7 +11,7 @@ package struct PeerSources {
     package init(byHost: [String: [String]] = [:]) { self.byHost = byHost }
 
     /// The source addresses of a member's host; empty until the host has reported them.
-    package subscript(member: MemberStatus) -> [String] { byHost[member.machine] ?? [] }
+    package subscript(member: MemberStatus) -> [String] { byHost[member.hostName] ?? [] }
 
     /// Why other members probably reject a user's certificate that covers these addresses; nil if nothing shows that.
     package func objection(of members: [MemberStatus], covers: (String) -> Bool) -> String? {

@@ -29,7 +29,7 @@ package struct RolloutCheck: Sendable, Equatable {
 
     /// The longest time of reads that is still good after a change: three times that of before, and 50 ms more.
     ///
-    /// A busy machine easily doubles the time of a fast read.
+    /// A busy host easily doubles the time of a fast read.
     package static func limit(before: Int64) -> Int64 { before * 3 + 50_000 }
 
     /// What got worse for a member since the change began; nil if nothing did.

@@ -16,7 +16,7 @@ package struct UpgradeOutline {
     /// Compares a new record with the stored one.
     ///
     /// - Returns: nil if no member must be restarted.
-    package init?(_ new: EtcdCluster, replacing old: EtcdCluster, installed: MachineVersions) {
+    package init?(_ new: EtcdCluster, replacing old: EtcdCluster, installed: HostVersions) {
         guard new.spec.provider == .local, !old.status.clusterID.isEmpty, let target = new.spec.version,
             let version = EtcdVersion(target), let present = old.memberVersions.min()
         else { return nil }

@@ -55,7 +55,7 @@ final class ControllerWatch: Sendable {
             group.addTask { await self.follow(stepDown) }
             group.addTask { await Self.repeating { _ in await self.basis.directories.read() } }
             group.addTask {
-                let reach = MachineReach(store: self.basis.store, engine: self.basis.engine)
+                let reach = HostReach(store: self.basis.store, engine: self.basis.engine)
                 await Self.repeating { round in
                     // A follower that is cut off is no reserve, however well the leader works.
                     let isThorough = round.isMultiple(of: 12) || self.state.withLock(\.unreached) != nil

@@ -22,7 +22,7 @@ struct ChangeModel {
             upgrade.backups = controller.backups.records
         }
         return DecisionFacts(
-            installed: MachineVersions(byMachine: [HostName.own: World.versions]), upgrade: upgrade, oldClients: .gone,
+            installed: HostVersions(byHost: [HostName.own: World.versions]), upgrade: upgrade, oldClients: .gone,
             placement: controller.members.placement(for: cluster))
     }
 

@@ -26,9 +26,9 @@ struct MemberModel {
             requireNoClients(at: homes, of: cluster)
             for home in homes { world.stop(home) }
         case .retire(let member, let cause, let reason):
-            guard world.host(member.machine)?.answers ?? false else {
+            guard world.host(member.hostName)?.answers ?? false else {
                 guard cause == .repair else { return }
-                throw ChangeRefusal(reason: "HostSilent", description: "\(member.machine) does not answer")
+                throw ChangeRefusal(reason: "HostSilent", description: "\(member.hostName) does not answer")
             }
             if let home = world.home(of: member, in: cluster) { retire(home, reason: reason) }
         case .retireFormer(let member):
@@ -45,7 +45,7 @@ struct MemberModel {
             }
         case .disposeOfData:
             for member in cluster.plannedMembers {
-                guard let home = try host(member.machine).home(member.name, of: cluster.status.incarnation) else {
+                guard let home = try host(member.hostName).home(member.name, of: cluster.status.incarnation) else {
                     continue
                 }
                 world.quarantine(home, reason: "the cluster was deleted")
@@ -53,7 +53,7 @@ struct MemberModel {
         case .handOver: if cluster.plannedMembers.contains(where: \.usesTLS) { try stop(cluster) }
         case .takeBack:
             for member in cluster.plannedMembers {
-                let host = try host(member.machine)
+                let host = try host(member.hostName)
                 guard host.home(member.name, of: cluster.status.incarnation) == nil,
                     let index = host.quarantine.lastIndex(where: {
                         $0.home.name == member.name && $0.home.incarnation == cluster.status.incarnation && !$0.isCopy
@@ -78,7 +78,7 @@ struct MemberModel {
 
     private func start(_ launch: MemberLaunch, of cluster: EtcdCluster, isFenced: Bool = false) {
         let member = launch.member
-        guard let host = world.host(member.machine), host.answers else { return }
+        guard let host = world.host(member.hostName), host.answers else { return }
         world.ensureRunning(
             host.claim(member.name, of: cluster.status.incarnation),
             Home.Launch(
@@ -87,7 +87,7 @@ struct MemberModel {
     }
 
     private func restart(_ member: MemberStatus, of cluster: EtcdCluster) throws {
-        let home = try host(member.machine).claim(member.name, of: cluster.status.incarnation)
+        let home = try host(member.hostName).claim(member.name, of: cluster.status.incarnation)
         let served = home.serves
         requireDispensable(home, "is restarted")
         world.stop(home)
@@ -99,7 +99,7 @@ struct MemberModel {
         let homes = reachableHomes(of: cluster)
         requireNoClients(at: homes, of: cluster)
         for home in homes { world.stop(home) }
-        for member in cluster.plannedMembers { _ = try host(member.machine) }
+        for member in cluster.plannedMembers { _ = try host(member.hostName) }
     }
 
     private func retire(_ home: Home, reason: String) {
@@ -143,7 +143,7 @@ struct MemberModel {
     func views(of cluster: EtcdCluster) -> [String: ProcessView] {
         var views: [String: ProcessView] = [:]
         for member in cluster.plannedMembers {
-            guard let host = world.host(member.machine), host.answers else {
+            guard let host = world.host(member.hostName), host.answers else {
                 views[member.name] = ProcessView(newRestarts: 0, message: "its host does not answer", isUnknown: true)
                 continue
             }
@@ -173,9 +173,9 @@ struct MemberModel {
 
     func placement(for cluster: EtcdCluster) -> Placement {
         let hosts = world.hosts.map { host in
-            var view = Machine(name: host.name, isOwn: host.isOwn)
+            var view = HostView(name: host.name, isOwn: host.isOwn)
             (view.address, view.isDrained, view.silentSince) = (host.address, host.isDrained, host.silentSince)
-            view.isExpected = host.silentSince.map { life.now - $0 < Machine.patience } ?? false
+            view.isExpected = host.silentSince.map { life.now - $0 < HostView.patience } ?? false
             (view.versions, view.members) = (World.versions, host.homes.count)
             view.freeDisk = host.isDiskFull ? 0 : 1 << 40
             return view
@@ -214,7 +214,7 @@ struct MemberModel {
 
     /// The peer URL of a member for the other way of connecting.
     func planOtherPeerURL(of member: MemberStatus) throws -> String {
-        let host = try host(member.machine)
+        let host = try host(member.hostName)
         return "\(member.peerURL.hasPrefix("https") ? "http" : "https")://\(host.address):\(host.allocatePort())"
     }
 

@@ -52,7 +52,7 @@ final class World {
     }
 
     func home(of member: MemberStatus, in cluster: EtcdCluster) -> Home? {
-        host(member.machine)?.home(member.name, of: cluster.status.incarnation)
+        host(member.hostName)?.home(member.name, of: cluster.status.incarnation)
     }
 
     /// The home whose process listens at a client URL, with or without TLS.

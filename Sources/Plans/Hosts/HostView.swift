@@ -1,10 +1,10 @@
 package import Model
 
-/// A machine, as far as it decides where members run.
-package struct Machine: Equatable, Sendable {
+/// A host, as far as it decides where members run.
+package struct HostView: Equatable, Sendable {
     /// The name of its record.
     package var name: String
-    /// Whether it is the controller's own machine.
+    /// Whether it is the controller's own host.
     package var isOwn: Bool
     /// The zone; empty if none is set.
     package var zone = ""
@@ -14,13 +14,13 @@ package struct Machine: Equatable, Sendable {
     package var address: String
     /// Whether it gets no new members.
     package var isCordoned = false
-    /// Whether its members move to other machines.
+    /// Whether its members move to other hosts.
     package var isDrained = false
     /// Whether it runs members only during restores, because another controller cannot reach them.
     package var isTemporary = false
     /// Since when it does not answer; nil if it does.
     package var silentSince: Timestamp?
-    /// Whether it has been silent only for a moment, such as a machine that starts together with the controller.
+    /// Whether it has been silent only for a moment, such as a host that starts together with the controller.
     package var isExpected = false
     /// The installed etcd versions.
     package var versions: [String] = []
@@ -28,27 +28,27 @@ package struct Machine: Equatable, Sendable {
     package var members = 0
     /// The free disk space in bytes; nil if it is unknown.
     package var freeDisk: Int64?
-    /// The smaller free part of disk and memory, in tenths; machines in the same tenth are equally good.
+    /// The smaller free part of disk and memory, in tenths; hosts in the same tenth are equally good.
     package var freeTenths = 0
 
     package init(name: String, isOwn: Bool = false, address: String = "") {
         (self.name, self.isOwn, self.address) = (name, isOwn, address)
     }
 
-    /// How long a silent machine is expected to answer again.
+    /// How long a silent host is expected to answer again.
     package static let patience = Duration.seconds(60)
 
-    /// Whether only members on the same machine can connect to its members.
+    /// Whether only members on the same host can connect to its members.
     package var isLoopback: Bool { HostName.isLoopback(address) }
 }
 
-extension Machine {
+extension HostView {
     /// Reads a record.
     ///
     /// - Parameters:
-    ///   - record: The record of the machine.
-    ///   - isOwn: Whether it is the controller's own machine.
-    ///   - isSilent: Whether the machine gave no answer since the controller started.
+    ///   - record: The record of the host.
+    ///   - isOwn: Whether it is the controller's own host.
+    ///   - isSilent: Whether the host gave no answer since the controller started.
     ///   - now: The current time.
     package init(_ record: EtcdHost, isOwn: Bool, isSilent: Bool, at now: Timestamp) {
         let status = record.status
@@ -56,7 +56,7 @@ extension Machine {
         (zone, labels, address) = (record.spec.zone, record.metadata.labels, status.address)
         (isCordoned, isDrained) = (record.spec.unschedulable, record.spec.drained)
         if isSilent || status.observedTime == nil && !isOwn {
-            // Before the first failure is stored, the machine is silent since now.
+            // Before the first failure is stored, the host is silent since now.
             let ready = status.conditions[.ready]
             let since = ready?.status == .unknown ? ready?.lastTransitionTime ?? now : now
             (silentSince, isExpected) = (since, now - since < Self.patience)

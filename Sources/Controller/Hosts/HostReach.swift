@@ -2,11 +2,11 @@ import Model
 public import Store
 public import Transport
 
-/// Finds out whether a controller, leading or not, can connect to the machines.
+/// Finds out whether a controller, leading or not, can connect to the hosts.
 ///
 /// All controllers try the same addresses in the same way, so their results can be compared. Imported clusters are
 /// tried only while the leader reaches none of them, because their members log connections without a request.
-public struct MachineReach: Sendable {
+public struct HostReach: Sendable {
     /// How many records are read; a controller that reaches none of them is cut off.
     private static let sample: Int = 64
     private static let patience: Duration = .seconds(2)
@@ -19,7 +19,7 @@ public struct MachineReach: Sendable {
         (self.store, self.engine) = (store, engine)
     }
 
-    /// Why this controller reaches no machine; nil if it reaches one, or if there is none.
+    /// Why this controller reaches no host; nil if it reaches one, or if there is none.
     ///
     /// With `isThorough`, agents are tried also while the leader reaches them.
     public func problem(isThorough: Bool) async -> String? {

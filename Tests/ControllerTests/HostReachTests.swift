@@ -3,7 +3,7 @@ import Testing
 
 @testable import Controller
 
-struct MachineReachTests {
+struct HostReachTests {
     private static func host(_ url: String, _ ready: ConditionStatus) -> EtcdHost {
         var host = EtcdHost()
         host.spec.url = url
@@ -16,11 +16,11 @@ struct MachineReachTests {
         var cluster = EtcdCluster()
         (cluster.spec.provider, cluster.spec.endpoints) = (.imported, ["i"])
         let (own, silent) = (Self.host("", .true), Self.host("a", .unknown))
-        #expect(MachineReach.doubtful([own, silent, Self.host("b", .true)], [cluster]).isEmpty)
-        #expect(MachineReach.doubtful([own, silent, Self.host("b", .unknown)], [cluster]) == ["a", "b"])
-        #expect(MachineReach.doubtful([own], [cluster]) == ["i"])
+        #expect(HostReach.doubtful([own, silent, Self.host("b", .true)], [cluster]).isEmpty)
+        #expect(HostReach.doubtful([own, silent, Self.host("b", .unknown)], [cluster]) == ["a", "b"])
+        #expect(HostReach.doubtful([own], [cluster]) == ["i"])
         cluster.status.conditions = own.status.conditions
-        #expect(MachineReach.doubtful([own], [cluster], isThorough: true).isEmpty)
-        #expect(MachineReach.doubtful([own, Self.host("b", .true)], [], isThorough: true) == ["b"])
+        #expect(HostReach.doubtful([own], [cluster], isThorough: true).isEmpty)
+        #expect(HostReach.doubtful([own, Self.host("b", .true)], [], isThorough: true) == ["b"])
     }
 }
