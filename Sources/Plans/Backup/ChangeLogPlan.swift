@@ -60,10 +60,13 @@ package enum ChangeLogPlan {
         // Another storage, or another incarnation of the cluster, needs a new log.
         if log.storage != place || log.incarnation != incarnation {
             step.effects.append(.endLog)
-            // Only a running job outlasts that for a moment.
-            if case .running = job {} else { job = .absent }
             log = ChangeLogStatus()
-            (log.storage, log.incarnation) = (place, incarnation)
+            if case .running = job {
+                // The job reports the progress of the former log until it has ended. The new log begins after that.
+                job = .waiting
+            } else {
+                (job, log.storage, log.incarnation) = (.absent, place, incarnation)
+            }
         }
         log.correctTimes(at: now)
         let base = backups.good.first { $0.status.storage == place }
@@ -125,7 +128,8 @@ package enum ChangeLogPlan {
             delay = pruningDelay
             step.warning("PruneFailed", "the change log cannot be pruned: \(error)")
         }
-        guard let log = step.record.status.backup?.log, let oldest = facts.plan.oldest(in: facts.place),
+        guard let log = step.record.status.backup?.log, log.storage == facts.place,
+            let oldest = facts.plan.oldest(in: facts.place),
             let revision = oldest.status.revision, log.firstRevision.map({ $0 < revision }) ?? true
         else { return }
         step.effects.append(

@@ -1,0 +1,55 @@
+import Model
+import Testing
+
+@testable import Plans
+
+struct ScheduleStepTests {
+    private static let now = BackupPlanTests.now
+
+    /// A cluster with a policy, and what is known about its one good backup.
+    private static func cluster(_ change: (inout BackupPolicy) -> Void = { _ in }) -> (EtcdCluster, ScheduleFacts) {
+        var (cluster, policy) = (EtcdCluster(), BackupPolicy())
+        policy.interval = .seconds(3600)
+        change(&policy)
+        (cluster.spec.backup, cluster.status.clusterID, cluster.status.incarnation) = (policy, "7", "a")
+        var backup = EtcdBackup()
+        (backup.status.phase, backup.status.incarnation, backup.status.revision) = (.succeeded, "a", 5)
+        (backup.status.completionTime, backup.status.storage) = (now, policy.storage.resolved(in: "/new"))
+        return (cluster, ScheduleFacts([backup], of: cluster, defaultDirectory: "/new", at: now))
+    }
+
+    @Test(
+        "Backups in a directory that another controller lacks are not ready",
+        arguments: [([], "True BackupSucceeded"), (["two"], "Unknown StorageNotShared")])
+    func unshared(lacking: [String], expected: String) throws {
+        var (cluster, facts) = Self.cluster()
+        facts.lacking = lacking
+        cluster = ScheduleStep.step(cluster, facts, now: Self.now).step.record
+        let ready = try #require(cluster.status.conditions[.backupReady])
+        #expect("\(ready.status.rawValue) \(ready.reason)" == expected)
+        #expect(cluster.status.backup?.notSharedWith == lacking)
+    }
+
+    @Test(
+        "The progress of a recording counts only for its own storage and incarnation",
+        arguments: [("/new", "a", true), ("/former", "a", false), ("/new", "former", false)])
+    func formerLog(path: String, incarnation: String, counts: Bool) {
+        var (cluster, facts) = Self.cluster { $0.log = ChangeLogPolicy() }
+        var log = ChangeLogStatus()
+        (log.storage, log.incarnation) = (BackupStorageSpec().resolved(in: path), incarnation)
+        cluster.status.backup = ClusterBackupStatus()
+        cluster.status.backup?.log = log
+        facts.recording = .running(ChangeLogPlan.Progress(revision: 9, time: Self.now))
+        // The job may need more than one pass to end.
+        for _ in 0..<2 {
+            let step = ScheduleStep.step(cluster, facts, now: Self.now).step
+            cluster = step.record
+            #expect(step.effects == (counts ? [] : [.endLog]))
+            #expect(cluster.status.conditions[.logged]?.status == (counts ? .true : .unknown))
+            #expect(cluster.status.backup?.log?.revision == (counts ? 9 : nil))
+        }
+        facts.recording = .cancelled
+        let next = ScheduleStep.step(cluster, facts, now: Self.now).step.record.status.backup?.log
+        #expect(next?.storage?.path == "/new" && next?.incarnation == "a")
+    }
+}
