@@ -32,9 +32,13 @@ final class ControllerModel {
     /// A stage that is neither here nor in ``ClusterStep`` does nothing.
     var features: [ClusterStage: Feature] = [
         .creation: CreationModel.create, .certificates: CreationModel.issueCertificates, .search: CreationModel.search,
+        .undeletion: CreationModel.finish(by: CreationStep.finishUndeletion),
+        .adoption: CreationModel.finish(by: CreationStep.finishAdoption),
     ]
     /// The stored record; nil after its deletion.
     private(set) var record: EtcdCluster?
+    /// The record after its deletion, which is kept with its data.
+    private(set) var deleted: EtcdCluster?
 
     /// The newest observation, with the number of processes that had started or ended before it.
     private var health: (seen: HealthObservation, generation: Int64?, events: Int)?
@@ -140,6 +144,7 @@ final class ControllerModel {
     private func store(_ cluster: EtcdCluster, since base: EtcdCluster) {
         let isGone = cluster.metadata.deletionTimestamp != nil && cluster.metadata.finalizers.isEmpty
         record = isGone ? nil : cluster
+        if isGone { deleted = cluster }
         if life.isNarrated, Self.summary(of: cluster) != Self.summary(of: base) { life.note(Self.summary(of: cluster)) }
         // A status that is kept while an observation runs, or while the controller starts, claims nothing new.
         let (served, limit) = (world.clients.servedTime, EtcdCluster.evidenceLimit)

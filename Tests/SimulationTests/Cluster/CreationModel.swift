@@ -8,17 +8,8 @@ enum CreationModel {
         -> Outcome?
     {
         let now = pass.now
-        func perform(_ effect: CreationEffect, _ cluster: EtcdCluster, _ facts: inout CreationFacts) throws {
-            switch effect {
-            case .requireReach: break
-            case .plan:
-                facts.members = try controller.members.planMembers(of: cluster)
-                facts.incarnation = "token-\(controller.world.newID())"
-            case .members(let effect): try controller.perform(effect, for: cluster)
-            case .findAdoptable(let wish):
-                facts.adoption = try Adoption(of: found(in: controller.world, for: cluster), wish, for: cluster)
-            case .findDeleted: controller.life.require(false, .modelled, "\(effect)")
-            }
+        let perform: (CreationEffect, EtcdCluster, inout CreationFacts) throws -> Void = {
+            try Self.perform($0, for: $1, &$2, controller)
         }
         if let end = try controller.take(CreationStep.claim(cluster, expectsAnswers: false), &cluster, { _, _ in }) {
             return end
@@ -30,6 +21,31 @@ enum CreationModel {
                     &cluster, from: CreationFacts(), { CreationStep.plan($0, $1, now: now) }, perform: perform)
         } catch let problem as AccessProblem {
             return try controller.take(CreationStep.refuse(cluster, problem, now: now), &cluster) { _, _ in }
+        }
+    }
+
+    /// The stage that changes the homes of an undeletion or an adoption.
+    static func finish(by step: @escaping (EtcdCluster, CreationFacts) -> CreationStep.Result)
+        -> ControllerModel.Feature
+    {
+        { controller, cluster, _ in
+            try controller.rounds(&cluster, from: CreationFacts(), step) { try perform($0, for: $1, &$2, controller) }
+        }
+    }
+
+    private static func perform(
+        _ effect: CreationEffect, for cluster: EtcdCluster, _ facts: inout CreationFacts, _ controller: ControllerModel
+    ) throws {
+        switch effect {
+        case .requireReach: break
+        case .plan:
+            facts.members = try controller.members.planMembers(of: cluster)
+            facts.incarnation = "token-\(controller.world.newID())"
+        case .members(let effect): try controller.perform(effect, for: cluster)
+        case .findAdoptable(let wish): facts.adoption = try adoption(wish, for: cluster, in: controller.world)
+        case .findDeleted(let uid):
+            guard controller.deleted?.metadata.uid == uid else { throw ModelError("no cluster has the uid \(uid)") }
+            facts.former = controller.deleted
         }
     }
 
@@ -69,19 +85,24 @@ enum CreationModel {
         var plain = cluster
         plain.spec.restore = nil
         guard !UnrecordedMembers(of: cluster, among: found).missing(listed: question.listed).isEmpty,
-            var adoption = try? Adoption(of: found, cluster.status.incarnation, for: plain)
+            let adoption = try? adoption(cluster.status.incarnation, for: plain, in: world)
         else { return nil }
+        return MemberSearch.Facts(question, found: found, adopted: adoption.members)
+    }
+
+    private static func adoption(_ wish: String, for cluster: EtcdCluster, in world: World) throws -> Adoption {
+        var adoption = try Adoption(of: found(in: world, for: cluster), wish, for: cluster)
         var versions: [String: String] = [:]
         for (index, member) in adoption.members.enumerated() {
             let address = MemberStatus.host(of: member.peerURL)
             if member.host.isEmpty {
                 adoption.members[index].host = world.hosts.first { $0.address == address }?.name ?? HostName.own
             }
-            versions[member.name] =
-                world.home(of: adoption.members[index], in: cluster)?.process?.launch.settings.version
+            let home = world.host(adoption.members[index].host)?.home(member.name, of: adoption.incarnation)
+            versions[member.name] = home?.process?.launch.settings.version
         }
         adoption.note(versions)
-        return MemberSearch.Facts(question, found: found, adopted: adoption.members)
+        return adoption
     }
 
     /// What the files on the hosts that answer show.

@@ -1,0 +1,42 @@
+import Model
+import Testing
+
+@testable import Plans
+
+@Suite struct TakeOverSimulationTests {
+    @Test func newRecordsGetTheDataOfFormerOnes() async {
+        await Simulation<TakeOverScenario>.check(lives: 80)
+    }
+}
+
+/// The record of a cluster is lost or deleted, and a new one adopts its members or takes them from quarantine.
+enum TakeOverScenario: Scenario {
+    static let expected = ["event Adopted", "event Undeleted", "the controller is killed", "the spec is reached"]
+
+    static func live(_ life: Life) {
+        let simulator = Simulator(life, hosts: life.either(1, 1, 4)) { $0.spec.size = life.either(1, 3, 3) }
+        let controller = simulator.controller
+        guard var new = controller.record, simulator.run(atMost: 60, until: { simulator.gap == nil }) else {
+            return life.require(false, .converges, "the cluster has not formed")
+        }
+        simulator.run(steps: life.draw(1...3))
+        let (raft, former) = (simulator.raft, new.metadata.uid)
+        controller.mishaps = ControllerModel.Mishaps(
+            kills: life.either(10, 30), lostAnswers: life.either(0, 30), lostWrites: life.either(0, 25))
+        if life.chance(50) {
+            User(simulator).make(.deletion)
+            life.require(simulator.run(atMost: 200) { controller.record == nil }, .converges, "the record stays")
+            new.metadata.annotations[EtcdCluster.undeletionKey] = former
+        } else {
+            life.note("FAULT the records are lost")
+            if life.chance(40) { simulator.faults.strike(in: raft, among: [.crash, .lostData, .lostHome]) }
+            new.metadata.annotations[EtcdCluster.adoptionKey] = "true"
+        }
+        new.metadata.uid = "uid-2"
+        controller.restore(new)
+        simulator.run(steps: life.draw(3...12))
+        simulator.settle()
+        life.require(simulator.raft === raft, .writesKept, "the new record has another cluster")
+        life.require(controller.record?.metadata.annotations == [:], .converges, "the request is not removed")
+    }
+}
