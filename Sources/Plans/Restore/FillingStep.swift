@@ -58,6 +58,8 @@ enum FillingStep {
         case .replace(let seeding): return try replace(with: seeding, &draft)
         case .follow: return try runFenced(following: migration?.spec.sourceRef.name ?? "", &draft)
         case .open:
+            // A refill may have interrupted an earlier opening, whose result is about the former copy.
+            guard try draft.endJobs() else { return stopping("another filling") }
             (draft.restore.phase, draft.restore.message) = (.opening, "restarting the members at their final addresses")
             draft.show("Opening")
             return phaseIsStored

@@ -1,0 +1,60 @@
+import Model
+import Testing
+
+@testable import Plans
+
+@Suite struct RestoreStepTests {
+    private static let now = Timestamp(secondsSinceEpoch: 1_800_000_000)
+    private static let fence = ["copy-0": "http://127.0.0.1:3"]
+
+    private static func destination(_ phase: RestorePhase) -> EtcdCluster {
+        var cluster = EtcdCluster()
+        cluster.metadata = ObjectMeta(name: "copy", namespace: "default")
+        cluster.spec.restore = ClusterRestore()
+        cluster.spec.restore?.migrationRef = LocalReference(name: "move")
+        var restore = ClusterRestoreStatus()
+        (restore.phase, restore.seeding, restore.fence) = (phase, 1, fence)
+        cluster.status.restore = restore
+        return cluster
+    }
+
+    private static func facts(_ phase: MigrationPhase, areJobsGone: Bool) -> RestoreFacts {
+        var (facts, migration) = (RestoreFacts(ownHost: HostName.own), EtcdMigration())
+        migration.spec.destinationRef = LocalReference(name: "copy")
+        (migration.status.phase, migration.status.seeding) = (phase, 1)
+        (facts.migration, facts.areJobsGone) = (migration, areJobsGone)
+        return facts
+    }
+
+    /// The effects of all rounds, and the last step; no round before it changes the record.
+    private static func rounds(_ cluster: EtcdCluster, _ first: RestoreFacts) -> ([RestoreEffect], EtcdCluster) {
+        var facts = first
+        var step = RestoreStep.step(cluster, facts, now: now)
+        while let effect = step.effects.first {
+            #expect(step.record == cluster && step.events.isEmpty)
+            facts.done.append(effect)
+            step = RestoreStep.step(cluster, facts, now: now)
+        }
+        return (facts.done, step.record)
+    }
+
+    @Test(
+        "A destination opens only after the jobs of a former copy are gone, whose result would name another cluster",
+        arguments: [(true, RestorePhase.opening), (false, .following)])
+    func opening(areJobsGone: Bool, phase: RestorePhase) {
+        let (effects, cluster) = Self.rounds(
+            Self.destination(.following), Self.facts(.opening, areJobsGone: areJobsGone))
+        #expect(effects.last == .endJobs)
+        #expect(cluster.status.restore?.phase == phase)
+    }
+
+    @Test("A restore has failed only after its members are stopped and its snapshot and ports are released")
+    func givingUp() {
+        let (effects, cluster) = Self.rounds(Self.destination(.starting), Self.facts(.cancelled, areJobsGone: true))
+        #expect(
+            effects.suffix(4) == [
+                .endJobs, .members(.stop()), .members(.removeStaging), .members(.releaseFence(Self.fence)),
+            ])
+        #expect(cluster.status.restore?.phase == .failed && cluster.status.restore?.fence == [:])
+    }
+}
