@@ -93,6 +93,7 @@ enum Invariant: String, Sendable {
     case freshEvidence = "nothing is green or 0 without fresh evidence"
     case backupKept = "the newest good backup is never removed"
     case converges = "once faults end, the spec is reached and no operation waits for ever"
+    case verified = "no client reaches a cluster that is not verified"
     case modelled = "the model knows every effect that a step asks for"
 }
 
