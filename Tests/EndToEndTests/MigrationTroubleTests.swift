@@ -207,11 +207,14 @@ struct MigrationTroubleTests {
             try await isReady("small", fixture)
             try await fixture.succeed("migrate", "cancel", "small")
 
+            // Otherwise the controller may disarm the alarm before the check, because the database has room.
+            try await fixture.apply(ControllerFixture.manifest("orders", size: 1, more: "  paused: true"))
             let client = EtcdClient(engine: HTTPEngine(name: "alarm"), endpoint: try Endpoint(url: endpoint))
             try await client.activateAlarm(EtcdAlarm(memberID: 1, kind: .noSpace))
             try await fixture.succeed("migrate", "orders", "orders7", "--wait=false")
             try await expect("AlarmActive", "orders-to-orders7", fixture)
             _ = try await Etcdctl.run(endpoint, ["alarm", "disarm"])
+            try await fixture.apply(ControllerFixture.manifest("orders", size: 1, more: "  paused: false"))
             try await isReady("orders-to-orders7", fixture)
             try await fixture.succeed("migrate", "cancel", "orders-to-orders7")
 
