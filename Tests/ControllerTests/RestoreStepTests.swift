@@ -39,13 +39,16 @@ import Testing
     }
 
     @Test(
-        "A destination opens only after the jobs of a former copy are gone, whose result would name another cluster",
-        arguments: [(true, RestorePhase.opening), (false, .following)])
-    func opening(areJobsGone: Bool, phase: RestorePhase) {
-        let (effects, cluster) = Self.rounds(
-            Self.destination(.following), Self.facts(.opening, areJobsGone: areJobsGone))
-        #expect(effects.last == .endJobs)
-        #expect(cluster.status.restore?.phase == phase)
+        "A refill that interrupts an opening starts only after the jobs of the former copy are gone",
+        arguments: [true, false])
+    func refill(areJobsGone: Bool) {
+        var facts = Self.facts(.seeding, areJobsGone: areJobsGone)
+        facts.migration?.status.seeding = 2
+        facts.migration?.status.recordedAfter = 7
+        let (effects, _) = Self.rounds(Self.destination(.opening), facts)
+        let rest = effects.drop { $0 != .endJobs }
+        #expect(rest.first == .endJobs)
+        #expect(rest.contains { if case .start(job: "refill-2", _) = $0 { true } else { false } } == areJobsGone)
     }
 
     @Test("A restore has failed only after its members are stopped and its snapshot and ports are released")

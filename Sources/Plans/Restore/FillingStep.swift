@@ -58,8 +58,6 @@ enum FillingStep {
         case .replace(let seeding): return try replace(with: seeding, &draft)
         case .follow: return try runFenced(following: migration?.spec.sourceRef.name ?? "", &draft)
         case .open:
-            // A refill may have interrupted an earlier opening, whose result is about the former copy.
-            guard try draft.endJobs() else { return stopping("another filling") }
             (draft.restore.phase, draft.restore.message) = (.opening, "restarting the members at their final addresses")
             draft.show("Opening")
             return phaseIsStored
@@ -147,7 +145,10 @@ enum FillingStep {
             return .again(after: .seconds(5), because: "the snapshot is fetched again")
         }
         switch facts.job {
-        case .absent: try facts.after(.start(job: job, next))
+        case .absent:
+            // An opening that still runs would start the next copy unverified, and its result names the former cluster.
+            guard try draft.endJobs() else { return stopping("the former filling") }
+            try facts.after(.start(job: job, next))
         case .waiting, .running(nil): break
         case .running(let progress?): draft.note(progress, of: .fetching)
         case .failed(let error): return failed(error)
