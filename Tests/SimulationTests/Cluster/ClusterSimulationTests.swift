@@ -15,9 +15,11 @@ enum ClusterScenario: Scenario {
 
     static func live(_ life: Life) {
         let simulator = Simulator(life, hosts: life.either(1, 4, 4)) { cluster in
-            cluster.spec.size = life.either(1, 3, 3, 3, 3, 5)
+            cluster.spec.size = life.either(1, 1, 3, 3, 3, 3, 3, 3, 5)
             cluster.spec.version = life.either("3.4.37", "3.5.30", "3.5.30")
             cluster.spec.backup = BackupPolicy()
+cluster.spec.placement = ClusterPlacement()
+cluster.spec.placement?.replaceAfter = .seconds(30)
         }
         let user = User(simulator)
         // Most faults meet a cluster that has formed.
@@ -25,16 +27,21 @@ enum ClusterScenario: Scenario {
         simulator.controller.mishaps = ControllerModel.Mishaps(
             kills: life.either(0, 0, 10, 25), lostAnswers: life.either(0, 0, 30), lostWrites: life.either(0, 0, 15))
         user.saveRecord()
-        for _ in 0..<life.draw(1...4) where !life.hasEnded {
-            if life.chance(50) {
-                simulator.faults.strike(in: simulator.raft)
+        for _ in 0..<life.draw(1...3) where !life.hasEnded {
+            if life.chance(45) {
+                simulator.faults.strike(in: simulator.raft, among: Faults.Kind.allCases + [.silentAgent, .cutHost, .lostHost])
             } else {
                 user.make(life.pick(User.Edit.allCases + [.size, .size, .flag, .operation, .operation]) ?? .size)
             }
-            simulator.run(steps: life.draw(0...12))
-            if life.chance(20) { user.saveRecord() }
+            simulator.run(steps: life.draw(0...10))
+            // The worst moment for a fault is after a change was decided, and before it is made.
+if life.chance(35), simulator.run(atMost: 4, until: { simulator.controller.changes.nextEnd != nil }) {
+simulator.faults.strike(in: simulator.raft, among: [.crash, .hang, .isolation, .hostOff, .lostData])
+}
+if life.chance(20) { user.saveRecord() }
         }
-        user.relent()
+        simulator.run(steps: life.draw(0...4))
+user.relent()
         simulator.settle(with: user.help)
     }
 }

@@ -7,7 +7,7 @@ import Testing
 protocol Scenario: SendableMetatype {
     /// What must occur in some life of a run, so that no fault and no kind of effect drops out unnoticed.
     ///
-    /// Name only what occurs at least 30 times in a short run; it then occurs with every seed.
+    /// Name only what occurs at least 15 times in a short run; it then occurs with every seed.
     static var expected: [String] { get }
 
     /// Lives one life, and ends soon after it has failed.
@@ -107,13 +107,13 @@ struct Simulation<Story: Scenario>: Sendable {
         return life
     }
 
-    /// The history with the seconds since the start; a line that repeats is shown once.
+    /// The history with the seconds since the start; a line that repeats is shown three times.
     private func lines(of life: Life) -> [String] {
         var lines: [String] = []
-        var last = ""
-        for (time, text) in life.history where text != last {
+        var times: [String: Int] = [:]
+for (time, text) in life.history where times[text, default: 0] < 3 {
             lines.append("\((time - Life.start).components.seconds)s \(text)")
-            last = text
+            times[text, default: 0] += 1
         }
         return lines
     }
