@@ -35,6 +35,20 @@ struct SettingsPlanTests {
         }
     }
 
+    @Test("A restart waits for the size of a cluster that has two members left", arguments: [1, 3, 5])
+    func twoMembers(size: Int) {
+        let situation = ClusterPlanTests.situation { situation in
+            situation.spec.size = size
+            situation.status.members.removeLast()
+            situation.health?.members.removeLast()
+            situation.processes["m-1"]?.isOutdated = true
+        }
+        let why = "spec.size is \(size), and the cluster has 2"
+        let id = situation.status.members[1].id
+        let removal = ClusterAction(.remove, "m-1", id: id, for: .size, because: why)
+        #expect(ClusterPlan(situation: situation).next() == (size == 1 ? .act(removal) : .extend(because: why)))
+    }
+
     @Test("New flags are given up when the member ends twice, not after a single end")
     func crashes() {
         func crashed(_ times: Int) -> ClusterPlan.Decision {

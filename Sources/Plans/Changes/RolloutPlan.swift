@@ -24,6 +24,9 @@ struct RolloutPlan {
                     ?? .wait(
                         reason: "MembersMissing", "\(name) is restarted when all members serve\(situation.missing)")
             }
+            // Neither of two members can be stopped without the quorum, so the cluster gets its size first.
+            let isPair = situation.allServe && situation.voters.count == 2 && situation.planned.count == 2
+            if isPair, let resize = MembershipPlan(situation: situation).resize { return resize }
             return .act(
                 ClusterAction(
                     .restart, name, id: member.id, for: member.cause,
