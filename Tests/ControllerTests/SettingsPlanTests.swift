@@ -49,6 +49,16 @@ struct SettingsPlanTests {
         #expect(ClusterPlan(situation: situation).next() == (size == 1 ? .act(removal) : .extend(because: why)))
     }
 
+    @Test("A new member does not get flags that another one is still trying", arguments: 0..<3)
+    func untriedFlags(index: Int) {
+        var cluster = EtcdCluster()
+        cluster.status = ClusterPlanTests.situation().status
+        let proven = cluster.status.members[index].settings
+        cluster.status.members[index].formerSettings = proven
+        cluster.status.members[index].settings?.args = ["heartbeat-interval": "200"]
+        #expect(cluster.settingsOfNewMember(cluster.status.members[index].settings) == proven)
+    }
+
     @Test("New flags are given up when the member ends twice, not after a single end")
     func crashes() {
         func crashed(_ times: Int) -> ClusterPlan.Decision {

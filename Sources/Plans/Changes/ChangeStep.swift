@@ -234,7 +234,9 @@ extension EtcdCluster {
     /// ones, but a new member could never start.
     func settingsOfNewMember(_ planned: MemberSettings?) -> MemberSettings? {
         let present = plannedMembers.filter { !$0.isJoining }.compactMap { member in
-            member.settings.flatMap { settings in EtcdVersion(settings.version).map { ($0, settings) } }
+            // Settings that a member is still trying come last.
+            let rank = member.formerSettings == nil ? 0 : 1
+            return member.settings.flatMap { own in EtcdVersion(own.version).map { (($0, rank), own) } }
         }
         guard var settings = planned, let model = present.min(by: { $0.0 < $1.0 })?.1 else { return planned }
         (settings.version, settings.args, settings.quota) = (model.version, model.args, model.quota)
