@@ -11,15 +11,20 @@ import Testing
 
 /// A cluster is created, meets a few edits and faults that overlap, and must then reach its spec.
 enum ClusterScenario: Scenario {
-    static let expected = ["write", "quarantine", "the spec is reached"]
+    static let expected =
+        Faults.Kind.allCases.map(\.rawValue) + User.Edit.allCases.map(\.rawValue)
+        + ClusterAction.Kind.allCases.filter { $0 != .stop }.map { "change \($0.rawValue)" } + [
+            "the controller is killed", "an answer is lost", "the status is not stored", "write", "backup",
+            "quarantine", "event SettingsRefused", "the spec is reached",
+        ]
 
     static func live(_ life: Life) {
         let simulator = Simulator(life, hosts: life.either(1, 4, 4)) { cluster in
             cluster.spec.size = life.either(1, 1, 3, 3, 3, 3, 3, 3, 5)
             cluster.spec.version = life.either("3.4.37", "3.5.30", "3.5.30")
             cluster.spec.backup = BackupPolicy()
-cluster.spec.placement = ClusterPlacement()
-cluster.spec.placement?.replaceAfter = .seconds(30)
+            cluster.spec.placement = ClusterPlacement()
+            cluster.spec.placement?.replaceAfter = .seconds(30)
         }
         let user = User(simulator)
         // Most faults meet a cluster that has formed.
@@ -29,19 +34,21 @@ cluster.spec.placement?.replaceAfter = .seconds(30)
         user.saveRecord()
         for _ in 0..<life.draw(1...3) where !life.hasEnded {
             if life.chance(45) {
-                simulator.faults.strike(in: simulator.raft, among: Faults.Kind.allCases + [.silentAgent, .cutHost, .lostHost])
+                simulator.faults.strike(
+                    in: simulator.raft, among: Faults.Kind.allCases + [.silentAgent, .cutHost, .lostHost])
             } else {
-                user.make(life.pick(User.Edit.allCases + [.size, .size, .flag, .operation, .operation]) ?? .size)
+                user.make(
+                    life.pick(User.Edit.allCases + [.size, .flag, .operation, .encryption, .olderRecord]) ?? .size)
             }
             simulator.run(steps: life.draw(0...10))
             // The worst moment for a fault is after a change was decided, and before it is made.
-if life.chance(35), simulator.run(atMost: 4, until: { simulator.controller.changes.nextEnd != nil }) {
-simulator.faults.strike(in: simulator.raft, among: [.crash, .hang, .isolation, .hostOff, .lostData])
-}
-if life.chance(20) { user.saveRecord() }
+            if life.chance(35), simulator.run(atMost: 4, until: { simulator.controller.changes.nextEnd != nil }) {
+                simulator.faults.strike(in: simulator.raft, among: [.crash, .hang, .isolation, .hostOff, .lostData])
+            }
+            if life.chance(20) { user.saveRecord() }
         }
         simulator.run(steps: life.draw(0...4))
-user.relent()
+        user.relent()
         simulator.settle(with: user.help)
     }
 }

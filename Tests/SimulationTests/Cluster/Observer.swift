@@ -52,7 +52,8 @@ final class Observer {
         let members = list.map { member in
             var member = member
             let own = recorded.first {
-                $0.name == member.name || !member.clientURL.isEmpty && $0.endpoint == member.clientURL || $0.peerURL == member.peerURL
+                $0.name == member.name || !member.clientURL.isEmpty && $0.endpoint == member.clientURL
+                    || $0.peerURL == member.peerURL
             }
             member.clientURL = own?.endpoint ?? member.clientURL
             if member.name.isEmpty { member.name = own?.name ?? String(member.id, radix: 16) }

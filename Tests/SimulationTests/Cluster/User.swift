@@ -46,9 +46,9 @@ final class User {
             detail = "\(spec.size ?? 0)"
         case .flag: spec.args["snapshot-count"] = "\(life.draw(1000...9999))"
         case .badFlag:
-// A known limit: until the cluster has formed, all members get new flags at once, and keep no former ones.
-guard cluster.status.revision != nil else { return }
-spec.args[World.badFlag] = "1"
+            // A known limit: until the cluster has formed, all members get new flags at once, and keep no former ones.
+            guard cluster.status.revision != nil else { return }
+            spec.args[World.badFlag] = "1"
         case .version:
             guard spec.backup != nil else { return }
             spec.version = spec.version == "3.5.30" ? "3.5.33" : "3.5.30"

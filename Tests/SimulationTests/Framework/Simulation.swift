@@ -111,7 +111,7 @@ struct Simulation<Story: Scenario>: Sendable {
     private func lines(of life: Life) -> [String] {
         var lines: [String] = []
         var times: [String: Int] = [:]
-for (time, text) in life.history where times[text, default: 0] < 3 {
+        for (time, text) in life.history where times[text, default: 0] < 3 {
             lines.append("\((time - Life.start).components.seconds)s \(text)")
             times[text, default: 0] += 1
         }
