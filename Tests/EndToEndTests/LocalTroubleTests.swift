@@ -58,7 +58,8 @@ struct LocalTroubleTests {
                         == "QuotaTooSmall"
                 }
             }
-            #expect(try await fixture.apply(manifest("64Mi")).status == 0)
+            let applied = try await fixture.apply(manifest("64Mi"))
+            try #require(applied.status == 0, "\(applied.errors)")
             try await eventually("the cluster accepts writes", timeout: .seconds(120)) {
                 _ = try await client.put(Array("after".utf8), value)
                 return true

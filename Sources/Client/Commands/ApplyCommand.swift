@@ -186,7 +186,8 @@ struct Application {
     ///
     /// If another client changes the record at the same time, the update is retried with the new state.
     func perform(dryRun: Bool) async throws -> (outcome: Outcome, record: Value) {
-        let attempts = 5
+        // While the controller changes members, it stores a new status many times a second.
+        let attempts = 20
         for attempt in 1...attempts {
             do {
                 return try await performOnce(dryRun: dryRun)
