@@ -78,7 +78,7 @@ package enum ClusterEvidence: Equatable {
             }
         }
         return cluster.plannedMembers.map { planned in
-            // On a machine that gives no answer, only the member itself shows whether it runs.
+            // On a host that gives no answer, only the member itself shows whether it runs.
             let process = processes[planned.name]
             if process?.pid != nil || process?.isUnknown ?? false,
                 let seen = members.first(where: { $0.name == planned.name })

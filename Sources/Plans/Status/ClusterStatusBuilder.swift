@@ -105,7 +105,7 @@ package struct ClusterStatusBuilder {
     private func apply(_ process: ProcessView?, to entry: inout MemberStatus) {
         guard let process else { return }
         guard !process.isUnknown else {
-            // A member on a machine that gives no answer may still serve.
+            // A member on a host that gives no answer may still serve.
             guard entry.phase != .running else { return }
             (entry.phase, entry.message) = (.unreachable, process.message)
             entry.role = entry.role == .learner ? .learner : .unknown
