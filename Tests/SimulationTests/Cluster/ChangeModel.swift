@@ -99,6 +99,11 @@ struct ChangeModel {
                 try controller.answer()
             }
         }
+        if action.type == .retire, let member = cluster.status.members.first(where: { $0.name == action.member }),
+            let home = world.home(of: member, in: cluster), home.host.answers
+        {
+            life.require(home.data == nil, .quarantined, "\(member.name) is retired, and its data is not in quarantine")
+        }
         life.count("change \(action.type.rawValue)")
         return result
     }

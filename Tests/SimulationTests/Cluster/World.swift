@@ -8,14 +8,16 @@ import Model
 ///
 /// | in the model | real tests |
 /// |---|---|
-/// | learners, promotion, removal, new settings | `ClusterChangeTests`, `UpgradeTests` |
-/// | lost, damaged and hanging members; what a probe of them shows | `LostMemberTests`, `LocalTroubleTests` |
-/// | a directory that held data is not started empty; quarantine | `MemberHostConformance` |
-/// | members outlive the controller | `KilledControllerTests` |
-/// | silent, drained and lost hosts | `MachineFailureTests`, `HostTests` |
+/// | learners, promotion, removal, new settings and versions under load | `ClusterChangeTests`, `UpgradeTests` |
+/// | lost members, rejected flags, and what a probe of them shows | `LostMemberTests`, `LocalTroubleTests` |
+/// | what a host does with processes, homes and its quarantine | `MemberHostConformance` |
+/// | a killed controller | `KilledControllerTests` |
+/// | faults of hosts | `MachineFaultTests`, `MachineFailureTests` |
 /// | full databases, operations | `OperationTests` |
-/// | a quorum keeps what it has acknowledged | `AcknowledgedWritesTests` |
-/// | an empty member has the same cluster ID; raised revisions | `LostHistoryTests`, `RecoverTests` |
+/// | an empty member has the same cluster ID; lost writes and raised revisions | `LostHistoryTests`, `RecoverTests` |
+///
+/// Not modelled: members whose data differs, users, the end of certificates, taken ports, and the time that elections and
+/// defragmentations take.
 final class World {
     /// The etcd versions of every host.
     static let versions = ["3.4.37", "3.5.30", "3.5.33"]
