@@ -192,8 +192,10 @@ final class World {
 
     private func join(_ home: Home, _ launch: Home.Launch) {
         let peer = homes.first { other in
-            other.isConnectable && other.data != nil
-                && launch.peers.contains { $0.url == other.process?.launch.peerURL }
+            guard other.isConnectable, let data = other.data else { return false }
+            // While TLS is switched, a member listens at a second peer URL.
+            let urls = [other.process?.launch.peerURL, data.raft[data.id]?.peerURL]
+            return launch.peers.contains { urls.contains($0.url) }
         }
         // etcd rejects a new member that knows more or fewer members than there are.
         guard home.isConnectable, let known = peer?.data, known.state.members.count == launch.peers.count,
