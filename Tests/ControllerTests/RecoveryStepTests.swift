@@ -62,4 +62,20 @@ struct RecoveryStepTests {
         cluster.status.recovery?.startTime = isBegun ? Self.now : nil
         #expect(Self.rounds(cluster).step.next == (isBegun ? .settled : nil))
     }
+
+    @Test(
+        "A cluster that was last seen serving does not stay green during its recovery",
+        arguments: [
+            (false, 10, ConditionStatus.true, ClusterPhase.running), (false, 200, .unknown, .unknown),
+            (true, 10, .false, .quorumLost),
+        ])
+    func claims(isChecked: Bool, age: Int, expected: ConditionStatus, phase: ClusterPhase) {
+        var cluster = Self.approved
+        (cluster.status.phase, cluster.status.observedTime) = (.running, Self.now + .seconds(-age))
+        for type in [ConditionType.ready, .available] {
+            cluster.status.conditions.set(Condition(type, .true, reason: "", message: ""), at: Self.now, generation: 1)
+        }
+        let status = Self.rounds(cluster, job: isChecked ? .succeeded(RestoreResult()) : .waiting).step.record.status
+        #expect(status.conditions.map(\.status) == [expected, expected] && status.phase == phase)
+    }
 }

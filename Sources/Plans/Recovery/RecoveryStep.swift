@@ -67,9 +67,32 @@ package enum RecoveryStep {
             case .waiting, .failed: step.next = recovery.isBegun ? .settled : nil
             case .succeeded: break
             }
+            if step.endsPass || isRestoring(cluster) { withdrawClaims(of: &step.record, at: now) }
             return step
         } catch {
             return error.step(cluster)
+        }
+    }
+
+    /// Takes back that the cluster serves: its members are not observed while a recovery has them.
+    ///
+    /// The request can come before the controller has noticed the loss, and a survey can take long.
+    private static func withdrawClaims(of cluster: inout EtcdCluster, at now: Timestamp) {
+        let isBegun = cluster.isRecoveryBegun
+        guard isBegun || cluster.status.observedTime.map({ now - $0 > EtcdCluster.evidenceLimit }) ?? true else {
+            return
+        }
+        let (reason, message) =
+            isBegun
+            ? ("Recovering", "the members are created again")
+            : ("EvidenceOld", "the members are not observed while their data is compared")
+        for type in [ConditionType.ready, .available] where cluster.status.conditions[type]?.status == .true {
+            cluster.status.conditions.set(
+                Condition(type, isBegun ? .false : .unknown, reason: reason, message: message), at: now,
+                generation: cluster.metadata.generation)
+        }
+        if [.running, .degraded].contains(cluster.status.phase) {
+            cluster.status.phase = isBegun ? .quorumLost : .unknown
         }
     }
 
