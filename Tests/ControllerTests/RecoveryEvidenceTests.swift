@@ -137,6 +137,24 @@ struct RecoveryEvidenceTests {
         #expect((refusal?.reason == "QuorumCanReturn") == isRefused, "\(refusal?.description ?? "accepted")")
     }
 
+    @Test(
+        "After a failed attempt the backups of the last cluster are offered, also if no home of it is left",
+        arguments: [([], "c1", "b unknown"), (["i1"], "c1", "b unknown"), (["i0"], "c1", "b unknown"), ([], "c0", nil)]
+            as [([String], String, String?)])
+    func backupAfterFailure(served: [String], lastID: String, expected: String?) {
+        var (cluster, backup) = (EtcdCluster(), EtcdBackup())
+        let now = Timestamp(secondsSinceEpoch: 1000)
+        (cluster.status.recovery, cluster.status.history) = (ClusterRecoveryStatus(), ClusterHistoryStatus())
+        cluster.status.recovery?.startTime = now
+        cluster.status.history?.clusterID = lastID
+        (backup.metadata.name, backup.status.phase, backup.status.revision) = ("b", .succeeded, 5)
+        (backup.status.incarnation, backup.status.clusterID) = ("i1", "c1")
+        (backup.status.startTime, backup.status.completionTime) = (now, now)
+        var evidence = RecoveryEvidence()
+        evidence.add([backup], of: cluster, served: served, at: now)
+        #expect(Self.ranking(evidence).first == expected && evidence.backup?.isFormer != true)
+    }
+
     @Test("A request of a recovery with the ID of the last one is ignored")
     func repeated() {
         var cluster = EtcdCluster()

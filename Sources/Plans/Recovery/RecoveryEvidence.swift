@@ -214,6 +214,11 @@ extension RecoveryEvidence {
     /// `served` has the incarnations under which the cluster has served, the last one first. Backups of a deleted cluster
     /// that had the same name are not considered.
     package mutating func add(_ backups: [EtcdBackup], of cluster: EtcdCluster, served: [String], at now: Timestamp) {
+        var served = served
+        // If no home of the members that were given up has reached quarantine, only their backups name the incarnation.
+        let own = backups.filter { cluster.isRecoveryBegun && $0.status.clusterID == cluster.status.history?.clusterID }
+            .map(\.status.incarnation).filter { !$0.isEmpty && !$0.hasSuffix(EtcdCluster.unacceptedSuffix) }
+        if let last = own.min(), !served.contains(where: last.hasPrefix) { served.insert(last, at: 0) }
         // The history that was accepted last may have no backup yet.
         let isCurrent = served.first == cluster.status.incarnation && cluster.history != nil
         let incarnations =
