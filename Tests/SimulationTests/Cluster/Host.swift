@@ -21,6 +21,8 @@ final class Host {
     var silentSince: Timestamp?
     var isDiskFull = false
     var isDrained = false
+    /// Whether a user has removed its record.
+    var isRemoved = false
     var homes: [Home] = []
     /// The homes in quarantine, the oldest first.
     var quarantine: [(home: Home, time: Timestamp, reason: String, isCopy: Bool)] = []

@@ -172,7 +172,7 @@ struct MemberModel {
     }
 
     func placement(for cluster: EtcdCluster) -> Placement {
-        let hosts = world.hosts.map { host in
+        let hosts = world.hosts.filter { !$0.isRemoved }.map { host in
             var view = HostView(name: host.name, isOwn: host.isOwn)
             (view.address, view.isDrained, view.silentSince) = (host.address, host.isDrained, host.silentSince)
             view.isExpected = host.silentSince.map { life.now - $0 < HostView.patience } ?? false

@@ -46,7 +46,7 @@ final class World {
 
     var homes: [Home] { hosts.flatMap(\.homes) }
 
-    func host(_ name: String) -> Host? { hosts.first { $0.name == name } }
+    func host(_ name: String) -> Host? { hosts.first { $0.name == name && !$0.isRemoved } }
 
     func raft(of cluster: EtcdCluster) -> Raft? {
         guard let id = UInt64(cluster.status.clusterID, radix: 16) else { return nil }

@@ -132,7 +132,7 @@ final class RestoreModel {
         .runFenced(Dictionary(uniqueKeysWithValues: cluster.plannedMembers.map { ($0.name, $0.endpoint) }))
     }
 
-    private func fence(for cluster: EtcdCluster) throws -> [String: String] {
+    func fence(for cluster: EtcdCluster) throws -> [String: String] {
         var fence: [String: String] = [:]
         for member in cluster.plannedMembers {
             let host = try controller.members.host(member.hostName)
