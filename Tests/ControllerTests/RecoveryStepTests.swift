@@ -55,6 +55,27 @@ struct RecoveryStepTests {
         #expect(result.step.record.status.recovery?.phase == (isRefusal ? nil : .waiting))
     }
 
+    @Test(
+        "The copies of a failed restore go to quarantine after the failure is stored, and a new approval begins again")
+    func failedRestore() {
+        var cluster = Self.rounds(Self.approved, job: .succeeded(RestoreResult())).step.record
+        cluster.status.restore?.phase = .failed
+        cluster.status.restore?.message = "other keys"
+        let shown = RecoveryStep.conclude(cluster, now: Self.now)
+        #expect(shown.effects.isEmpty && shown.endsPass && shown.record.status.recovery?.phase == .recovering)
+        let ended = Self.rounds(shown.record)
+        #expect(
+            ended.effects == [.members(.quarantineData(reason: "the recovery failed: other keys", isComplete: false))])
+        #expect(ended.step.record.status.recovery?.phase == .failed && ended.step.next == .settled)
+        var (again, request) = (ended.step.record, ClusterOperation())
+        (request.type, request.members) = (.recover, ["orders-0"])
+        again.metadata.annotations[EtcdCluster.operationKey] = request.request
+        #expect(
+            Self.rounds(RecoveryStep.takeRequest(again, now: Self.now).record).effects == [
+                .collect(.check), .start(.check),
+            ])
+    }
+
     @Test("After a failed attempt no member starts in the empty homes", arguments: [true, false])
     func failedAttempt(isBegun: Bool) {
         var cluster = Self.approved

@@ -26,8 +26,10 @@ struct ClusterRecovery: RoundExecutor {
         let outcome = try await restorer.advance(&restored, at: now)
         restored.spec = cluster.spec
         cluster = restored
-        _ = try await rounds(&cluster, from: RecoveryFacts()) { RecoveryStep.conclude($0, $1, now: now) }
-        return outcome
+        let end = try await rounds(&cluster, from: RecoveryFacts()) { cluster, _ in
+            RecoveryStep.conclude(cluster, now: now)
+        }
+        return end ?? outcome
     }
 
     func perform(_ effect: RecoveryEffect, for cluster: EtcdCluster, noting facts: inout RecoveryFacts) async throws {

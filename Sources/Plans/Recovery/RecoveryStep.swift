@@ -62,6 +62,10 @@ package enum RecoveryStep {
                 if [.pending, .fetching].contains(cluster.status.restore?.phase) {
                     try facts.after(.members(.quarantineFormerData))
                 }
+            // After another approval, the status still has the failed restore of the attempt before.
+            case .recovering
+            where cluster.status.restore?.phase == .failed && cluster.status.restore?.message == recovery.message:
+                try giveUp(recovery.message, &step, facts, now)
             case .recovering: try approve(recovery, &step, facts, now)
             // The homes are empty after a failed attempt. Members started there would form an empty cluster.
             case .waiting, .failed: step.next = recovery.isBegun ? .settled : nil
@@ -294,8 +298,8 @@ package enum RecoveryStep {
         return spec
     }
 
-    /// The next round after a step of the restore: shows its progress, and ends the recovery with it.
-    package static func conclude(_ cluster: EtcdCluster, _ facts: RecoveryFacts, now: Timestamp) -> Result {
+    /// Shows the progress after a step of the restore, and ends the recovery if that has succeeded.
+    package static func conclude(_ cluster: EtcdCluster, now: Timestamp) -> Result {
         var step = Result(cluster)
         let message = cluster.status.restore?.message ?? ""
         step.record.status.recovery?.message = message
@@ -304,24 +308,29 @@ package enum RecoveryStep {
             step.record.status.recovery?.phase = .succeeded
             step.record.status.recovery?.completionTime = now.wholeSeconds
             end(.succeeded, message, &step, now)
-        case .failed:
-            do {
-                try facts.after(.members(.quarantineData(reason: "the recovery failed: \(message)", isComplete: false)))
-            } catch {
-                return error.step(cluster)
-            }
-            step.record.status.clusterID = ""
-            step.record.status.recovery?.phase = .failed
-            step.record.status.recovery?.completionTime = now.wholeSeconds
-            let text =
-                "\(message.hasSuffix(".") ? String(message.dropLast()) : message). The former data is unchanged in "
-                + "quarantine; choose again with \(cluster.metadata.command("recover \(cluster.metadata.name)"))"
-            step.record.status.conditions.set(
-                Condition(.ready, .false, reason: "RecoveryFailed", message: text), at: now,
-                generation: cluster.metadata.generation)
-            end(.failed, text, &step, now)
+        // A restore that continued without its copies would wait for its members for ever.
+        case .failed: step.next = .again(after: .zero, because: "the failure is stored before the copies are moved")
         default: break
         }
         return step
+    }
+
+    /// Ends a recovery whose restore has failed, and empties the homes for another attempt.
+    private static func giveUp(_ message: String, _ step: inout Result, _ facts: RecoveryFacts, _ now: Timestamp)
+        throws(Pause)
+    {
+        try facts.after(.members(.quarantineData(reason: "the recovery failed: \(message)", isComplete: false)))
+        let metadata = step.record.metadata
+        step.record.status.clusterID = ""
+        step.record.status.recovery?.phase = .failed
+        step.record.status.recovery?.completionTime = now.wholeSeconds
+        let text =
+            "\(message.hasSuffix(".") ? String(message.dropLast()) : message). The former data is unchanged in "
+            + "quarantine; choose again with \(metadata.command("recover \(metadata.name)"))"
+        step.record.status.conditions.set(
+            Condition(.ready, .false, reason: "RecoveryFailed", message: text), at: now, generation: metadata.generation
+        )
+        end(.failed, text, &step, now)
+        step.next = .settled
     }
 }

@@ -30,8 +30,7 @@ struct RecoveryModel {
         let outcome = try restore.advance(&restored, at: now)
         restored.spec = cluster.spec
         cluster = restored
-        _ = try take(&cluster) { RecoveryStep.conclude($0, $1, now: now) }
-        return outcome
+        return try take(&cluster) { cluster, _ in RecoveryStep.conclude(cluster, now: now) } ?? outcome
     }
 
     private func take(_ cluster: inout EtcdCluster, _ step: (EtcdCluster, RecoveryFacts) -> RecoveryStep.Result) throws
