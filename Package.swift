@@ -74,9 +74,9 @@ let package = Package(
         library("Archive", ["Model", "System", "Threads", "Transport", "Etcd", "Crypto", "CPlatform", "CZstd"]),
         library("Replication", ["Model", "System", "Threads", "Transport", "Etcd", "Crypto", "CPlatform"]),
         library("EtcdStore", ["Model", "System", "Store", "Transport", "Etcd"]),
-        library("Inspectors", ["Model"]),
+        library("Inspectors", ["Model"], quick),
         library("Observers", ["Model", "Transport", "Etcd", "Crypto"]),
-        library("Report", ["Model"]),
+        library("Report", ["Model"], quick),
 
         // Layer 4: machines that run members; reconciling in general, which knows nothing of etcd.
         library("Nodes", ["Model", "System", "Threads", "Crypto", "Transport", "Etcd", "Archive", "CPlatform"], quick),

@@ -1,7 +1,7 @@
 import Archive
-import Plans
 package import Members
 public import Model
+import Plans
 package import Store
 
 /// Receives the snapshots that clients send for new clusters, piece by piece.

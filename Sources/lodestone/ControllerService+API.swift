@@ -1,12 +1,12 @@
-import Services
-import Admission
 import API
+import Admission
 import Build
 import Controller
 import ControllerRuntime
 import EtcdStore
 import Model
 import Nodes
+import Services
 import Store
 import Synchronization
 import Telemetry

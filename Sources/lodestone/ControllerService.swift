@@ -10,6 +10,7 @@ import Glibc
 import Members
 import Model
 import Nodes
+import Services
 import Store
 import Telemetry
 import Transport
@@ -131,9 +132,9 @@ struct ControllerService {
     }
 
     /// Creates the services of the reconcilers.
-    func services(_ basis: Basis, _ store: RecordStore) throws -> ControllerServices {
+    func services(_ basis: Basis, _ store: RecordStore) throws -> ControllerAssembly {
         let data = basis.data
-        return ControllerServices(
+        return ControllerAssembly(
             store: store, engine: basis.engine,
             local: LocalProvider(basis.host, connector: basis.hosts, isShared: basis.election != nil),
             archives: BackupArchives(
@@ -150,7 +151,7 @@ struct ControllerService {
     /// Creates the records that every store has, reserves the ports of all members and connects with all machines.
     ///
     /// A record that cannot be read is logged and left unchanged, so that the controller serves all others.
-    func prepare(_ services: ControllerServices, _ store: RecordStore) async throws {
+    func prepare(_ services: ControllerAssembly, _ store: RecordStore) async throws {
         try await ensureDefaultNamespace(in: store)
         try await BuiltInRoles.restore(in: store)
         let clusters = try await store.readable(EtcdCluster.self)
@@ -183,7 +184,7 @@ struct ControllerService {
 
     /// The loops of all kinds; `findings` are those of the report that belong to no record.
     func loops(
-        _ services: ControllerServices, _ metrics: MetricsRegistry,
+        _ services: ControllerAssembly, _ metrics: MetricsRegistry,
         _ findings: @escaping @Sendable () async -> [Finding]
     ) -> [any Component] {
         var services = services
@@ -191,6 +192,48 @@ struct ControllerService {
         var options = ControllerLoops.Options()
         options.quarantineAge = command.quarantineAge
         return ControllerLoops.components(services, options: options, logger: logger, metrics: metrics)
+    }
+
+    /// Creates the authority for machines, and gives its credentials to the connections.
+    func machines(_ hosts: RemoteHosts, _ store: RecordStore) async -> HostAccess {
+        let access = HostAccess(store: store, hosts: hosts, logger: logger)
+        do {
+            try await access.load()
+        } catch {
+            // The component tries again; until then, machines do not answer this controller.
+            logger.warning("The certificate for machines cannot be read: \(error)")
+        }
+        return access
+    }
+
+    /// Checks that a controller can share these records with others.
+    ///
+    /// - Throws: `CommitLogError` if etcd does not answer; `CommandFailure` if the controller must not run.
+    func requireSoundness(_ log: EtcdCommitLog, _ store: RecordStore, _ credentials: APICredentials) async throws {
+        let id = try await log.clusterID()
+        let clusters = try await store.readable(EtcdCluster.self).objects
+        if let cluster = clusters.first(where: { $0.spec.provider == .local && $0.status.clusterID == id }) {
+            throw CommandFailure(StoreChoice.objection(to: cluster, at: log.name))
+        }
+        // Clients of the other controllers must trust this one.
+        let own = try Certificate(pem: credentials.authority.certificatePEM).fingerprint()
+        guard try await log.agree(on: "api-authority", own) == own else {
+            throw CommandFailure(
+                "the certificate authority in \(credentials.directory)/api differs from that of the other controllers. "
+                    + "Stop this controller, copy api/authority.pem and api/admin.token from the data directory of "
+                    + "another one, delete api/server.pem, and start it again")
+        }
+    }
+
+    /// Whether this controller leads, and how old its records are.
+    static func metrics(of election: LeaderElection, _ store: RecordStore) -> MetricsRegistry.Collector {
+        {
+            [
+                MetricFamily(
+                    "lodestone_leader", "Whether this controller runs the loops: 1 or 0.", kind: .gauge,
+                    samples: [MetricSample(election.isLeading ? 1 : 0)])
+            ] + StoreMetrics.age(of: store.standing)
+        }
     }
 
     /// Creates the namespace `default` if it does not exist.

@@ -7,9 +7,9 @@ import TestSupport
 import Testing
 import Transport
 
+@testable import Admission
 @testable import Controller
 @testable import Plans
-@testable import Admission
 
 /// The record of a checkup: its results, its settings, and its rounds.
 @Suite(.timeLimit(.minutes(10)))

@@ -12,7 +12,7 @@ import Transport
 /// The services of the reconcilers, with a store in a directory of its own; tests run the passes themselves.
 struct ControllerParts {
     let store: RecordStore
-    let services: ControllerServices
+    let services: ControllerAssembly
     let wakeups: Wakeups
     let metrics: MetricsRegistry
     /// The directory with the homes of the members.
@@ -43,7 +43,7 @@ struct ControllerParts {
         let metrics = MetricsRegistry()
         let wakeups = Wakeups()
         let others = try TestMachines(machines, in: directory.file("machines"), engine: engine)
-        let services = ControllerServices(
+        let services = ControllerAssembly(
             store: store, engine: engine,
             local: LocalProvider(
                 try LocalHost(

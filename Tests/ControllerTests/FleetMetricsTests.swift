@@ -3,8 +3,8 @@ import Report
 import Testing
 
 @testable import Controller
-@testable import Telemetry
 @testable import Services
+@testable import Telemetry
 
 struct FleetMetricsTests {
     private static let now = Timestamp(secondsSinceEpoch: 1_795_237_200)

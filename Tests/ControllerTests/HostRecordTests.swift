@@ -3,9 +3,9 @@ import Model
 import Store
 import Testing
 
+@testable import Admission
 @testable import Controller
 @testable import Plans
-@testable import Admission
 
 /// The records of machines.
 struct HostRecordTests {

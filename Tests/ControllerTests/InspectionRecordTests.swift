@@ -62,7 +62,7 @@ struct InspectionRecordTests {
             #expect(inspection.status.verdict == .diverged)
             #expect(inspection.status.evidence.last?.verdict == .diverged)
             #expect(inspection.status.findings.map(\.code.rawValue) == ["HashesDiffer", "NotObserved"])
-            #expect(inspection.metadata.labels[ControllerServices.clusterLabel] == "gone")
+            #expect(inspection.metadata.labels["lodestone.dev/cluster"] == "gone")
         }
     }
 

@@ -1,9 +1,9 @@
 import Model
 import Testing
 
+@testable import Admission
 @testable import Controller
 @testable import Plans
-@testable import Admission
 
 /// How a completed migration watches its source.
 struct MigrationLateWritesTests {

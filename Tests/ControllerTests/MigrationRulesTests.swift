@@ -1,9 +1,9 @@
 import Model
 import Testing
 
+@testable import Admission
 @testable import Controller
 @testable import Plans
-@testable import Admission
 
 /// Which fields of a migration can change, and when.
 struct MigrationRulesTests {

@@ -3,8 +3,8 @@ import Observers
 import Store
 import Testing
 
-@testable import Controller
 @testable import Admission
+@testable import Controller
 
 /// A namespace reaches only its own data.
 struct NamespaceReachTests {

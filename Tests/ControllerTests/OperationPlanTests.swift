@@ -1,9 +1,9 @@
 import Model
 import Testing
 
+@testable import Admission
 @testable import Controller
 @testable import Plans
-@testable import Admission
 
 /// The steps of the operations that users request, as a table of situations.
 struct OperationPlanTests {

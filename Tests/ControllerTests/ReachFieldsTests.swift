@@ -1,8 +1,8 @@
 import Model
 import Testing
 
-@testable import Controller
 @testable import Admission
+@testable import Controller
 
 /// Every field of every kind is classified: it can name something outside its namespace, or it cannot.
 struct ReachFieldsTests {

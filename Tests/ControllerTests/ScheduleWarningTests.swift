@@ -1,8 +1,8 @@
 import Model
 import Testing
 
-@testable import Controller
 @testable import Admission
+@testable import Controller
 
 struct ScheduleWarningTests {
     @Test(

@@ -3,9 +3,9 @@ import Crypto
 import Model
 import Testing
 
+@testable import Admission
 @testable import Controller
 @testable import Plans
-@testable import Admission
 
 struct SuccessionTests {
     private static func authority() throws -> CertificateAuthority {

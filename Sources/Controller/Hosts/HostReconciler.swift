@@ -1,9 +1,9 @@
-import Services
 import ControllerRuntime
 import Members
 import Model
 import Nodes
 import Plans
+import Services
 import Store
 
 /// Keeps the record of each host up to date: asks the host what it has, and notes when it does not answer.

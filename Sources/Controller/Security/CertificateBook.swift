@@ -1,5 +1,5 @@
-import Members
 import Crypto
+import Members
 import Model
 
 /// The authorities and certificates of a cluster, as its Secret contains them.

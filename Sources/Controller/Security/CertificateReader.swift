@@ -1,6 +1,6 @@
-import Members
 import Crypto
 import Etcd
+import Members
 import Model
 import Observers
 import Plans

@@ -1,5 +1,5 @@
-import Members
 import Crypto
+import Members
 import Model
 import Plans
 import Store

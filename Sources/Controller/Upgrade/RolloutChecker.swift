@@ -1,7 +1,7 @@
-import Members
 import ControllerRuntime
 import Etcd
 import Inspectors
+import Members
 import Model
 import Observers
 import Plans

@@ -9,7 +9,7 @@ public import Telemetry
 /// record with an old name does not inherit them.
 public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
     /// The state of a job.
-    public enum State: Sendable {
+    enum State: Sendable {
         /// The job waits for others to end.
         case waiting
         /// The job is running; with its last reported progress.
@@ -19,7 +19,7 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
     }
 
     /// The work of a job: it reports progress through the handle, and ends early if its task is cancelled.
-    public typealias Work = @Sendable (JobHandle<Progress>) async throws -> Output
+    typealias Work = @Sendable (JobHandle<Progress>) async throws -> Output
 
     private struct Key: Hashable {
         let uid: String
@@ -94,7 +94,7 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
     ///   - work: The work.
     /// - Returns: Whether the job was started.
     @discardableResult
-    public func start(
+    func start(
         _ job: String, for record: some Resource, needing resource: String = "", work: @escaping Work
     ) -> Bool {
         let key = Key(uid: record.metadata.uid, job: job)
@@ -109,7 +109,7 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
     }
 
     /// The state of a job; nil if the record has none of this name.
-    public func state(of job: String, for record: some Resource) -> State? {
+    func state(of job: String, for record: some Resource) -> State? {
         switch entries[Key(uid: record.metadata.uid, job: job)] {
         case nil: nil
         case .waiting: .waiting
@@ -124,7 +124,7 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
     }
 
     /// Returns and removes the result of a job that has ended; nil in every other state.
-    public func takeResult(of job: String, for record: some Resource) -> Result<Output, any Error>? {
+    func takeResult(of job: String, for record: some Resource) -> Result<Output, any Error>? {
         let key = Key(uid: record.metadata.uid, job: job)
         guard case .finished(let result, _) = entries[key] else { return nil }
         entries[key] = nil

@@ -1,6 +1,6 @@
-import Members
 public import ControllerRuntime
 import Crypto
+import Members
 public import Model
 public import Nodes
 import Plans

@@ -1,10 +1,10 @@
-import System
 import Etcd
 public import Model
 package import Observers
 import Plans
 package import Store
 import Synchronization
+import System
 
 /// Reads keys of clusters for people, without disturbing the clients of the clusters.
 ///

@@ -1,8 +1,8 @@
-import Services
 import API
 import Controller
 import Model
 import Nodes
+import Services
 
 extension HostAdmission {
     /// Connects the routes of the API with the authority for machines.

@@ -1,7 +1,7 @@
-import Services
 import Controller
 import EtcdStore
 import Model
+import Services
 import Synchronization
 
 /// The services with which the API answers questions that concern no single record.
@@ -9,13 +9,13 @@ import Synchronization
 /// A controller that is elected replaces them by those of its loops, which know more.
 final class CurrentServices: Sendable {
     private struct Content {
-        let services: ControllerServices
+        let services: ControllerAssembly
         let logs: MemberLogReader
         let keys: KeyBrowser
         /// The findings of the leader, while another controller leads.
         var copied: [Finding] = []
 
-        init(_ services: ControllerServices) {
+        init(_ services: ControllerAssembly) {
             (self.services, logs, keys) = (services, services.makeLogReader(), services.makeKeyBrowser())
         }
     }
@@ -23,12 +23,12 @@ final class CurrentServices: Sendable {
     private let content: Mutex<Content>
     private let quarantineAge: Duration
 
-    init(_ services: ControllerServices, keptFor quarantineAge: Duration) {
+    init(_ services: ControllerAssembly, keptFor quarantineAge: Duration) {
         content = Mutex(Content(services))
         self.quarantineAge = quarantineAge
     }
 
-    var services: ControllerServices { content.withLock { $0.services } }
+    var services: ControllerAssembly { content.withLock { $0.services } }
     /// The findings that belong to no record.
     var findings: [Finding] { content.withLock { $0.services.findings + $0.copied } }
     var logs: MemberLogReader { content.withLock { $0.logs } }
@@ -36,7 +36,7 @@ final class CurrentServices: Sendable {
     var uploads: SnapshotUploads { services.uploads }
     var deleted: DeletedClusters { services.deletedClusters(keptFor: quarantineAge) }
 
-    func replace(by services: ControllerServices) {
+    func replace(by services: ControllerAssembly) {
         content.withLock { $0 = Content(services) }
     }
 

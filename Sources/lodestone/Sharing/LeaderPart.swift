@@ -1,4 +1,3 @@
-import Services
 import API
 import Client
 import Controller
@@ -7,6 +6,7 @@ import Crypto
 import EtcdStore
 import Glibc
 import Model
+import Services
 import Store
 import Telemetry
 
@@ -100,38 +100,6 @@ struct LeaderPart: Component {
             await current.services.connectHosts()
             // An error means that the task was cancelled, which the loop checks.
             try? await Task.sleep(for: pause)
-        }
-    }
-}
-
-extension ControllerService {
-    /// Checks that a controller can share these records with others.
-    ///
-    /// - Throws: `CommitLogError` if etcd does not answer; `CommandFailure` if the controller must not run.
-    func requireSoundness(_ log: EtcdCommitLog, _ store: RecordStore, _ credentials: APICredentials) async throws {
-        let id = try await log.clusterID()
-        let clusters = try await store.readable(EtcdCluster.self).objects
-        if let cluster = clusters.first(where: { $0.spec.provider == .local && $0.status.clusterID == id }) {
-            throw CommandFailure(StoreChoice.objection(to: cluster, at: log.name))
-        }
-        // Clients of the other controllers must trust this one.
-        let own = try Certificate(pem: credentials.authority.certificatePEM).fingerprint()
-        guard try await log.agree(on: "api-authority", own) == own else {
-            throw CommandFailure(
-                "the certificate authority in \(credentials.directory)/api differs from that of the other controllers. "
-                    + "Stop this controller, copy api/authority.pem and api/admin.token from the data directory of "
-                    + "another one, delete api/server.pem, and start it again")
-        }
-    }
-
-    /// Whether this controller leads, and how old its records are.
-    static func metrics(of election: LeaderElection, _ store: RecordStore) -> MetricsRegistry.Collector {
-        {
-            [
-                MetricFamily(
-                    "lodestone_leader", "Whether this controller runs the loops: 1 or 0.", kind: .gauge,
-                    samples: [MetricSample(election.isLeading ? 1 : 0)])
-            ] + StoreMetrics.age(of: store.standing)
         }
     }
 }

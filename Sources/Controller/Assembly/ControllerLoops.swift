@@ -23,7 +23,7 @@ public enum ControllerLoops {
 
     /// All components, to be run together.
     public static func components(
-        _ services: ControllerServices, options: Options = Options(), logger: Logger, metrics: MetricsRegistry
+        _ parts: ControllerAssembly, options: Options = Options(), logger: Logger, metrics: MetricsRegistry
     ) -> [any Component] {
         var manyAtOnce = LoopOptions()
         manyAtOnce.workers = options.workers
@@ -32,7 +32,7 @@ public enum ControllerLoops {
         clusters.timeout = .seconds(120)
         var inspections = manyAtOnce
         // Controllers that share their records see only what the leader writes.
-        if services.store.standing == nil {
+        if parts.store.standing == nil {
             // After a crash, the status of a cluster may be so old until its first observation ends.
             clusters.routineAge = .seconds(300)
             inspections.routineAge = .seconds(300)
@@ -46,38 +46,38 @@ public enum ControllerLoops {
         (inspections.continuesUnstored, notifiers.continuesUnstored) = (true, true)
         return [
             ControllerLoop(
-                services.clusterReconciler, store: services.store, wakeups: services.wakeups,
+                parts.clusterReconciler, store: parts.store, wakeups: parts.wakeups,
                 options: clusters,
                 related: [
                     .owned(EtcdInspection.kind, by: EtcdCluster.kind, when: verdicts), backups,
                     .owned(EtcdCluster.kind, by: EtcdCluster.kind, when: drills),
-                    migrations, secrets(services, of: EtcdCluster.kind),
+                    migrations, secrets(parts, of: EtcdCluster.kind),
                 ], clock: ContinuousClock(), logger: logger, metrics: metrics),
             ControllerLoop(
-                services.inspectionReconciler, store: services.store, wakeups: services.wakeups,
+                parts.inspectionReconciler, store: parts.store, wakeups: parts.wakeups,
                 options: inspections, clock: ContinuousClock(), logger: logger, metrics: metrics),
             ControllerLoop(
-                services.makeBackupReconciler(), store: services.store, wakeups: services.wakeups,
-                related: [secrets(services, of: EtcdBackup.kind)], clock: ContinuousClock(), logger: logger,
+                parts.makeBackupReconciler(), store: parts.store, wakeups: parts.wakeups,
+                related: [secrets(parts, of: EtcdBackup.kind)], clock: ContinuousClock(), logger: logger,
                 metrics: metrics),
             ControllerLoop(
-                services.migrationReconciler, store: services.store, wakeups: services.wakeups,
-                related: [destinations, sources(services)], clock: ContinuousClock(), logger: logger, metrics: metrics),
+                parts.migrationReconciler, store: parts.store, wakeups: parts.wakeups,
+                related: [destinations, sources(parts)], clock: ContinuousClock(), logger: logger, metrics: metrics),
             ControllerLoop(
-                services.hostReconciler, store: services.store, wakeups: services.wakeups, options: hosts,
+                parts.hostReconciler, store: parts.store, wakeups: parts.wakeups, options: hosts,
                 clock: ContinuousClock(), logger: logger, metrics: metrics),
             ControllerLoop(
-                services.makeNotifierReconciler(), store: services.store, wakeups: services.wakeups,
-                options: notifiers, related: [secrets(services, of: EtcdNotifier.kind)], clock: ContinuousClock(),
+                parts.makeNotifierReconciler(), store: parts.store, wakeups: parts.wakeups,
+                options: notifiers, related: [secrets(parts, of: EtcdNotifier.kind)], clock: ContinuousClock(),
                 logger: logger, metrics: metrics),
-            services.observer, services.jobs, services.presence, services.chores, services.logs, services.restores,
-            services.migrations, services.changes, services.readings, services.watches,
-            services.events,
-            services.memberWatch,
-            services.deletionWatch(logger: logger),
-            OrphanWatch(store: services.store, hosts: services.local.hosts, orphans: services.orphans, logger: logger),
+            parts.observer, parts.jobs, parts.presence, parts.chores, parts.logs, parts.restores,
+            parts.migrations, parts.changes, parts.readings, parts.watches,
+            parts.events,
+            parts.memberWatch,
+            parts.deletionWatch(logger: logger),
+            OrphanWatch(store: parts.store, hosts: parts.local.hosts, orphans: parts.orphans, logger: logger),
             QuarantineKeeper(
-                store: services.store, hosts: services.local.hosts, age: options.quarantineAge, logger: logger),
+                store: parts.store, hosts: parts.local.hosts, age: options.quarantineAge, logger: logger),
         ]
     }
 
@@ -111,13 +111,13 @@ public enum ControllerLoops {
     }
 
     /// A source that is being deleted concerns its migrations, which must first lift their freeze.
-    private static func sources(_ services: ControllerServices) -> RelatedRecords {
+    private static func sources(_ parts: ControllerAssembly) -> RelatedRecords {
         RelatedRecords(
             EtcdCluster.kind,
             when: ChangeFilter {
                 $0[path: "metadata", "deletionTimestamp"] != $1[path: "metadata", "deletionTimestamp"]
             }
-        ) { record in services.migrationBoard.migrations(from: record.id) }
+        ) { record in parts.migrationBoard.migrations(from: record.id) }
     }
 
     private static let backups = RelatedRecords(
@@ -131,9 +131,9 @@ public enum ControllerLoops {
     /// A Secret that is created, changed or deleted wakes the records that use it or wait for it.
     ///
     /// These are few, and a pass is cheap.
-    private static func secrets(_ services: ControllerServices, of kind: Kind) -> RelatedRecords {
+    private static func secrets(_ parts: ControllerAssembly, of kind: Kind) -> RelatedRecords {
         RelatedRecords(Secret.kind, when: ChangeFilter { $0["data"] != $1["data"] }) { record in
-            services.secretUsers.records(of: kind, using: record.id.name, in: record.id.namespace)
+            parts.secretUsers.records(of: kind, using: record.id.name, in: record.id.namespace)
         }
     }
 }

@@ -4,7 +4,7 @@ import Nodes
 import Plans
 import Store
 
-extension ControllerServices {
+extension ControllerAssembly {
     /// Reserves the ports that a cluster's record names, so that no other cluster gets them.
     public func reserve(_ cluster: EtcdCluster) async throws {
         try await local.executor.perform(.reserve, for: cluster)

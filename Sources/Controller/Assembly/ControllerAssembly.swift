@@ -1,0 +1,347 @@
+public import Admission
+import Archive
+public import ControllerRuntime
+import Inspectors
+public import Members
+public import Model
+import Observers
+import Plans
+package import Services
+public import Store
+import System
+public import Telemetry
+public import Transport
+
+/// Creates the parts of a controller and connects them.
+///
+/// It owns what several parts share. No part holds it: each one gets just what it uses.
+public struct ControllerAssembly: Sendable {
+    let store: RecordStore
+    let access: ClusterAccess
+    let connections: ClusterConnections
+    let secretUsers: SecretUsers
+    let members: MemberFinder
+    let health: HealthObserver
+    let consistency: ConsistencyObserver
+    let checkup: CheckupObserver
+    let observations = ObservationBoard()
+    let observer: BackgroundObserver
+    let local: LocalProvider
+    let orphans = OrphanBoard()
+    let oldClients = OldClientBoard()
+    let spools: MigrationSpools
+    let archives: BackupArchives
+    let jobs: JobBoard<TransferProgress, StoredBackup>
+    let restores: JobBoard<RestoreProgress, RestoreResult>
+    let changes: JobBoard<Never, ChangeResult>
+    let presence: JobBoard<Never, BackupPresence.Found>
+    let chores: JobBoard<Never, RetentionListing>
+    let logs: JobBoard<ChangeLogPlan.Progress, Int64>
+    let readings: JobBoard<Never, DataReading>
+    let watches: JobBoard<Never, DataReading>
+    let migrations: JobBoard<Never, MigrationResult>
+    let migrationBoard = MigrationBoard()
+    let engine: HTTPEngine
+    let events: EventRecorder
+    let wakeups: Wakeups
+    let drillTurns: Limiter
+    /// The rule that a namespace reaches only its own data.
+    public let reach: ReachControl
+    /// How long the first member with a new etcd version is watched before the next one gets it.
+    let upgradeWatch: Duration
+
+    /// Creates what the parts share.
+    ///
+    /// - Parameters:
+    ///   - store: The store of all records.
+    ///   - engine: The HTTP client for requests to members.
+    ///   - local: The provider that runs the members of Local clusters.
+    ///   - archives: The archives of backups.
+    ///   - spools: The recorded changes of migrations.
+    ///   - backupsAtOnce: How many backups run at once.
+    ///   - upgradeWatch: How long the first member with a new etcd version is watched before the next one gets it.
+    ///   - storeEndpoints: The URLs of the etcd with the records, if several controllers share them.
+    ///   - events: The recorder of events.
+    ///   - wakeups: Wakes the loops.
+    ///   - logger: The logger of the jobs.
+    public init(
+        store: RecordStore, engine: HTTPEngine, local: LocalProvider, archives: BackupArchives,
+        spools: MigrationSpools, backupsAtOnce: Int = 2, upgradeWatch: Duration = .seconds(30),
+        storeEndpoints: [String] = [], events: EventRecorder,
+        wakeups: Wakeups, logger: Logger
+    ) {
+        self.store = store
+        secretUsers = SecretUsers()
+        reach = ReachControl(store: store, remains: local.remains, storeEndpoints: storeEndpoints)
+        access = ClusterAccess(store: store, secretUsers: secretUsers, local: local, reach: reach)
+        connections = ClusterConnections(access)
+        members = MemberFinder(engine: engine)
+        health = HealthObserver(finder: members)
+        consistency = ConsistencyObserver(finder: members)
+        checkup = CheckupObserver(finder: members, selection: CheckCatalogue.selection)
+        observer = BackgroundObserver(wakeups: wakeups)
+        self.local = local
+        self.archives = archives
+        self.spools = spools
+        jobs = JobBoard("backups", limit: backupsAtOnce, wakeups: wakeups, logger: logger)
+        restores = JobBoard("restores", limit: 2, wakeups: wakeups, logger: logger)
+        changes = JobBoard("changes of members", limit: 1000, wakeups: wakeups, logger: logger)
+        presence = JobBoard("checks of backups", limit: 8, wakeups: wakeups, logger: logger)
+        chores = JobBoard("removals of backups", limit: 8, wakeups: wakeups, logger: logger)
+        logs = JobBoard("change logs", limit: 10_000, wakeups: wakeups, logger: logger)
+        readings = JobBoard("readings of snapshots", limit: 2, wakeups: wakeups, logger: logger)
+        // A watch waits most of its time, and those of a large fleet must all end within an hour.
+        watches = JobBoard("watches of writes", limit: 32, wakeups: wakeups, logger: logger)
+        migrations = JobBoard("migrations", limit: 5000, wakeups: wakeups, logger: logger)
+        self.engine = engine
+        drillTurns = Limiter(limit: 1)
+        self.upgradeWatch = upgradeWatch
+        self.events = events
+        self.wakeups = wakeups
+    }
+
+    /// Findings that belong to no cluster's record: members without one, and silent machines.
+    public var findings: [Finding] { orphans.findings + local.hosts.findings() }
+
+    /// Returns the findings of the report that belong to no record, also those of the API; nil for ``findings`` alone.
+    public var reportFindings: (@Sendable () async -> [Finding])?
+
+    /// Metrics that do not come from records.
+    public var metrics: MetricsRegistry.Collector {
+        { [orphans, local] in orphans.metrics + local.hosts.metrics }
+    }
+
+    // MARK: Clusters
+
+    var clusterReconciler: ClusterReconciler {
+        ClusterReconciler(
+            reader: clusterReader, executor: clusterExecutor, recovery: recovery, creation: creation,
+            certificates: certificates, search: memberSearch, oldClients: oldClientWatch, users: users,
+            succession: succession, restorer: restorer,
+            drills: drills, backups: backupScheduler, events: events)
+    }
+
+    private var clusterReader: ClusterReader {
+        ClusterReader(
+            store: store, access: access, finder: members, observer: observing, hosts: local.hosts,
+            processes: local.processes, planner: local.planner, installed: installedEtcd, oldClients: oldClients,
+            restores: restores, changes: changes, users: users)
+    }
+
+    private var clusterExecutor: ClusterExecutor {
+        ClusterExecutor(
+            store: store, events: events, connections: connections, members: local.executor, processes: local.processes,
+            membership: membership, finder: members, observations: observations, restores: restores, changes: changes,
+            logs: logs, actuator: { actuator(for: $0, $1) },
+            checker: {
+                RolloutChecker(
+                    cluster: $0, before: $1, versions: $2, access: access, consistency: consistency, finder: members,
+                    engine: engine, installed: installedEtcd)
+            })
+    }
+
+    /// The etcd binaries on the hosts.
+    package var installedEtcd: InstalledEtcd {
+        InstalledEtcd(on: local.hosts, watch: upgradeWatch) { [store] in (try? await store.list(EtcdHost.self)) ?? [] }
+    }
+
+    // MARK: Members and hosts
+
+    var membership: MembershipReader {
+        MembershipReader(finder: members, observer: health) { [access] in try await access.target(for: $0) }
+    }
+
+    var hostReconciler: HostReconciler {
+        let former = FormerMembers(store: store, reader: membership, executor: local.executor, events: events)
+        return HostReconciler(
+            reader: HostReader(store: store, hosts: local.hosts),
+            executor: HostExecutor(store: store, hosts: local.hosts, formerMembers: former, wakeups: wakeups),
+            events: events)
+    }
+
+    var memberWatch: MemberWatch {
+        MemberWatch(
+            store: store, hosts: local.hosts, processes: local.processes, observations: observations, finder: members,
+            wakeups: wakeups, events: events)
+    }
+
+    func deletionWatch(logger: Logger) -> DeletionWatch {
+        DeletionWatch(
+            store: store, planner: local.planner, observing: observing, secretUsers: secretUsers, finder: members,
+            endWork: { [logs, drillTurns] uid in
+                await logs.forget(recordWith: uid)
+                drillTurns.release(uid)
+            }, logger: logger)
+    }
+
+    /// The job that makes the stored change of a cluster.
+    func actuator(for cluster: EtcdCluster, _ action: ClusterAction) -> ClusterActuator {
+        ClusterActuator(action, of: cluster, reader: membership, executor: local.executor, engine: engine) {
+            [origins] in try await origins.suspicion(of: cluster).culprits
+        }
+    }
+
+    // MARK: Creation, recovery and protection
+
+    var recovery: ClusterRecovery {
+        ClusterRecovery(
+            local: local, jobs: restores,
+            job: { [store, local, access, members, health] work, cluster in
+                RecoveryJob(work: work, cluster: cluster, store: store, local: local) { cluster in
+                    let target = try await access.target(for: cluster)
+                    members.refresh(cluster.displayName)
+                    return await health.observe(target, named: cluster.displayName, timeout: .seconds(3))
+                }
+            }, searcher: memberSearch, certificates: certificates, restorer: restorer, events: events)
+    }
+
+    var memberSearch: MemberSearcher {
+        MemberSearcher(local: local, finder: members, observations: observations, events: events)
+    }
+
+    var creation: ClusterCreator {
+        ClusterCreator(store: store, reach: reach, local: local, succession: succession, events: events)
+    }
+
+    var certificates: CertificateKeeper {
+        CertificateKeeper(
+            reader: CertificateReader(store: store, access: access), store: store, local: local, events: events)
+    }
+
+    var users: UserKeeper {
+        UserKeeper(
+            store: store, access: access, finder: members, jobs: changes, observations: observations, events: events)
+    }
+
+    var oldClientWatch: OldClientWatch {
+        OldClientWatch(access: access, finder: members, jobs: changes, board: oldClients)
+    }
+
+    // MARK: Restores
+
+    var restorer: RestoreExecutor {
+        RestoreExecutor(
+            reader: RestoreReader(local: local, sources: restoreSources, jobs: restores), origins: origins,
+            destination: { [migrationEnds] in try await migrationEnds.destination(of: $0).endpoints },
+            finder: members, observer: health, events: events)
+    }
+
+    var succession: SuccessionExecutor {
+        SuccessionExecutor(
+            reader: SuccessionReader(store: store, sources: restoreSources, hosts: local.hosts), restorer: restorer,
+            reach: reach, store: store, events: events)
+    }
+
+    var drills: DrillExecutor { DrillExecutor(store: store, hosts: local.hosts, turns: drillTurns, events: events) }
+
+    private var restoreSources: RestoreSources {
+        RestoreSources(store: store, access: access, reach: reach, archives: archives, events: events)
+    }
+
+    // MARK: Backups
+
+    var origins: BackupOrigins {
+        BackupOrigins(
+            store: store, access: access, finder: members, observer: health, observations: observations,
+            wakeups: wakeups)
+    }
+
+    var backupScheduler: BackupScheduler {
+        BackupScheduler(
+            reader: ScheduleReader(store: store, archives: archives, chores: chores, logs: logs),
+            executor: ScheduleExecutor(
+                store: store, access: access, connections: connections, archives: archives, origins: origins,
+                chores: chores, logs: logs, events: events))
+    }
+
+    /// Creates the reconciler of backups, with the one limit of their verifications.
+    func makeBackupReconciler() -> BackupReconciler {
+        let boards = BackupBoards(transfers: jobs, checks: presence, chores: chores)
+        return BackupReconciler(
+            reader: BackupReader(store: store, access: access, reach: reach, archives: archives, boards: boards),
+            executor: BackupExecutor(
+                access: access, keys: BackupKeys(store: store), archives: archives, origins: origins,
+                settings: { [store] in try await BackedUpSettings(store: store).document(of: $0, member: $1, at: $2) },
+                boards: boards, wakeups: wakeups), events: events)
+    }
+
+    /// Notes that this controller leads now, after another one may have made backups.
+    public func beginTerm(in directories: SharedDirectories) { directories.beginTerm(waking: wakeups) }
+
+    // MARK: Inspections
+
+    var observing: ClusterObserver {
+        ClusterObserver(
+            board: observations, background: observer, health: health, consistency: consistency, checkup: checkup,
+            store: store, wakeups: wakeups, noteFreeze: { [migrationBoard] in migrationBoard.noteFreeze($0) })
+    }
+
+    var inspectionReconciler: InspectionReconciler {
+        let boards = ReadingBoards(snapshots: readings, watches: watches)
+        return InspectionReconciler(
+            reader: InspectionReader(store: store, access: access, observer: observing, boards: boards),
+            executor: InspectionExecutor(
+                observations: observations, boards: boards, origins: origins, scratch: archives.scratchDirectory),
+            events: events)
+    }
+
+    // MARK: Migrations
+
+    var migrationEnds: MigrationEnds {
+        MigrationEnds(store: store, access: access, members: members, health: health, engine: engine)
+    }
+
+    var migrationReconciler: MigrationReconciler {
+        MigrationReconciler(
+            reader: MigrationReader(ends: migrationEnds, jobs: migrations, board: migrationBoard, reach: reach),
+            executor: MigrationExecutor(
+                ends: migrationEnds, jobs: migrations, board: migrationBoard, spools: spools, connections: connections,
+                hosts: local.hosts, staging: local.staging, events: events))
+    }
+
+    /// The component that cleans the disk of a former leader; `quarantineAge` is how long quarantined changes stay.
+    public func spoolSweeper(quarantineAge: Duration, logger: Logger) -> SpoolSweeper {
+        SpoolSweeper(store: store, spools: spools, hosts: local.hosts, quarantineAge: quarantineAge, logger: logger)
+    }
+
+    // MARK: Notifiers
+
+    /// Creates the reconciler of notifiers, with the one collection of problems that they share.
+    func makeNotifierReconciler() -> NotifierReconciler {
+        NotifierReconciler(
+            problems: makeProblemBoard(),
+            delivery: { [store, secretUsers, engine] in
+                NotifierDelivery(store: store, secretUsers: secretUsers, engine: engine, notifier: $0)
+            },
+            events: events)
+    }
+
+    func makeProblemBoard() -> ProblemBoard {
+        ProblemBoard(store: store) {
+            await reportFindings?() ?? findings
+        } unknown: {
+            // After a start, silent hosts and members without a record are not known yet.
+            (local.hosts.expectsAnswers ? [.hostSilent] : []) + (orphans.metrics.isEmpty ? [.orphanMembers] : [])
+        }
+    }
+
+    // MARK: For the API
+
+    /// Creates a reader of keys, which remembers where the keys of each cluster lie.
+    package func makeKeyBrowser() -> KeyBrowser {
+        KeyBrowser(store: store, finder: members) { [access] in try await access.target(for: $0) }
+    }
+
+    /// Creates a reader of logs, which counts its clients.
+    package func makeLogReader() -> MemberLogReader { MemberLogReader(store: store, hosts: local.hosts) }
+
+    /// The receiver of snapshots.
+    package var uploads: SnapshotUploads {
+        SnapshotUploads(store: store, staging: local.staging, installed: installedEtcd)
+    }
+
+    /// The deleted clusters in a quarantine that keeps data for `age`.
+    package func deletedClusters(keptFor age: Duration) -> DeletedClusters {
+        DeletedClusters(remains: local.remains, age: age)
+    }
+}
