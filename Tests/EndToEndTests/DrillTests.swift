@@ -152,14 +152,16 @@ struct DrillTests {
         }
     }
 
-    @Test("After a kill during a trial restore, the next controller ends it and cleans up")
+    @Test(
+        "After a kill during a trial restore, the next controller ends it and cleans up",
+        .enabled(if: Soak.isLong, "only in make soak"))
     func killed() async throws {
         try await ControllerFixture.run { fixture, controller in
             try await fixture.apply(ControllerFixture.manifest("orders", size: 1))
             try await fixture.waitForCluster("orders")
             try await fixture.succeed("load", "orders", "--keys", "5000")
             try await fixture.succeed("backup", "orders", "--name", "first")
-            for round in 0..<Soak.rounds(2, long: 50) {
+            for round in 0..<50 {
                 try await fixture.succeed("backup", "drill", "orders", "--wait=false")
                 try await Self.killSoon(&controller, fixture)
                 let orders = try await eventually("the drill is over and cleaned up", timeout: .seconds(120)) {

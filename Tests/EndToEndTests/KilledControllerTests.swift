@@ -4,12 +4,14 @@ import TestSupport
 import Testing
 
 /// A controller killed at random moments of create, backup and delete converges every time.
-@Suite(.timeLimit(.minutes(Soak.isLong ? 40 : 12)))
+@Suite(.timeLimit(.minutes(40)))
 struct KilledControllerTests {
-    @Test("After kills at random times, the controller leaves no orphan process and no partial backup")
+    @Test(
+        "After kills at random times, the controller leaves no orphan process and no partial backup",
+        .enabled(if: Soak.isLong, "only in make soak"))
     func randomMoments() async throws {
         try await ControllerFixture.run { fixture, controller in
-            for round in 0..<Soak.rounds(2, long: 50) {
+            for round in 0..<50 {
                 let name = "c\(round)"
                 try await fixture.apply(
                     ControllerFixture.manifest(name, more: "  backup: {interval: 1h}\n  deletionPolicy: Delete"))

@@ -11,7 +11,9 @@ struct KilledMigrationTests {
         case controller, source, destination
     }
 
-    @Test("A migration finishes correctly after a kill at any time", arguments: Victim.allCases)
+    @Test(
+        "A migration finishes correctly after a kill at any time",
+        arguments: Soak.isLong ? Victim.allCases : [.controller])
     func killed(victim: Victim) async throws {
         var random = SeededRandom(seed: TestSeed.of("killed migrations"))
         try await ControllerFixture.run { fixture, controller in

@@ -139,7 +139,9 @@ struct RestoreTests {
         }
     }
 
-    @Test("After a kill during a restore, the next controller finishes the restore and cleans up")
+    @Test(
+        "After a kill during a restore, the next controller finishes the restore and cleans up",
+        .enabled(if: Soak.isLong, "only in make soak"))
     func killedController() async throws {
         try await ControllerFixture.run { fixture, controller in
             try await fixture.apply(ControllerFixture.manifest("orders", size: 1))
@@ -147,7 +149,7 @@ struct RestoreTests {
             try await fixture.succeed("load", "orders", "--keys", "20000")
             try await fixture.succeed("backup", "orders", "--name", "first")
             let backup = try #require(try await fixture.record(EtcdBackup.self, "first"))
-            for round in 0..<Soak.rounds(2, long: 50) {
+            for round in 0..<50 {
                 let name = "copy\(round)"
                 try await fixture.succeed(
                     "restore", name, "--from-backup", "first", "--revision-bump", "0", "--wait=false")

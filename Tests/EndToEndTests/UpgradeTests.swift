@@ -91,20 +91,20 @@ struct UpgradeTests {
 
     @Test(
         "A change of the version and the change to TLS continue after kills of the controller at random moments",
-        .enabled(if: RealEtcd.isAvailable(.v3_5_30), "an etcd is missing"))
+        .enabled(if: Soak.isLong && RealEtcd.isAvailable(.v3_5_30), "only in make soak"))
     func killed() async throws {
         var random = SeededRandom(seed: TestSeed.of("killed upgrades"))
         let new = try #require(RealEtcd.Version.v3_5_30.directory)
         try await ControllerFixture.run(extraArguments: ["--etcd-dir", new, "--upgrade-watch", "1s"]) {
             fixture, controller in
-            for round in 0..<Soak.rounds(1, long: 10) {
+            for round in 0..<10 {
                 let name = "orders\(round)"
                 try await fixture.apply(ControllerFixture.manifest(name))
                 let plain = try await fixture.waitForCluster(name).status.members.map(\.endpoint)
                 let traffic = try ClientTraffic.start(at: plain)
                 for tls in ["", "  tls: {automatic: true}"] {
                     try await fixture.apply(ControllerFixture.manifest(name, version: "3.5.30", more: tls))
-                    for _ in 0..<Soak.rounds(4, long: 10) {
+                    for _ in 0..<10 {
                         try await Task.sleep(for: .milliseconds(Int.random(in: 0...2500, using: &random)))
                         try await fixture.killAndStart(&controller)
                     }
