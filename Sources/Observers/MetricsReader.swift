@@ -1,3 +1,4 @@
+import Glibc
 import Model
 
 /// Reads selected series from a page in the text format of Prometheus, without copying its lines.
@@ -40,62 +41,62 @@ struct MetricsReader: Sendable {
     func read(_ page: [UInt8]) -> MetricReading {
         var reading = MetricReading(selection)
         page.withUnsafeBufferPointer { page in
-            var start = 0
-            while start < page.count {
-                var end = start
-                while end < page.count, page[end] != UInt8(ascii: "\n") { end += 1 }
-                if page[start] != UInt8(ascii: "#") { read(page[start..<end], into: &reading) }
-                start = end + 1
+            guard var start = page.baseAddress else { return }
+            let last = start + page.count
+            while start < last {
+                let end = Self.find(UInt8(ascii: "\n"), from: start, to: last)
+                if start.pointee != UInt8(ascii: "#") { read(from: start, to: end, into: &reading) }
+                start = end == last ? last : end + 1
             }
         }
         return reading
     }
 
-    private typealias Line = Slice<UnsafeBufferPointer<UInt8>>
+    private typealias Place = UnsafePointer<UInt8>
 
-    private func read(_ line: Line, into reading: inout MetricReading) {
-        var end = line.startIndex
-        while end < line.endIndex, line[end] != UInt8(ascii: "{"), line[end] != UInt8(ascii: " ") { end += 1 }
-        let length = end - line.startIndex
-        guard length > 0, length < families.count, end < line.endIndex,
-            let family = families[length].first(where: { Self.equal($0.name, line[line.startIndex..<end]) }),
-            let space = line.lastIndex(of: UInt8(ascii: " ")), let value = Self.number(line[(space + 1)...])
+    private func read(from start: Place, to last: Place, into reading: inout MetricReading) {
+        let end = Self.find(UInt8(ascii: "{"), from: start, to: Self.find(UInt8(ascii: " "), from: start, to: last))
+        let length = end - start
+        guard length > 0, length < families.count, end < last,
+            let family = families[length].first(where: { Self.equal($0.name, from: start, to: end) })
         else { return }
-        let labels = line[end..<space]
+        var space = last - 1
+        while space >= end, space.pointee != UInt8(ascii: " ") { space -= 1 }
+        guard space >= end, let value = Self.number(UnsafeBufferPointer(start: space + 1, count: last - space - 1))
+        else { return }
         // The labels of a sample of 0 count too: a missing series is unknown, and not 0.
-        for series in family.series where series.labels.allSatisfy({ Self.has(labels, $0.name, oneOf: $0.values) }) {
+        for series in family.series
+        where series.labels.allSatisfy({ Self.has($0.name, oneOf: $0.values, from: end, to: space) }) {
             reading.add(value, at: series.place)
         }
     }
 
-    private static func equal(_ word: [UInt8], _ part: Line) -> Bool {
-        guard word.count == part.count else { return false }
-        for (index, byte) in word.enumerated() where part[part.startIndex + index] != byte { return false }
-        return true
+    /// The first place of a byte; `last` if it does not occur.
+    private static func find(_ byte: UInt8, from start: Place, to last: Place) -> Place {
+        memchr(start, Int32(byte), last - start).map { Place($0.assumingMemoryBound(to: UInt8.self)) } ?? last
+    }
+
+    private static func equal(_ word: [UInt8], from start: Place, to end: Place) -> Bool {
+        word.count == end - start && memcmp(word, start, word.count) == 0
     }
 
     /// Whether labels such as `{To="1",le="0.5"}` have one of the values.
-    private static func has(_ labels: Line, _ name: [UInt8], oneOf values: [[UInt8]]) -> Bool {
-        var start = labels.startIndex + 1
-        while start < labels.endIndex {
-            guard let equals = labels[start...].firstIndex(of: UInt8(ascii: "=")), equals + 1 < labels.endIndex else {
-                return false
-            }
+    private static func has(_ name: [UInt8], oneOf values: [[UInt8]], from first: Place, to last: Place) -> Bool {
+        var start = first + 1
+        while start < last {
+            let equals = find(UInt8(ascii: "="), from: start, to: last)
+            guard last - equals > 1 else { return false }
             var end = equals + 2
-            while end < labels.endIndex, labels[end] != UInt8(ascii: "\"") {
-                end += labels[end] == UInt8(ascii: "\\") ? 2 : 1
-            }
-            guard end < labels.endIndex else { return false }
-            if equal(name, labels[start..<equals]) {
-                return values.contains { equal($0, labels[(equals + 2)..<end]) }
-            }
+            while end < last, end.pointee != UInt8(ascii: "\"") { end += end.pointee == UInt8(ascii: "\\") ? 2 : 1 }
+            guard end < last else { return false }
+            if equal(name, from: start, to: equals) { return values.contains { equal($0, from: equals + 2, to: end) } }
             start = end + 2
         }
         return false
     }
 
     /// The number of a sample; nil if it is none, or not finite.
-    private static func number(_ text: Line) -> Double? {
+    private static func number(_ text: UnsafeBufferPointer<UInt8>) -> Double? {
         var whole = 0
         for byte in text {
             guard (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte), whole < 1 << 50 else {
