@@ -98,10 +98,17 @@ struct TestFleet {
 
     /// The machines of a cluster's members once all serve there and `isWanted` accepts them.
     func hosts(of name: String, _ isWanted: ([String]) -> Bool) async throws -> [String] {
-        try await eventually("the members of \(name) are where they belong", timeout: .seconds(60)) {
-            let cluster = try await parts.store.get(EtcdCluster.self, named: name, in: "default")
-            let hosts = cluster.status.members.map(\.hostName).sorted()
-            return cluster.status.phase == .running && isWanted(hosts) ? hosts : nil
+        var status = EtcdClusterStatus()
+        do {
+            return try await eventually("the members of \(name) are where they belong", timeout: .seconds(60)) {
+                status = try await parts.store.get(EtcdCluster.self, named: name, in: "default").status
+                let hosts = status.members.map(\.hostName).sorted()
+                return status.phase == .running && isWanted(hosts) ? hosts : nil
+            }
+        } catch {
+            let members = status.members.map { "\($0.name) on \($0.hostName) is \($0.phase.rawValue)" }
+            let conditions = status.conditions.map { "\($0.reason): \($0.message)" }
+            throw TestSupportError("\(error) The cluster is \(status.phase.rawValue); \(members); \(conditions)")
         }
     }
 }
