@@ -76,6 +76,25 @@ struct RecoveryStepTests {
             ])
     }
 
+    @Test("A survey that waited during a restore begins only after the failed copies are in quarantine")
+    func waitingSurvey() {
+        var cluster = Self.rounds(Self.approved, job: .succeeded(RestoreResult())).step.record
+        var request = ClusterOperation()
+        request.type = .survey
+        cluster.metadata.annotations[EtcdCluster.operationKey] = request.request
+        cluster.status.phase = .failed
+        cluster.status.restore?.phase = .failed
+        cluster.status.restore?.message = "other keys"
+        cluster.status.restore?.completionTime = Self.now
+        let shown = RecoveryStep.conclude(cluster, now: Self.now).record
+        #expect(RecoveryStep.takeRequest(shown, now: Self.now).record == shown)
+        let ended = Self.rounds(shown).step
+        #expect(ended.record.status.recovery?.phase == .failed && ended.endsPass && ended.next != .settled)
+        #expect(RecoveryStep.takeRequest(ended.record, now: Self.now).record.status.recovery?.phase == .surveying)
+        let late = RecoveryStep.takeRequest(shown, now: Self.now + .seconds(60))
+        #expect(late.record.status.recovery?.phase == .surveying)
+    }
+
     @Test("After a failed attempt no member starts in the empty homes", arguments: [true, false])
     func failedAttempt(isBegun: Bool) {
         var cluster = Self.approved

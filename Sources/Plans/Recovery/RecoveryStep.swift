@@ -62,10 +62,7 @@ package enum RecoveryStep {
                 if [.pending, .fetching].contains(cluster.status.restore?.phase) {
                     try facts.after(.members(.quarantineFormerData))
                 }
-            // After another approval, the status still has the failed restore of the attempt before.
-            case .recovering
-            where cluster.status.restore?.phase == .failed && cluster.status.restore?.message == recovery.message:
-                try giveUp(recovery.message, &step, facts, now)
+            case .recovering where isFailing(cluster): try giveUp(recovery.message, &step, facts, now)
             case .recovering: try approve(recovery, &step, facts, now)
             // The homes are empty after a failed attempt. Members started there would form an empty cluster.
             case .waiting, .failed: step.next = recovery.isBegun ? .settled : nil
@@ -106,6 +103,13 @@ package enum RecoveryStep {
             && cluster.status.restore.map { ![.succeeded, .failed].contains($0.phase) } ?? false
     }
 
+    /// Whether the restore has failed, and its copies are not in quarantine yet.
+    private static func isFailing(_ cluster: EtcdCluster) -> Bool {
+        let (recovery, restore) = (cluster.status.recovery, cluster.status.restore)
+        // After another approval, the status still has the failed restore of the attempt before.
+        return recovery?.phase == .recovering && restore?.phase == .failed && restore?.message == recovery?.message
+    }
+
     // MARK: Requests
 
     /// Begins the survey or the recovery that the annotation asks for.
@@ -115,6 +119,10 @@ package enum RecoveryStep {
         guard let text = cluster.metadata.annotations[EtcdCluster.operationKey],
             var request = try? ClusterOperation(request: text), [.survey, .recover].contains(request.type)
         else { return step }
+        // A survey would take the copies of a failed restore for data. A host that is lost must not block it for ever.
+        if isFailing(cluster), let end = cluster.status.restore?.completionTime, now - end < .seconds(60) {
+            return step
+        }
         // A manifest with the annotation may be applied again.
         let isRepeated = !request.id.isEmpty && request.id == cluster.status.operation?.id
         // Without a quorum no other operation ends.
@@ -331,6 +339,7 @@ package enum RecoveryStep {
             Condition(.ready, .false, reason: "RecoveryFailed", message: text), at: now, generation: metadata.generation
         )
         end(.failed, text, &step, now)
-        step.next = .settled
+        let isRequested = metadata.annotations[EtcdCluster.operationKey] != nil
+        step.next = isRequested ? .again(after: .zero, because: "a request has waited for the end") : .settled
     }
 }
