@@ -65,6 +65,11 @@ struct MachinesTests {
                 try await writer.reach(writer.count + 5)
                 return await writer.stop()
             }
+            // A member that is only planned has no data yet, which the deletion below could keep.
+            try await eventually("the new member has a vote", timeout: .seconds(60)) {
+                try await parts.store.get(EtcdCluster.self, named: "orders", in: "default").status.members
+                    .allSatisfy(\.isVoter)
+            }
             #expect(try await !fleet.hosts(of: "orders") { $0.count == 3 }.contains(gone))
             let found = try await TestWriter(parts: parts).keys()
             #expect(written.isSubset(of: found), "acknowledged writes are missing: \(written.subtracting(found))")
