@@ -100,11 +100,16 @@ final class User {
     /// Does what the status advises, where the controller stops on purpose.
     func help() {
         // Without a quorum the controller changes no member, not even one that hangs.
-        if [.quorumLost, .unknown].contains(controller.record?.status.phase) {
+        let phase = controller.record?.status.phase
+        let isLate = life.now - Life.start > .seconds(1800) && [.creating, .failed].contains(phase)
+        if isLate || [.quorumLost, .unknown].contains(phase) {
             for home in simulator.world.homes where home.process?.hangs ?? false {
                 life.count("a user ends a process that hangs", "USER \(home.name) is killed")
                 simulator.world.exit(home, .crashing(1))
             }
+        }
+        if phase == .deleting, simulator.world.hosts.contains(where: { $0.trouble == .destroyed }) {
+            life.exclude("a deletion waits until a user removes the record of a destroyed host")
         }
         guard let cluster = controller.record, let progress = cluster.status.conditions[.progressing],
             progress.status == .false, progress.observedGeneration == cluster.metadata.generation
