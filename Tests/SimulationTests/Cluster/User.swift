@@ -114,6 +114,12 @@ final class User {
         guard let cluster = controller.record, let progress = cluster.status.conditions[.progressing],
             progress.status == .false, progress.observedGeneration == cluster.metadata.generation
         else { return }
+        let stray = simulator.raft?.state.members.first { member in
+            member.name.isEmpty && !cluster.status.members.contains { $0.peerURL == member.peerURL }
+        }
+        if stray != nil, life.counts[Edit.olderRecord.rawValue] != nil {
+            life.exclude("an older record lacks a learner that never started, which a user must remove")
+        }
         if progress.reason == cluster.status.rollout?.stopReason {
             life.count("a stopped change is tried again", "USER the change is tried again")
             controller.edit { $0.spec.args["snapshot-count"] = "\(life.draw(10_000...99_999))" }
