@@ -65,7 +65,8 @@ struct LostStoreTests {
             let homes = "\(fixture.data)/members/default/orders/\(old.status.incarnation)"
             #expect(rename("\(homes)/orders-2", fixture.file("gone")) == 0)
             try await Self.loseStore(of: fixture, &controller)
-            try await fixture.apply(ControllerFixture.manifest("orders"))
+            // Otherwise the member is replaced a second after it was reported.
+            try await fixture.apply(ControllerFixture.manifest("orders", more: "  repair: Manual"))
             #expect(try await Self.refusal("MembersExist", fixture).contains(homes))
             let unknown = try await fixture.lodestone("adopt", "orders", "--incarnation", "other")
             #expect(unknown.status == 1 && unknown.errors.contains(old.status.incarnation), "\(unknown)")
