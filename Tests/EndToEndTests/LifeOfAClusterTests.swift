@@ -24,13 +24,22 @@ struct LifeOfAClusterTests {
 
             let inspected = try await fixture.succeed("inspect", "orders", "--fail-on", "critical")
             #expect(inspected.contains("3 members agree at revision"), "\(inspected)")
+            // A requested backup that came first would postpone the scheduled one by its interval.
+            try await fixture.wait(for: EtcdCluster.self, "orders", until: "has its scheduled backup") {
+                $0.status.backup?.kept == 1
+            }
             let backup = try await fixture.succeed("backup", "orders", "--wait", "--timeout", "60s", "-o", "json")
             #expect(try EtcdBackup(document: Value(json: backup)).status.phase == .succeeded)
             try await eventually("both backups are on record", timeout: .seconds(30)) {
                 try await fixture.record(EtcdCluster.self, "orders")?.status.backup?.kept == 2
             }
-            let report = try await fixture.lodestone("report", "--fail-on", "warning")
-            #expect(report.status == 0, "\(report)")
+            // One slow probe is a warning until the next inspection.
+            let report = try await eventually("the report has no warning", timeout: .seconds(30)) {
+                () -> ControllerFixture.Output? in
+                let report = try await fixture.lodestone("report", "--fail-on", "warning")
+                guard report.status == 0 else { throw TestSupportError("\(report)") }
+                return report
+            }
             #expect(report.output.contains("1 cluster: 1 OK"))
             _ = try Value(json: try await fixture.succeed("report", "-o", "json"))
             #expect(try await fixture.apply(ControllerFixture.manifest("orders")).output.contains("configured"))

@@ -42,15 +42,18 @@ struct LocalTroubleTests {
             let client = EtcdClient(engine: engine, endpoint: try Endpoint(url: cluster.status.members[0].endpoint))
             let value = [UInt8](repeating: 120, count: 1_000_000)
             var written = 0
-            do throws(EtcdError) {
-                for _ in 0..<40 {
+            // A write that fails in an election is repeated with the same key.
+            try await eventually("a write is refused", timeout: .seconds(60), poll: .milliseconds(1)) {
+                do throws(EtcdError) {
                     _ = try await client.put(Array("key-\(written)".utf8), value)
                     written += 1
+                    return written == 40
+                } catch {
+                    guard error.code == .noSpace else { throw error }
+                    return true
                 }
-                Issue.record("the quota was never reached")
-            } catch {
-                #expect(error.code == .noSpace)
             }
+            #expect(written < 40, "the quota was never reached")
             // Refused at once if the record shows the size already, and otherwise by the plan.
             if try await fixture.apply(manifest("8Mi")).status == 0 {
                 try await eventually("the quota is refused", timeout: .seconds(60)) {
@@ -75,8 +78,9 @@ struct LocalTroubleTests {
             #expect(raised.status.clusterID == cluster.status.clusterID)
             #expect(
                 Set(raised.status.members.compactMap(\.pid)).isDisjoint(with: cluster.status.members.compactMap(\.pid)))
+            let count: Int = try await eventually("the keys are counted") { Int(try await client.count(.all)) }
             // etcd applies the write that exceeds the quota, although it reports an error.
-            #expect([written + 1, written + 2].contains(Int(try await client.count(.all))))
+            #expect([written + 1, written + 2].contains(count))
         }
     }
 

@@ -43,7 +43,8 @@ struct LostMemberTests {
             let (clientURL, peerURL) = ("http://127.0.0.1:\(ports[0])", "http://127.0.0.1:\(ports[1])")
             let addition = try await ChildProcess.run(
                 "\(tools)/etcdctl",
-                ["--endpoints", first.endpoint, "member", "add", "guest", "--peer-urls=\(peerURL)"],
+                ["--endpoints", first.endpoint, "--dial-timeout=20s", "--command-timeout=20s"]
+                    + ["member", "add", "guest", "--peer-urls=\(peerURL)"],
                 environment: ["ETCDCTL_API": "3", "PATH": "/usr/bin:/bin"])
             try #require(addition.status == 0, "\(addition.errors)")
             let guest = try await ChildProcess.start(
@@ -147,6 +148,12 @@ struct LostMemberTests {
         let engine = HTTPEngine(name: "reader")
         defer { engine.shutdown() }
         let client = EtcdClient(engine: engine, endpoint: try Endpoint(url: url))
-        return try await client.get(key, timeout: .seconds(5)) != nil
+        var isThere = false
+        // A read fails if the leader changes meanwhile.
+        try await eventually("\(url) answers", timeout: .seconds(30)) {
+            isThere = try await client.get(key, timeout: .seconds(5)) != nil
+            return true
+        }
+        return isThere
     }
 }

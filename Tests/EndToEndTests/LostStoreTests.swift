@@ -151,9 +151,11 @@ struct LostStoreTests {
     }
 
     private static func keys(_ endpoint: String, _ prefix: String) async throws -> Set<String> {
-        let output = try await ChildProcess.run(
-            "/usr/bin/etcdctl", ["--endpoints", endpoint, "get", "--prefix", prefix, "--keys-only"],
-            environment: ["PATH": "/usr/bin:/bin", "ETCDCTL_API": "3"])
-        return Set(output.output.split(separator: "\n").map(String.init))
+        // A read fails if the leader changes meanwhile.
+        try await eventually("\(endpoint) lists its keys", timeout: .seconds(30)) { () -> Set<String>? in
+            let output = try await Etcdctl.attempt(endpoint, ["get", "--prefix", prefix, "--keys-only"])
+            guard output.status == 0 else { throw TestSupportError(output.errors) }
+            return Set(output.output.split(separator: "\n").map(String.init))
+        }
     }
 }

@@ -103,7 +103,8 @@ struct MigrationMethodTests {
             let destination = try await fixture.waitForCluster("new").status.members[0].endpoint
             func set(_ path: String, _ value: String) async throws {
                 let result = try await ChildProcess.run(
-                    "/usr/bin/etcdctl", ["--endpoints", source, "set", path, value],
+                    "/usr/bin/etcdctl",
+                    ["--endpoints", source, "--timeout", "20s", "--total-timeout", "20s", "set", path, value],
                     environment: ["ETCDCTL_API": "2", "PATH": "/usr/bin:/bin"])
                 try #require(result.status == 0, "\(result.errors)")
             }
