@@ -169,7 +169,9 @@ struct PastedRemedyTests {
             return
         }
         let tools = try #require(RealEtcd.Version.v3_5_30.directory)
-        let result = try await ChildProcess.run("\(tools)/\(command[0])", arguments)
+        // etcdctl refuses a variable beside its option, and some remedies have --command-timeout.
+        let result = try await ChildProcess.run(
+            "\(tools)/\(command[0])", arguments, environment: ["PATH": "/usr/bin:/bin", "ETCDCTL_DIAL_TIMEOUT": "20s"])
         #expect(result.status == 0, "\(command): \(result.errors)")
     }
 

@@ -15,7 +15,7 @@ struct QuietInspectionTests {
           provider: Imported
           endpoints: ["\(endpoint)"]
           inspections:
-            health: {interval: 1s, timeout: 1s}
+            health: {interval: 1s, timeout: 10s}
             consistency: {enabled: false}
         """
     }

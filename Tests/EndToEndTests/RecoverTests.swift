@@ -80,9 +80,7 @@ struct RecoverTests {
     }
 
     private static func keys(_ endpoint: String) async throws -> Set<String> {
-        let output = try await ChildProcess.run(
-            "\(RealEtcd.Version.v3_4.directory ?? "/usr/bin")/etcdctl",
-            ["--endpoints", endpoint, "get", "", "--prefix", "--keys-only"], environment: ["ETCDCTL_API": "3"])
-        return Set(output.output.split(separator: "\n").map(String.init))
+        let output = try await Etcdctl.run(endpoint, ["get", "", "--prefix", "--keys-only"])
+        return Set(output.split(separator: "\n").map(String.init))
     }
 }

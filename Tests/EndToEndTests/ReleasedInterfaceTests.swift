@@ -44,6 +44,9 @@ struct ReleasedInterfaceTests {
             try await eventually("the cluster shows its backup", timeout: .seconds(60)) {
                 try await controller.record(EtcdCluster.self, "one")?.status.backup?.kept ?? 0 > 0
             }
+            try await eventually("an inspection has run", timeout: .seconds(60)) {
+                try await controller.records(EtcdInspection.self).contains { $0.status.lastRunTime != nil }
+            }
             let kubeconfig = try #require(readTextFile(controller.data + "/kubeconfig"))
             let server = try #require(kubeconfig.firstMatch(of: /server: "?(https:[^"\s]+)/)?.1)
             let token = try #require(kubeconfig.firstMatch(of: /token: "?([^"\s]+)/)?.1)

@@ -29,8 +29,14 @@ struct S3BackupTests {
             defer { engine.shutdown() }
             let bucket = try await server.makeBucket(engine)
             try await ControllerFixture.run { fixture, _ in
-                let policy = "  backup: {interval: 10s, retention: {keepLast: 1}, \(Self.storage(server, bucket))}"
-                try await fixture.apply(ControllerFixture.manifest("orders", size: 1, more: policy))
+                func keep(_ count: Int) async throws {
+                    let storage = Self.storage(server, bucket)
+                    let policy = "  backup: {interval: 10s, retention: {keepLast: \(count)}, \(storage)}"
+                    let applied = try await fixture.apply(ControllerFixture.manifest("orders", size: 1, more: policy))
+                    try #require(applied.status == 0, "\(applied.errors)")
+                }
+                // The first backup must stay until it was checked.
+                try await keep(100)
                 try await fixture.waitForCluster("orders")
                 try await eventually("the backup waits for its Secret", timeout: .seconds(30)) {
                     try await fixture.records(EtcdBackup.self).contains {
@@ -45,6 +51,7 @@ struct S3BackupTests {
                 #expect(first.status.location.hasPrefix(place), "\(first.status.location)")
                 #expect(try await fixture.succeed("backup", "verify", first.metadata.name).contains("SHA-256"))
                 #expect(try await fixture.succeed("describe", "eb", first.metadata.name).contains(place))
+                try await keep(1)
                 try await eventually("the first backup is pruned after the second is made", timeout: .seconds(60)) {
                     let records = try await fixture.records(EtcdBackup.self)
                     return !records.contains { $0.metadata.name == first.metadata.name }

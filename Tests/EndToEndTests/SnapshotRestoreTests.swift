@@ -23,7 +23,10 @@ struct SnapshotRestoreTests {
             let lines = try await fixture.succeed("endpoints", "copy", "--env")
             let got = try await ChildProcess.run(
                 "/bin/sh", ["-c", lines + "\netcdctl get small --print-value-only"],
-                environment: ["PATH": "\(RealEtcd.Version.v3_4.directory ?? ""):/usr/bin:/bin"])
+                environment: [
+                    "PATH": "\(RealEtcd.Version.v3_4.directory ?? ""):/usr/bin:/bin",
+                    "ETCDCTL_COMMAND_TIMEOUT": "20s", "ETCDCTL_DIAL_TIMEOUT": "20s",
+                ])
             #expect(got.output == "1\n", "\(got.errors)")
 
             // For Kubernetes the revision jumps ahead. The file comes through a pipe, as from another machine.

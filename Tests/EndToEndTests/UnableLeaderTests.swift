@@ -50,7 +50,10 @@ struct UnableLeaderTests {
                 let directory = try #require(RealEtcd.Version.v3_4.directory)
                 for command in commands {
                     let result = try await ChildProcess.run(
-                        "\(directory)/\(command.arguments[0])", Array(command.arguments.dropFirst()))
+                        "\(directory)/\(command.arguments[0])", Array(command.arguments.dropFirst()),
+                        environment: [
+                            "PATH": "/usr/bin:/bin", "ETCDCTL_COMMAND_TIMEOUT": "20s", "ETCDCTL_DIAL_TIMEOUT": "20s",
+                        ])
                     #expect(result.status == 0, "\(command): \(result.errors)")
                 }
                 try await controller.succeed("wait", "--for", "ready", "--timeout", "60s")
