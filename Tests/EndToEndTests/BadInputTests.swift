@@ -144,7 +144,11 @@ struct BadInputTests {
                         $0.status.message.contains("space") || $0.status.message.contains("full")
                     }
                 }
-                #expect(try await fixture.record(EtcdCluster.self, "orders")?.status.backup?.kept == 0)
+                // The record of a backup is created before the status of its cluster is stored.
+                let cluster = try await fixture.wait(for: EtcdCluster.self, "orders", until: "reports its backups") {
+                    $0.status.backup != nil
+                }
+                #expect(cluster.status.backup?.kept == 0)
             }
         }
     }

@@ -84,7 +84,8 @@ extension DashboardTests {
         try await press("Uncordon", browser)
         try await press("Uncordon", browser)
         try await browser.wait(for: "Ready")
-        #expect(try await fixture.record(EtcdHost.self, "local")?.spec.unschedulable == false)
+        // "Ready" is also the title of a column, so the request may still be on its way.
+        try await fixture.wait(for: EtcdHost.self, "local", until: "is uncordoned") { !$0.spec.unschedulable }
     }
 
     /// A cluster is stopped after its name was typed, and started again.

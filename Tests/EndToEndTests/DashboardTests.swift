@@ -103,6 +103,9 @@ struct DashboardTests {
     private static func checkKilledMember(_ browser: Browser, _ fixture: ControllerFixture) async throws {
         // The controller would restart the member at once.
         #expect(try await fixture.apply(manifest(of: fixture, isPaused: true)).status == 0)
+        try await fixture.wait(for: EtcdCluster.self, "orders", until: "is paused") {
+            $0.status.conditions[.paused] != nil
+        }
         kill(try #require(fixture.members.first), SIGKILL)
         try await browser.wait(for: "2 of 3 voting members serve", timeout: .seconds(5))
         #expect(try await browser.run("return document.querySelector('.body .c-state').innerText") != "OK")

@@ -24,7 +24,9 @@ struct DivergenceTests {
             let cluster = try await fixture.waitForCluster("orders")
             try await Self.write(to: cluster) { client in
                 for index in 0..<300 {
-                    _ = try await client.put("key-\(index)", "needle-\(index)-in-the-haystack")
+                    try await Self.insist {
+                        _ = try await client.put("key-\(index)", "needle-\(index)-in-the-haystack")
+                    }
                 }
             }
             let victim = try #require(cluster.status.members.first { $0.role == .follower })
@@ -83,7 +85,9 @@ struct DivergenceTests {
                 let cluster = try await fixture.waitForCluster("orders")
                 try await Self.write(to: cluster) { client in
                     for index in 0..<300 {
-                        _ = try await client.put("key-\(index)", "needle-\(index)-in-the-haystack")
+                        try await Self.insist {
+                            _ = try await client.put("key-\(index)", "needle-\(index)-in-the-haystack")
+                        }
                     }
                 }
                 let before = try await fixture.succeed("backup", "orders", "--wait", "-o", "json")
@@ -153,9 +157,9 @@ struct DivergenceTests {
                                 let key = "w\(writer)-\(count % 1000)"
                                 // Every write is a revision of its own, and some take keys away again.
                                 if count % 10 == 0 {
-                                    _ = try await client.delete(.key(key))
+                                    try await Self.insist { _ = try await client.delete(.key(key)) }
                                 } else {
-                                    _ = try await client.put(key, "value-\(count)")
+                                    try await Self.insist { _ = try await client.put(key, "value-\(count)") }
                                 }
                                 written.total.add(1, ordering: .relaxed)
                             }
@@ -184,6 +188,14 @@ struct DivergenceTests {
           endpoints: [\(etcd.endpoints.map { "\"\($0)\"" }.joined(separator: ", "))]
         \(more)
         """
+    }
+
+    /// Repeats a write until it is acknowledged: on a busy machine, an election can drop it.
+    private static func insist(_ write: () async throws -> Void) async throws {
+        try await eventually("a write is acknowledged") {
+            try await write()
+            return true
+        }
     }
 
     /// Lends a client of the cluster's first member.

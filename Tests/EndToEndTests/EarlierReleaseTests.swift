@@ -37,10 +37,11 @@ struct EarlierReleaseTests {
             let moved = try await fixture.waitForCluster("moved")
             let endpoint = try #require(moved.status.members.first?.endpoint)
             #expect(endpoint.hasPrefix("http://127.0.0.1:293"))
-            let keys = try await ChildProcess.run(
-                "/usr/bin/etcdctl", ["--endpoints", endpoint, "get", "--prefix", "/", "--print-value-only"],
-                environment: ["ETCDCTL_API": "3"])
-            #expect(keys.output.split(separator: "\n").count == 20 && keys.output.contains("the backup"), "\(keys)")
+            // The phase may still be the one that the earlier controller stored.
+            let keys = try await ClientAccess.succeed("the keys are read") {
+                try await Etcdctl.attempt(endpoint, ["get", "--prefix", "/", "--print-value-only"])
+            }
+            #expect(keys.split(separator: "\n").count == 20 && keys.contains("the backup"), "\(keys)")
             let backups = try Value(json: try #require(readTextFile("\(fixture.data)/expected/eb.json")))
             for backup in backups["items"]?.array ?? [] {
                 let name = try #require(backup[path: "metadata", "name"]?.string)

@@ -67,7 +67,9 @@ struct EncryptedClusterTests {
             }
             traffic.move(to: try encrypted.map { try Endpoint(url: $0, tls: options) })
             #expect(try await Self.etcdctl(fixture, plain, ["get", "x"]).status != 0)
-            #expect(try await Self.etcdctl(fixture, encrypted, ["put", "x", "1"]).status == 0)
+            try await ClientAccess.succeed("a client with TLS writes") {
+                try await Self.etcdctl(fixture, encrypted, ["put", "x", "1"])
+            }
             let report = try await traffic.end()
             print("TLS while clients write and read: \(report)")
             #expect(report.lost.isEmpty && report.stale == 0)
@@ -78,27 +80,35 @@ struct EncryptedClusterTests {
             _ = try await Self.cluster("has users", fixture) { $0.status.conditions["UsersReady"]?.status == .true }
             let password = try await Self.secret("orders-app", fixture).text("password") ?? ""
             let app = ["--user", "app:\(password)"]
-            #expect(try await Self.etcdctl(fixture, encrypted, app + ["put", "traffic/a", "1"]).status == 0)
+            try await ClientAccess.succeed("the user writes within its prefix") {
+                try await Self.etcdctl(fixture, encrypted, app + ["put", "traffic/a", "1"])
+            }
             // On a busy machine, a member may not know the token of etcdctl yet.
             try await eventually("the user cannot write outside its prefix") {
                 let answer = try await Self.etcdctl(fixture, encrypted, app + ["put", "x", "2"])
                 guard answer.errors.contains("denied") else { throw TestSupportError("\(answer)") }
                 return true
             }
-            #expect(
-                try await Self.etcdctl(fixture, encrypted, ["get", "traffic/a"], of: "orders-client-auditor").output
-                    .contains("traffic/a"))
+            let audited = try await ClientAccess.succeed("the user with a certificate reads") {
+                try await Self.etcdctl(fixture, encrypted, ["get", "traffic/a"], of: "orders-client-auditor")
+            }
+            #expect(audited.contains("traffic/a"))
             try await fixture.waitForCluster("orders")
 
             // Off again: first the users, then TLS.
             try await fixture.apply(Self.manifest("", Self.tls))
             _ = try await Self.cluster("has no users", fixture) { $0.status.conditions["UsersReady"] == nil }
-            #expect(try await Self.etcdctl(fixture, encrypted, ["get", "x"]).status == 0)
+            try await ClientAccess.succeed("a client without a user reads") {
+                try await Self.etcdctl(fixture, encrypted, ["get", "x"])
+            }
             try await fixture.apply(
                 Self.manifest("  annotations:\n    lodestone.dev/drop-old-clients: \"true\""))
             let last = try await Self.cluster("has no TLS", fixture) { $0.status.tls == nil }
             #expect(last.status.members.map(\.endpoint) == plain)
-            #expect(try await Self.etcdctl(fixture, plain, ["get", "x"]).output == "x\n1\n")
+            let kept = try await ClientAccess.succeed("a client without TLS reads") {
+                try await Self.etcdctl(fixture, plain, ["get", "x"])
+            }
+            #expect(kept == "x\n1\n")
         }
     }
 

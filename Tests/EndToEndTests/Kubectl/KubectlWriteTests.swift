@@ -44,7 +44,12 @@ struct KubectlWriteTests {
             let nothing = try kubectl.file("#!/bin/sh\nexit 0\n")
             let untouched = try await kubectl.with("EDITOR", nothing).outcome("edit", "ec/demo")
             #expect(untouched.errors.contains("no changes made") && untouched.status == 0)
-            #expect(try await kubectl("replace", "-f", plain).contains("replaced"))
+            // kubectl sends the version that it has just read, and the controller may write the status in between.
+            let replaced = try await eventually("no conflict stops the replacement") { () -> ChildProcess.Output? in
+                let outcome = try await kubectl.outcome("replace", "-f", plain)
+                return outcome.errors.contains("the object has been modified") ? nil : outcome
+            }
+            #expect(replaced.status == 0 && replaced.output.contains("replaced"), "\(replaced)")
             try await kubectl(
                 "patch", "ec/demo", "--subresource=status", "--type=merge", "-p", #"{"status":{"leader":"m1"}}"#)
 
