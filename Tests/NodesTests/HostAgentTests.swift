@@ -26,6 +26,29 @@ struct HostAgentTests {
         }
     }
 
+    /// Waits until a member serves, and so has data; it is "touched" as soon as its process exists.
+    private func waitUntilHealthy(_ member: MemberSpec) async throws {
+        let port = try #require(member.clientURL.split(separator: ":").last.flatMap { Int($0) })
+        try await eventually("\(member.identity) is healthy", timeout: .seconds(30)) {
+            try await LoopbackHTTP.get(port: port, path: "/health").body.contains(#""health":"true""#)
+        }
+    }
+
+    /// Waits until the changes of a host arrive; those from before the connection are not sent.
+    private func waitForChanges(
+        of host: any MemberHost, in log: ChangeLog, besides member: MemberSpec
+    ) async throws {
+        // A member that lacks its data changes its state without getting a process.
+        var probe = member
+        (probe.identity.member, probe.mustHoldData) = ("probe", true)
+        probe.initialCluster = [.init(name: "probe", url: member.peerURL)]
+        try await eventually("the changes of the host arrive", timeout: .seconds(30)) {
+            _ = try await host.ensureRunning(probe)
+            try await host.stop(probe.identity, grace: .zero)
+            return await !log.changes.isEmpty
+        }
+    }
+
     @Test("It adopts its members after its own restart, restarts them after a crash, and reports the change")
     func adoption() async throws {
         let machine = try RemoteMachine(engine)
@@ -37,6 +60,7 @@ struct HostAgentTests {
                 throw TestSupportError("the member does not run")
             }
             try await eventually("the member has data") { try await !host.isUntouched(member.identity) }
+            try await waitUntilHealthy(member)
             found = (member, pid)
         }
         let (member, pid) = try #require(found)
@@ -47,6 +71,7 @@ struct HostAgentTests {
             async let _: Void = host.run()
             async let _: Void = log.follow(host.changes)
             try await eventually("the agent answers") { try await host.facts().members == 1 }
+            try await waitForChanges(of: host, in: log, besides: member)
             #expect(try await host.isRunning(member.identity))
             kill(pid, SIGKILL)
             let next = try await newProcess(of: member, on: host, after: pid)
@@ -68,6 +93,7 @@ struct HostAgentTests {
                     throw TestSupportError("\(name) does not run")
                 }
                 try await eventually("\(name) has data") { try await !host.isUntouched(member.identity) }
+                try await waitUntilHealthy(member)
                 members.append(member)
             }
             // The controller wants the second one to stay stopped.
