@@ -87,7 +87,8 @@ struct MemberFailureTests {
             let files = "\(member.directory.dataPath)/member"
             if let offset {
                 let descriptor = open("\(files)/snap/db", O_WRONLY)
-                var noise = [UInt8](repeating: 0xa5, count: 12_288)
+                // Which pages are in use depends on the commits before the stop, so all of them are damaged.
+                var noise = [UInt8](repeating: 0xa5, count: 65_536)
                 #expect(pwrite(descriptor, &noise, noise.count, off_t(offset)) == noise.count)
                 close(descriptor)
             } else {
