@@ -304,7 +304,8 @@ struct ControllerLoopTests {
                 }
             }
             gate.open()
-            try await eventually("all are processed", timeout: .seconds(30)) {
+            // Each list decodes all records, and takes that time from the passes.
+            try await eventually("all are processed", timeout: .seconds(30), poll: .milliseconds(500)) {
                 try await shop.store.list(Gadget.self).allSatisfy { $0.status.phase == "Done" }
             }
         }

@@ -146,9 +146,10 @@ struct WorkQueueTests {
 /// Waits until all due keys are processed and the queue sleeps until the next timer.
 private func quiet<Key>(_ queue: WorkQueue<Key, ManualClock>, _ clock: ManualClock) async throws {
     try await eventually("the queue is idle", poll: .milliseconds(1)) {
+        // The timers come first: a key that is due could start between the two reads, and would be in neither.
+        guard let due = queue.nextDue, due > clock.now else { return false }
         let counts = queue.counts
-        guard counts.waiting == 0, counts.running == 0, let due = queue.nextDue else { return false }
-        return due > clock.now && clock.hasSleeper(until: due)
+        return counts.waiting == 0 && counts.running == 0 && queue.nextDue == due && clock.hasSleeper(until: due)
     }
 }
 

@@ -57,9 +57,12 @@ struct BackgroundObserverTests {
     func remembered() async throws {
         try await withObserver(waitLimit: .seconds(3)) { observer, bell in
             let (first, firstEnder) = AsyncStream<Never>.makeStream()
-            #expect(await !observer.observe("x", for: Self.record) { for await _ in first {} })
-            // The observation may have started late; only its own duration counts.
-            try await Task.sleep(for: .seconds(1))
+            let hasEnded = await observer.observe("x", for: Self.record) {
+                // The observation may start late; only its own duration counts. The sleep fails only if the test ends.
+                try? await Task.sleep(for: .milliseconds(3100))
+                for await _ in first {}
+            }
+            #expect(!hasEnded)
             firstEnder.finish()
             try await eventually { bell.rings == 1 }
             let (end, ender) = AsyncStream<Never>.makeStream()
