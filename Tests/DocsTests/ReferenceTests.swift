@@ -29,7 +29,7 @@ struct ReferenceTests {
         let sources = try await ProjectFiles.sources()
         // The checks of the checkup declare their own codes.
         let rows = sources.flatMap { file in
-            file.text.matches(of: /\/\/\/ (.+)\n    (?:public )?static let \w+: FindingCode = "(\w+)"/).map {
+            file.text.matches(of: /\/\/\/ (.+)\n    (?:public |package )?static let \w+: FindingCode = "(\w+)"/).map {
                 (name: String($0.2), meaning: String($0.1))
             }
         }
