@@ -126,6 +126,18 @@ struct ClusterPassTests {
         #expect(stopped.failure is CancellationError && stopped.record == cluster && stopped.events.isEmpty)
     }
 
+    @Test(
+        "A deletion that fails takes back that the cluster is available",
+        arguments: [(ConditionStatus.true, ConditionStatus.unknown), (.false, .false), (.unknown, .unknown)])
+    func availabilityOfBlockedDeletion(before: ConditionStatus, after: ConditionStatus) throws {
+        var cluster = Self.cluster { $0.metadata.deletionTimestamp = Self.now }
+        cluster.status.conditions.set(
+            Condition(.available, before, reason: "Observed", message: ""), at: Self.now, generation: 1)
+        var pass = try Self.pass(at: .disposal, over: &cluster)
+        let failed = ClusterStep.step(cluster, .failure(Self.problem), in: &pass)
+        #expect(failed.record.status.conditions[.available]?.status == after)
+    }
+
     @Test("The status names no backup that could not be created")
     func missingBackup() throws {
         var cluster = Self.cluster { ($0.spec.hibernated, $0.spec.backup) = (true, BackupPolicy()) }

@@ -32,5 +32,10 @@ enum DeletionStep {
         let message = "EtcdCluster \(step.record.displayName) cannot be deleted: \(error)"
         step.record.status.lastOperation = LastOperation(type: "Delete", state: "Error", description: message, at: now)
         step.error("DeletionBlocked", message, at: now)
+        // Some members may have been stopped, and nothing observes the others any more.
+        guard step.record.status.conditions[.available]?.status == .true else { return }
+        step.record.status.conditions.set(
+            Condition(.available, .unknown, reason: "Deleting", message: "the members are being stopped"), at: now,
+            generation: step.record.metadata.generation)
     }
 }

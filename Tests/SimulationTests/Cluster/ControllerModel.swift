@@ -155,10 +155,8 @@ final class ControllerModel {
         // A status that is kept while an observation runs, or while the controller starts, claims nothing new.
         let (served, limit) = (world.clients.servedTime, EtcdCluster.evidenceLimit)
         guard life.now - startTime > limit || cluster.status.observedTime != base.status.observedTime else { return }
-        // A known limit: a deletion that waits for a host leaves the condition Available as it was.
-        let isDeleting = cluster.status.phase == .deleting
         for (type, time) in [(ConditionType.ready, served.all), (.available, served.one)]
-        where cluster.status.conditions[type]?.status == .true && !isObserved && !isDeleting {
+        where cluster.status.conditions[type]?.status == .true && !isObserved {
             life.require(
                 time.map { life.now - $0 <= limit } ?? false, .freshEvidence,
                 "\(type) is True, but was last so at \(time.map { "\($0 - Life.start)" } ?? "no time")")
