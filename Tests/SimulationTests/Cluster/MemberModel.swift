@@ -150,7 +150,13 @@ struct MemberModel {
             var view = ProcessView(phase: .stopped, newRestarts: 0, message: "")
             if let home = host.home(member.name, of: cluster.status.incarnation) {
                 view = self.view(of: home)
-                view.isOutdated = home.process.map { $0.launch.settings != member.settings } ?? false
+                if let launch = home.process?.launch {
+                    // At its private address, a member that a migration fills has flags for larger requests.
+                    let isFilled =
+                        cluster.spec.restore?.migrationRef != nil && launch.isFenced
+                        && launch.clientURL != member.endpoint
+                    view.isOutdated = launch.settings != member.settings || isFilled
+                }
                 (view.newRestarts, view.lastExit) = (home.newExits, home.newExits > 0 ? "it ended" : "")
                 home.newExits = 0
             }
