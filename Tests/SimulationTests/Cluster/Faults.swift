@@ -100,7 +100,7 @@ final class Faults {
     }
 
     private func silence(_ host: Host, _ trouble: Host.Trouble) {
-        (host.trouble, host.silentSince) = (trouble, life.now)
+        (host.trouble, host.silentSince, host.hasBeenSilent) = (trouble, life.now, true)
         for home in host.homes where trouble == .off || trouble == .destroyed {
             home.process = nil
             home.forget()

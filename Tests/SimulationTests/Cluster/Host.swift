@@ -19,6 +19,8 @@ final class Host {
     let address: String
     var trouble: Trouble?
     var silentSince: Timestamp?
+    /// Whether it has ever failed to answer.
+    var hasBeenSilent = false
     var isDiskFull = false
     var isDrained = false
     /// Whether a user has removed its record.

@@ -97,6 +97,28 @@ final class User {
         }
     }
 
+    /// Whether a deleted cluster has left only members that it had removed while their hosts were away.
+    ///
+    /// The controller reports such homes, and leaves them to a person.
+    private var hasOrphan: Bool {
+        guard controller.record == nil, let deleted = controller.deleted else { return false }
+        let left = simulator.world.homes.filter { $0.data != nil && $0.host.answers }
+        return !left.isEmpty
+            && left.allSatisfy { home in
+                guard home.host.hasBeenSilent, let data = home.data, data.raft[data.id] == nil else { return false }
+                return !deleted.plannedMembers.contains { simulator.world.home(of: $0, in: deleted) === home }
+            }
+    }
+
+    /// Whether a join keeps failing because the interrupted join of a later member has left the one learner that etcd allows.
+    private var isJoinBlocked: Bool {
+        guard let status = controller.record?.status, let action = status.action, action.type == .join,
+            action.cause == .repair, action.failures >= 3,
+            let learner = simulator.raft?.state.members.first(where: \.isLearner)
+        else { return false }
+        return status.members.contains { $0.peerURL == learner.peerURL && $0.id.isEmpty && $0.name != action.member }
+    }
+
     /// Does what the status advises, where the controller stops on purpose.
     func help() {
         // Without a quorum the controller changes no member, not even one that hangs.
@@ -111,6 +133,8 @@ final class User {
         if phase == .deleting, simulator.world.hosts.contains(where: { $0.trouble == .destroyed }) {
             life.exclude("a deletion waits until a user removes the record of a destroyed host")
         }
+        if hasOrphan { life.exclude("a member that was replaced on a silent host outlives the deletion as an orphan") }
+        if isJoinBlocked { life.exclude("a repaired member cannot join beside a learner whose ID was not stored") }
         guard let cluster = controller.record, let progress = cluster.status.conditions[.progressing],
             progress.status == .false, progress.observedGeneration == cluster.metadata.generation
         else { return }
