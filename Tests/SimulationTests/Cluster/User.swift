@@ -110,10 +110,14 @@ final class User {
             }
     }
 
+    /// The stored change, if it is a join that has failed repeatedly.
+    private var failingJoin: ClusterAction? {
+        controller.record?.status.action.flatMap { $0.type == .join && $0.failures >= 3 ? $0 : nil }
+    }
+
     /// Whether a join keeps failing because the interrupted join of a later member has left the one learner that etcd allows.
     private var isJoinBlocked: Bool {
-        guard let status = controller.record?.status, let action = status.action, action.type == .join,
-            action.cause == .repair, action.failures >= 3,
+        guard let status = controller.record?.status, let action = failingJoin, action.cause == .repair,
             let learner = simulator.raft?.state.members.first(where: \.isLearner)
         else { return false }
         return status.members.contains { $0.peerURL == learner.peerURL && $0.id.isEmpty && $0.name != action.member }
@@ -135,16 +139,15 @@ final class User {
         }
         if hasOrphan { life.exclude("a member that was replaced on a silent host outlives the deletion as an orphan") }
         if isJoinBlocked { life.exclude("a repaired member cannot join beside a learner whose ID was not stored") }
-        guard let cluster = controller.record, let progress = cluster.status.conditions[.progressing],
-            progress.status == .false, progress.observedGeneration == cluster.metadata.generation
-        else { return }
+        guard let cluster = controller.record, let progress = cluster.status.conditions[.progressing] else { return }
+        let isStopped = progress.status == .false && progress.observedGeneration == cluster.metadata.generation
         let stray = simulator.raft?.state.members.first { member in
             member.name.isEmpty && !cluster.status.members.contains { $0.peerURL == member.peerURL }
         }
-        if stray != nil, life.counts[Edit.olderRecord.rawValue] != nil {
+        if isStopped || failingJoin != nil, stray != nil, life.counts[Edit.olderRecord.rawValue] != nil {
             life.exclude("an older record lacks a learner that never started, which a user must remove")
         }
-        if progress.reason == cluster.status.rollout?.stopReason {
+        if isStopped, progress.reason == cluster.status.rollout?.stopReason {
             life.count("a stopped change is tried again", "USER the change is tried again")
             controller.edit { $0.spec.args["snapshot-count"] = "\(life.draw(10_000...99_999))" }
         }
