@@ -18,7 +18,7 @@ let strict: [SwiftSetting] = [
 /// For modules that wait for others most of the time.
 ///
 /// Without Swift's own performance passes (LLVM's stay) a release build of a module takes half the time. Modules that
-/// parse, hash or copy data keep them.
+/// parse, hash or copy data keep them, and so does Inspectors, which judges every probe of a fleet.
 let quick: [SwiftSetting] =
     strict + [.unsafeFlags(["-Xfrontend", "-disable-sil-perf-optzns"], .when(configuration: .release))]
 
@@ -74,9 +74,9 @@ let package = Package(
         library("Archive", ["Model", "System", "Threads", "Transport", "Etcd", "Crypto", "CPlatform", "CZstd"]),
         library("Replication", ["Model", "System", "Threads", "Transport", "Etcd", "Crypto", "CPlatform"]),
         library("EtcdStore", ["Model", "System", "Store", "Transport", "Etcd"]),
-        library("Inspectors", ["Model"], quick),
+        library("Inspectors", ["Model"]),
         library("Observers", ["Model", "Transport", "Etcd", "Crypto"]),
-        library("Report", ["Model"], quick),
+        library("Report", ["Model"]),
 
         // Layer 4: machines that run members; reconciling in general, which knows nothing of etcd.
         library("Nodes", ["Model", "System", "Threads", "Crypto", "Transport", "Etcd", "Archive", "CPlatform"], quick),
