@@ -29,13 +29,7 @@ extension RoundExecutor {
             step = decide(cluster, facts)
         }
         cluster = step.record
-        for event in step.events {
-            if event.isWarning {
-                events.warning(cluster, event.reason, event.message)
-            } else {
-                events.normal(cluster, event.reason, event.message)
-            }
-        }
+        events.record(step.events, for: cluster)
         if let failure = step.failure { throw failure }
         return step.next
     }

@@ -78,6 +78,17 @@ public actor EventRecorder: Component {
         say("Warning", ObjectReference(to: record), reason, message)
     }
 
+    /// Records the events of a step, in their order.
+    package nonisolated func record(_ events: [StepEvent], for record: some Resource) {
+        for event in events {
+            if event.isWarning {
+                warning(record, event.reason, event.message)
+            } else {
+                normal(record, event.reason, event.message)
+            }
+        }
+    }
+
     private nonisolated func say(_ type: String, _ object: ObjectReference, _ reason: String, _ message: String) {
         recorded[type].add()
         // Kubernetes rejects longer messages.

@@ -18,13 +18,7 @@ extension EffectExecutor {
         _ step: Step<Record, Effect>, _ record: inout Record, events: EventRecorder
     ) async throws -> Outcome? {
         record = step.record
-        for event in step.events {
-            if event.isWarning {
-                events.warning(record, event.reason, event.message)
-            } else {
-                events.normal(record, event.reason, event.message)
-            }
-        }
+        events.record(step.events, for: record)
         for effect in step.effects { try await perform(effect, for: record) }
         if let failure = step.failure { throw failure }
         return step.next
