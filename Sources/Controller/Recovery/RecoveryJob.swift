@@ -35,17 +35,22 @@ struct RecoveryJob: Job {
     /// - Throws: `ChangeRefusal`.
     private func requireLostQuorum() async throws -> [MemberRemains] {
         var check = QuorumCheck(of: cluster)
-        let start = ContinuousClock.now
+        var start = ContinuousClock.now
         while true {
             let seen = try await observation()
             switch try check.judge(seen, after: .now - start) {
             case .lost(let remains): return remains
             case .open(examining: let members):
                 for member in members {
-                    check.note(try? await examine(member), of: member.name)
+                    do {
+                        check.note(try await examine(member), of: member.name)
+                    } catch {
+                        check.noteFailure("\(error)", of: member.name)
+                    }
                     try await local.executor.perform(.removeStaging, for: cluster)
+                    start = .now
                 }
-                if members.isEmpty { try await Task.sleep(for: .milliseconds(300)) }
+                try await Task.sleep(for: .milliseconds(300))
             }
         }
     }

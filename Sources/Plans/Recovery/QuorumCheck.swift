@@ -25,23 +25,27 @@ package struct QuorumCheck: Sendable {
     package enum Verdict: Equatable, Sendable {
         /// No quorum can return; with what is left of the members.
         case lost([MemberRemains])
-        /// Another observation follows after the data of these members was examined, or after a pause if there are none.
+        /// Another observation follows after the data of these members, if any, was examined.
         case open(examining: [MemberRemains])
     }
 
     /// How long a process that does not answer is watched, because it may end again.
     package static let patience: Duration = .seconds(4)
+    /// How often the examination of a member's data may fail; each start of the member can interrupt it.
+    static let attempts: Int = 5
 
     private let cluster: EtcdCluster
     private var damaged: Set<String>
     private var examined: Set<String> = []
+    /// Why examinations failed, by member.
+    private var failures: [String: [String]] = [:]
 
     package init(of cluster: EtcdCluster) {
         self.cluster = cluster
         damaged = Set(cluster.status.recovery?.damagedMembers ?? [])
     }
 
-    /// Judges an observation that ended this long after the first one began.
+    /// Judges an observation that ended this long after the last examination, or after the check began.
     ///
     /// - Throws: `ChangeRefusal` if a quorum serves, may serve or can serve again.
     package func judge(_ seen: Observation, after time: Duration) throws(ChangeRefusal) -> Verdict {
@@ -54,6 +58,10 @@ package struct QuorumCheck: Sendable {
         var remains = seen.remains
         for index in remains.indices where damaged.subtracting(seen.answering).contains(remains[index].name) {
             remains[index].trouble = .dataDamaged
+        }
+        for index in remains.indices {
+            guard let reason = failures[remains[index].name]?.last else { continue }
+            remains[index].message = "its data could not be examined: \(reason)."
         }
         if !cluster.isRecoveryBegun {
             try UnrecordedMembers(of: cluster, among: seen.found).requireNoneServes()
@@ -72,13 +80,20 @@ package struct QuorumCheck: Sendable {
         }
     }
 
-    /// Notes what the data of a member has shown; nil if it cannot be examined now, so that no damage is known.
-    package mutating func note(_ finding: RecoveryEvidence.Finding?, of name: String) {
+    /// Notes what the data of a member has shown.
+    package mutating func note(_ finding: RecoveryEvidence.Finding, of name: String) {
         examined.insert(name)
+        failures[name] = nil
         switch finding {
         case .survivor(let survivor) where survivor.data.isLogDamaged: damaged.insert(name)
         case .loss: damaged.insert(name)
-        case .survivor, nil: break
+        case .survivor: break
         }
+    }
+
+    /// Notes why the data of a member could not be examined, which says nothing about the data.
+    package mutating func noteFailure(_ reason: String, of name: String) {
+        failures[name, default: []].append(reason)
+        if failures[name]?.count == Self.attempts { examined.insert(name) }
     }
 }
