@@ -12,6 +12,8 @@ struct RolloutChecker: Job {
     static let name: String = "check of the members"
     private static let reads = 15
     private static let attempts = 3
+    /// How long reads must stay slow to count as a regression, which stops the change until the spec changes.
+    private static let patience: Duration = .seconds(30)
 
     let cluster: EtcdCluster
     /// The time of reads before the change; slower ones are measured again, because a busy moment is no regression.
@@ -47,9 +49,11 @@ struct RolloutChecker: Job {
         ).inspect(observation)
         var check = RolloutCheck(
             time: start, verdict: judgement.verdict, message: judgement.message, objection: objection)
+        // Only a good result is still used when it is old.
+        let patience: Duration = check.isGood ? Self.patience : .zero
         for member in observation.members where !member.isLearner {
             let client = try finder.client(for: member.endpoint, of: target)
-            check.reads[member.name] = await time(through: client)
+            check.reads[member.name] = await time(through: client, patience: patience)
         }
         if let next = versions.first.flatMap({ EtcdVersion($0) }) {
             check.v2Keys = try await v2Keys(before: next, of: target)
@@ -84,10 +88,15 @@ struct RolloutChecker: Job {
     }
 
     /// The median time of linearizable reads in microseconds; nil if some fail.
-    private func time(through client: EtcdClient) async -> Int64? {
+    ///
+    /// Slow reads are measured again for at least `patience`, and the best median counts.
+    private func time(through client: EtcdClient, patience: Duration) async -> Int64? {
         var best: Int64?
-        for attempt in 0..<Self.attempts {
+        var attempt = 0
+        let deadline = ContinuousClock.now + patience
+        while !Task.isCancelled, attempt < Self.attempts || (best != nil && ContinuousClock.now < deadline) {
             if attempt > 0 { try? await Task.sleep(for: .seconds(1)) }
+            attempt += 1
             var times: [Int64] = []
             for _ in 0..<Self.reads {
                 let start = ContinuousClock.now
