@@ -16,7 +16,11 @@ struct OperationTests {
 
             let dryRun = try await fixture.succeed("defrag", "orders", "--dry-run")
             #expect(dryRun.contains("would defragment orders-0"))
-            let leader = try #require(try await fixture.record(EtcdCluster.self, "orders")?.status.leader)
+            // The leader hands over before its defragmentation, and the record can show no leader then.
+            let led = try await fixture.wait(for: EtcdCluster.self, "orders", until: "has a leader") {
+                !$0.status.leader.isEmpty
+            }
+            let leader = led.status.leader
             let next = try #require(cluster.status.members.first { $0.name != leader }?.name)
             #expect(try await fixture.succeed("move-leader", "orders", next).contains("\(next) leads"))
             let pids = try await Self.pids(fixture)

@@ -14,6 +14,8 @@ struct RecoverTests {
             let old = try await fixture.waitForCluster("orders")
             let keys = (0..<300).map { "key/\($0)" }
             try await SteadyWriter.fill(old.status.members[0].endpoint, keys)
+            // The other two members are a quorum, so the survivor may lag until it has answered a linearizable read.
+            #expect(try await Self.keys(old.status.members[1].endpoint) == Set(keys))
             let early = try await fixture.lodestone("recover", "orders", "--yes")
             #expect(early.status == 1 && early.errors.contains("a quorum serves"), "\(early)")
 
@@ -80,7 +82,10 @@ struct RecoverTests {
     }
 
     private static func keys(_ endpoint: String) async throws -> Set<String> {
-        let output = try await Etcdctl.run(endpoint, ["get", "", "--prefix", "--keys-only"])
+        // A read fails if the leader changes meanwhile.
+        let output = try await ClientAccess.succeed("\(endpoint) lists its keys") {
+            try await Etcdctl.attempt(endpoint, ["get", "", "--prefix", "--keys-only"])
+        }
         return Set(output.split(separator: "\n").map(String.init))
     }
 }

@@ -40,12 +40,25 @@ final class SteadyWriter: Sendable {
         return writer
     }
 
-    /// Writes each key once.
+    /// Writes each new key once, with one revision each, also if an election interrupts a write.
     static func fill(_ endpoint: String, _ keys: [String]) async throws {
         let engine = HTTPEngine(name: "writer")
         defer { engine.shutdown() }
         let client = EtcdClient(engine: engine, endpoint: try Endpoint(url: endpoint))
-        for key in keys { _ = try await client.put(key, #"{"kind":"Event","apiVersion":"v1"}"#) }
+        for key in keys {
+            let request = PutRequest(key, #"{"kind":"Event","apiVersion":"v1"}"#)
+            do throws(EtcdError) {
+                _ = try await client.put(request)
+            } catch {
+                guard error.code != .unavailable else { throw error }
+                // The write may have been applied.
+                let repetition = Transaction(if: [.isAbsent(Array(key.utf8))], then: [.put(request)])
+                try await eventually("\(key) is written") { () -> Bool in
+                    _ = try await client.commit(repetition)
+                    return true
+                }
+            }
+        }
     }
 
     /// How many writes were acknowledged.

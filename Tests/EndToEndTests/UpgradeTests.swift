@@ -12,8 +12,12 @@ struct UpgradeTests {
     func underLoad() async throws {
         let new = try #require(RealEtcd.Version.v3_5_30.directory)
         try await ControllerFixture.run(extraArguments: ["--etcd-dir", new, "--upgrade-watch", "3s"]) { fixture, _ in
-            try await fixture.apply(ControllerFixture.manifest("orders"))
-            let before = try await fixture.waitForCluster("orders")
+            // Beside other tests, the leader can stall for a second, and an election would change the order of restarts.
+            let timing = Soak.isLong ? "" : "  args: {election-timeout: \"4000\"}"
+            try await fixture.apply(ControllerFixture.manifest("orders", more: timing))
+            let before = try await fixture.wait(for: EtcdCluster.self, "orders", until: "runs and has a leader") {
+                $0.status.phase == .running && !$0.status.leader.isEmpty
+            }
             let traffic = try ClientTraffic.start(at: before.status.members.map(\.endpoint))
 
             let missing = try await fixture.lodestone("upgrade", "orders", "--to", "3.5.99")
