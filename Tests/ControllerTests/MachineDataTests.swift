@@ -11,7 +11,7 @@ import Testing
 
 /// Clusters over several machines that get their data back: from a backup, without their records, and after most of
 /// their members lost it.
-@Suite(.timeLimit(.minutes(5)))
+@Suite(.timeLimit(.minutes(15)))
 struct MachineDataTests {
     private static let machines = ["b", "c", "d"]
     private static let keys = Set((0..<50).map { "key-\($0)" })

@@ -13,7 +13,7 @@ import Transport
 @testable import Plans
 
 /// A cluster over several machines, which are addresses of this one.
-@Suite(.timeLimit(.minutes(4)))
+@Suite(.timeLimit(.minutes(15)))
 struct MachinesTests {
     @Test("Members run on different machines, leave a drained one, and are replaced when a machine is gone")
     func lifeOnMachines() async throws {

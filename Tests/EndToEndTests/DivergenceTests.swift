@@ -144,15 +144,14 @@ struct DivergenceTests {
         try await ControllerFixture.run { fixture, _ in
             try await fixture.apply(ControllerFixture.manifest("orders", more: Self.inspections))
             let cluster = try await fixture.waitForCluster("orders")
-            let duration = Duration.seconds(Soak.rounds(15, long: 600))
+            let start = ContinuousClock.now
             let written = WriteCount()
             try await Self.write(to: cluster) { client in
-                try await withThrowingTaskGroup { group in
-                    let deadline = ContinuousClock.now + duration
+                try await withThrowingTaskGroup(of: Void.self) { group in
                     for writer in 0..<64 {
                         group.addTask {
                             var count = 0
-                            while ContinuousClock.now < deadline {
+                            while !written.isOver.load(ordering: .relaxed) {
                                 count += 1
                                 let key = "w\(writer)-\(count % 1000)"
                                 // Every write is a revision of its own, and some take keys away again.
@@ -165,15 +164,23 @@ struct DivergenceTests {
                             }
                         }
                     }
+                    try await Task.sleep(for: .seconds(Soak.rounds(15, long: 600)))
+                    // On a busy machine, a comparison takes longer than its interval.
+                    try await eventually("the members agree twice in a row", timeout: .seconds(60)) { () -> Bool in
+                        let inspection = try await fixture.record(EtcdInspection.self, "orders-consistency")
+                        let history = inspection?.status.history ?? []
+                        return history.contains { $0.verdict == .consistent && $0.runs > 1 }
+                    }
+                    written.isOver.store(true, ordering: .relaxed)
                     try await group.waitForAll()
                 }
             }
+            let duration = ContinuousClock.now - start
             let rate = written.total.load(ordering: .relaxed) / max(1, Int(duration.seconds))
             let inspection = try #require(try await fixture.record(EtcdInspection.self, "orders-consistency"))
             let history = inspection.status.history
             print("\(rate) writes/s for \(duration): \(history.map { "\($0.verdict.rawValue) x \($0.runs)" })")
             #expect(history.allSatisfy { $0.verdict != .diverged }, "\(history)")
-            #expect(history.contains { $0.verdict == .consistent && $0.runs > 1 }, "\(history)")
             #expect(inspection.status.findings.allSatisfy { $0.severity != .critical })
         }
     }
@@ -210,4 +217,5 @@ struct DivergenceTests {
 /// The writes of many tasks together.
 private final class WriteCount: Sendable {
     let total = Atomic<Int>(0)
+    let isOver = Atomic<Bool>(false)
 }

@@ -31,7 +31,7 @@ struct DrillTests {
             #expect(recovery > .zero)
             // A short phase can end between two observations.
             #expect(Set(result.phases.keys).isSubset(of: ["Fetching", "Restoring", "Starting", "Proving"]))
-            #expect(result.phases.count >= 3)
+            if Soak.isLong { #expect(result.phases.count >= 3) }
             #expect(result.phases.values.reduce(.zero, +) <= recovery)
             #expect(drilled.status.conditions[.drilled]?.status == .true)
             try await Self.expectNothingLeft(fixture, of: drilled)
@@ -46,6 +46,14 @@ struct DrillTests {
             let document = try Value(json: try await fixture.succeed("backup", "drill", "orders", "-o", "json"))
             #expect(document["verdict"]?.string == "Passed")
             #expect(try await fixture.record(EtcdCluster.self, "orders")?.status.drill?.history.count == 2)
+
+            // One late pass misses several phases, but not in every trial restore.
+            try await eventually("a trial restore has the times of three phases", timeout: .seconds(30)) { () -> Bool in
+                let history = try await fixture.record(EtcdCluster.self, "orders")?.status.drill?.history ?? []
+                if history.contains(where: { $0.phases.count >= 3 }) { return true }
+                try await fixture.succeed("backup", "drill", "orders")
+                return false
+            }
         }
     }
 

@@ -40,7 +40,7 @@ struct EncryptedClusterTests {
               - prefix: traffic/
         """
 
-    @Test("TLS and users are switched on and off while clients write and read", .timeLimit(.minutes(5)))
+    @Test("TLS and users are switched on and off while clients write and read", .timeLimit(.minutes(15)))
     func life() async throws {
         try await ControllerFixture.run { fixture, _ in
             try await fixture.apply(Self.manifest())

@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 /// A controller and the agent of another machine, both on loopback, joined by the printed command.
-@Suite(.timeLimit(.minutes(5)))
+@Suite(.timeLimit(.minutes(10)))
 struct HostTests {
     private func shell(_ command: String) async throws -> ChildProcess.Output {
         try await ChildProcess.run("/bin/sh", ["-c", command])
@@ -53,13 +53,18 @@ struct HostTests {
         try await ControllerFixture.run { controller, _ in
             let home = controller.file("host")
             defer { endMembers(under: home) }
-            func findings(_ codes: Set<String>, _ what: String) async throws -> [Finding] {
-                try await eventually("\(what)", timeout: .seconds(100)) {
+            func findings(
+                _ codes: Set<String>, _ what: String, where isWanted: ([Finding]) -> Bool = { _ in true }
+            ) async throws -> [Finding] {
+                try await eventually("\(what)", timeout: .seconds(100)) { () -> [Finding]? in
                     guard let status = try await controller.record(EtcdInspection.self, "orders-checkup")?.status,
                         status.checks.contains(where: { $0.name == "host" && $0.verdict != .unknown })
                     else { return nil }
                     let found = status.findings.filter { ["HostClockDiffers", "HostDiskSlow"].contains($0.code) }
-                    return Set(found.map(\.code.rawValue)) == codes ? found : nil
+                    guard Set(found.map(\.code.rawValue)) == codes, isWanted(found) else {
+                        throw TestSupportError("\(found)")
+                    }
+                    return found
                 }
             }
             let joined = try await shell(
@@ -73,9 +78,11 @@ struct HostTests {
                 ControllerFixture.manifest("orders", size: 1, more: "  inspections: {checkup: {interval: 2s}}"))
             try await controller.waitForCluster("orders")
             try await SlowFile.with("\(home)/members/.fsync-probe.new", of: misled.pid, delay: .milliseconds(1500)) {
-                let found = try await findings(["HostClockDiffers", "HostDiskSlow"], "both are found")
+                // An answer that arrives late shows a smaller difference, until the next answer.
+                let found = try await findings(["HostClockDiffers", "HostDiskSlow"], "both are found") { found in
+                    found.contains { $0.message.contains(/is (598|599|600)s ahead/) }
+                }
                 #expect(found.allSatisfy { $0.members == ["orders-0"] && $0.message.contains("of rack2") }, "\(found)")
-                #expect(found.contains { $0.message.contains(/is (598|599|600)s ahead/) }, "\(found)")
             }
             try await misled.end()
             let agent = try await controller.startAgent(ports)

@@ -24,7 +24,12 @@ struct LateWritersTests {
                     "migrate", "kube", "part", "--method", "Copy", "--select", "/part/", "--automatic")
                 // API servers are restarted one after the other.
                 for writer in writers {
+                    let goal = writer.deletions + 3
                     try await Task.sleep(for: Soak.isLong ? .seconds(30) : .seconds(2))
+                    // The counts below need late writes and deletions, however slow the machine is.
+                    try await eventually("a client deletes keys at the source", timeout: .seconds(60)) {
+                        writer.deletions >= goal
+                    }
                     writer.move()
                 }
                 try await eventually("all clients write to the destination") { writers.allSatisfy { $0.hasMoved } }
@@ -131,12 +136,16 @@ private final class LateWriter: Sendable {
     let number: Int
     let ledger: Ledger
     private let step = Mutex(Step.early)
+    private let deleted = Mutex<Int>(0)
 
     init(number: Int, ledger: Ledger) {
         (self.number, self.ledger) = (number, ledger)
     }
 
     var hasMoved: Bool { step.withLock { $0 != .early && $0 != .moving } }
+
+    /// The number of acknowledged deletions that removed a key.
+    var deletions: Int { deleted.withLock { $0 } }
 
     func move() { step.withLock { $0 = .moving } }
 
@@ -174,6 +183,7 @@ private final class LateWriter: Sendable {
             let answer = try await client.delete(.key(key), timeout: .seconds(5))
             // A write to the source that was not copied yet arrives after this deletion.
             ledger.note(key, answer.deleted > 0 ? .deleted : .unknown)
+            if answer.deleted > 0 { deleted.withLock { $0 += 1 } }
         } catch {
             ledger.note(key, .unknown)
         }

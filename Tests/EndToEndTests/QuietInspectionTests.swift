@@ -15,7 +15,7 @@ struct QuietInspectionTests {
           provider: Imported
           endpoints: ["\(endpoint)"]
           inspections:
-            health: {interval: 1s, timeout: 10s}
+            health: {interval: 1s, timeout: 10s, thresholds: {slowProbe: 10s}}
             consistency: {enabled: false}
         """
     }
@@ -39,7 +39,12 @@ struct QuietInspectionTests {
                     guard let before = first?.status.history.first, let now = last?.status.history.first else {
                         return false
                     }
-                    return now.runs >= before.runs + 5
+                    guard now.runs >= before.runs + 5 else { return false }
+                    // One late run is stale too, so the report must be fresh once while the stored record is old.
+                    let report = try await fixture.succeed("report", "-o", "json")
+                    guard !report.contains("Stale") else { throw TestSupportError(report) }
+                    let version = try await self.inspection(fixture)?.metadata.resourceVersion
+                    return version == first?.metadata.resourceVersion
                 }
                 let quiet = try #require(last)
                 #expect(quiet.status.verdict == .healthy)
@@ -47,8 +52,6 @@ struct QuietInspectionTests {
                     let time = try await self.inspection(fixture)?.status.lastRunTime
                     return time.map { Timestamp.now - $0 < .seconds(30) } ?? false
                 }
-                let report = try await fixture.succeed("report", "-o", "json")
-                #expect(!report.contains("Stale"))
 
                 controller.signal(SIGKILL)
                 _ = try await controller.waitForExit()
