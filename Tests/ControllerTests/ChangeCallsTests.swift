@@ -16,14 +16,14 @@ struct ChangeCallsTests {
         return cluster
     }
 
-    /// One letter for each member: it serves, is down, or is a learner.
+    /// One letter for each member: it serves, is down, is a learner, or is a learner that never started.
     ///
     /// The first one leads, and later ones have newer data.
     private static func list(_ states: String) -> ConfirmedMembers {
         let members = zip(UInt64(1)..., states).map { id, state in
             ConfirmedMembers.Entry(
-                id: id, name: "m-\(id)", peerURLs: ["peer-\(id)"], isLearner: state == "l", answers: state != "d",
-                isServing: state != "d", applied: id)
+                id: id, name: state == "n" ? "" : "m-\(id)", peerURLs: ["peer-\(id)"], isLearner: "ln".contains(state),
+                answers: "sl".contains(state), isServing: "sl".contains(state), applied: id)
         }
         return ConfirmedMembers(members: members, leader: 1)
     }
@@ -56,7 +56,7 @@ struct ChangeCallsTests {
         arguments: [
             (.join, 4, "sss", "add peer-4"), (.join, 4, "sssl", ""), (.join, 5, "sss", "MemberMissing"),
             (.promote, 4, "sssl", "promote 4"), (.promote, 4, "ssss", ""), (.promote, 4, "dssl", "NoLeader"),
-            (.promote, 4, "sss", "MemberMissing"),
+            (.promote, 4, "sss", "MemberMissing"), (.promote, 4, "sssn", "MemberMissing"),
             (.moveLeader, 1, "sssl", "lead 3"), (.moveLeader, 1, "ssd", "lead 2"), (.moveLeader, 2, "sss", ""),
             (.remove, 3, "sss", "remove 3"), (.remove, 3, "sds", "QuorumAtRisk"), (.remove, 4, "sdsl", "remove 4"),
             (.remove, 4, "sss", ""),
@@ -73,6 +73,24 @@ struct ChangeCallsTests {
         #expect(Self.calls(.join, 4, "sss", culprits: ["2"]) == "add peer-4")
         #expect(Self.calls(.join, 4, "sss", culprits: ["1", "3"]) == "lead 2, add peer-4")
         #expect(Self.calls(.join, 4, "sds", culprits: ["1", "3"]) == "MembersDiffer")
+    }
+
+    @Test("A learner of an interrupted join makes room for another member; a user removes every other learner")
+    func otherLearner() throws {
+        var (cluster, list) = (Self.cluster, Self.list("sssn"))
+        cluster.metadata.name = "m"
+        list.members.remove(at: 2)
+        for index in 2...3 { cluster.status.members[index] = cluster.status.members[index].joining(for: .repair) }
+        func calls() throws -> [ChangeCalls.Call] {
+            try ChangeCalls(for: ClusterAction(.join, "m-3", for: .repair, because: "x"), in: cluster, among: list)
+                .calls
+        }
+        #expect(try calls() == [.remove(4), .add(peerURL: "peer-3")])
+        cluster.status.members.removeLast()
+        let refusal = #expect(throws: ChangeRefusal.self) { try calls() }
+        #expect(refusal?.description.hasSuffix("remove it with `lodestone remove-member m 4`") ?? false)
+        cluster.spec.args["max-learners"] = "2"
+        #expect(try calls() == [.add(peerURL: "peer-3")])
     }
 
     @Test("A requested restart is made once, and the only member is restarted without a list")

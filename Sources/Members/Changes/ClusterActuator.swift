@@ -68,7 +68,9 @@ package struct ClusterActuator: Job {
     private func send(_ call: ChangeCalls.Call, to membership: Membership) async throws -> String? {
         switch call {
         case .add(let url): return try await membership.client.memberAdd(peerURLs: [url], isLearner: true).member.idText
-        case .promote(let id): try await membership.leader.memberPromote(id)
+        case .promote(let id):
+            try await requireFollowing(id, in: membership)
+            try await membership.leader.memberPromote(id)
         case .remove(let id): try await membership.client.memberRemove(id)
         case .update(let id, let url): try await membership.client.memberUpdate(id, peerURLs: [url])
         case .moveLeader(let id, let next):
@@ -76,6 +78,23 @@ package struct ClusterActuator: Job {
         case .member: break
         }
         return nil
+    }
+
+    /// Waits until a learner has applied a new entry of the log.
+    ///
+    /// A learner that cannot reach the others still answers and names a leader, and etcd would promote it.
+    private func requireFollowing(_ id: UInt64, in membership: Membership) async throws {
+        let leader = try membership.leader
+        // A cluster with a full database rejects the proposal, but its log grows nevertheless.
+        _ = try? await leader.proposeNothing(timeout: .seconds(5))
+        let index = try await leader.status().raftIndex
+        let deadline = ContinuousClock.now + .seconds(10)
+        while let learner = membership.clients[id], ContinuousClock.now < deadline {
+            if try await learner.status().raftAppliedIndex >= index { return }
+            try await Task.sleep(for: .milliseconds(50))
+        }
+        throw ChangeRefusal(
+            reason: "NotReady", description: "\(action.member) gets no vote, because it does not follow the leader")
     }
 
     // MARK: Databases

@@ -8,7 +8,9 @@ package struct ChangeCalls: Equatable, Sendable {
     package enum Call: Equatable, Sendable {
         /// Adds a learner; its ID belongs into the result.
         case add(peerURL: String)
-        /// Gives a learner a vote. A follower forwards the call without the token, so only the leader is asked.
+        /// Gives a learner a vote after it has applied a new entry of the log.
+        ///
+        /// A follower forwards the call without the token, so only the leader is asked.
         case promote(UInt64)
         case remove(UInt64)
         case update(UInt64, peerURL: String)
@@ -53,11 +55,15 @@ package struct ChangeCalls: Equatable, Sendable {
             throw ChangeRefusal(reason: "NoQuorum", description: "no member of \(cluster.displayName) serves")
         }
         switch action.type {
-        case .join: try join(try Self.planned(action, in: cluster), list, culprits: culprits)
+        case .join: try join(try Self.planned(action, in: cluster), cluster, list, culprits: culprits)
         case .promote:
             let member = try Self.listed(action, in: list)
             guard !member.isLearner || list.leaderAnswers else {
                 throw ChangeRefusal(reason: "NoLeader", description: "the leader does not answer")
+            }
+            // etcd also promotes a learner that is down, and the quorum may then need its vote.
+            guard !member.isLearner || member.answers else {
+                throw ChangeRefusal(reason: "MemberMissing", description: "\(action.member) does not answer")
             }
             if member.isLearner { calls = [.promote(member.id)] }
             result.message = "\(action.member) has a vote"
@@ -94,12 +100,13 @@ package struct ChangeCalls: Equatable, Sendable {
     /// The plan replaces wrong members before, but not those that have started since the last comparison, nor those
     /// that others run.
     private mutating func join(
-        _ member: MemberStatus, _ list: ConfirmedMembers, culprits: [String]
+        _ member: MemberStatus, _ cluster: EtcdCluster, _ list: ConfirmedMembers, culprits: [String]
     ) throws(ChangeRefusal) {
         if let known = list.members.first(where: { $0.peerURLs.contains(member.peerURL) }) {
             result = ChangeResult(memberID: known.idText, message: "\(member.name) was added already")
             return
         }
+        try makeRoomForLearner(in: cluster, list)
         if list.voters.count > 1, list.leader != 0, culprits.contains(String(list.leader, radix: 16)),
             handOver(to: list.successor(of: list.leader, except: culprits), in: list) == nil
         {
@@ -109,6 +116,28 @@ package struct ChangeCalls: Equatable, Sendable {
         }
         calls.append(.add(peerURL: member.peerURL))
         result.message = "added \(member.name) as a learner"
+    }
+
+    /// Removes the learner that an interrupted join of another member has left, because etcd allows only one.
+    ///
+    /// That member joins again later. Any other learner stays: a user may have added it, and be about to start it.
+    private mutating func makeRoomForLearner(in cluster: EtcdCluster, _ list: ConfirmedMembers) throws(ChangeRefusal) {
+        let waiting = cluster.plannedMembers.filter { !$0.mayRun }.map(\.peerURL)
+        var others: [ConfirmedMembers.Entry] = []
+        for learner in list.members where learner.isLearner {
+            let isLeft = learner.name.isEmpty && learner.peerURLs.contains(where: waiting.contains)
+            if isLeft { calls.append(.remove(learner.id)) } else { others.append(learner) }
+        }
+        // etcd 3.6 can allow more.
+        let limit = cluster.spec.args["max-learners"] ?? cluster.spec.args["experimental-max-learners"]
+        let stray = others.first { other in !cluster.plannedMembers.contains { other.peerURLs.contains($0.peerURL) } }
+        guard let stray, others.count >= limit.flatMap({ Int($0) }) ?? 1 else { return }
+        let name = stray.name.isEmpty ? stray.idText : stray.name
+        let removal = cluster.metadata.command("remove-member \(cluster.metadata.name) \(name)")
+        throw ChangeRefusal(
+            reason: "UnplannedMembers",
+            description: "etcd accepts no new member beside the learner \(name.inert), which the controller does not "
+                + "run; remove it with \(Remedy(inOrder: [removal]))")
     }
 
     private mutating func retire(

@@ -117,11 +117,13 @@ struct ChangeModel {
                 try raft.addLearner(id, at: url, now: life.now)
                 result.memberID = String(id, radix: 16)
             case .promote(let id):
-                try raft.promote(id, hasIndex: raft.copied[id] ?? 0)
-                guard raft.home(of: id) != nil else {
-                    // No guard asks the learner again between the observation and its promotion.
-                    return life.exclude("a learner fails just before its promotion")
+                // The learner must apply a new entry first. No guard can notice a fault between that and the promotion;
+                // such a fault has the effect of one just after the promotion, which other lives have.
+                raft.commit { _ in }
+                guard raft.copied[id] == raft.state.index else {
+                    throw ChangeRefusal(reason: "NotReady", description: "the learner does not follow the leader")
                 }
+                try raft.promote(id, hasIndex: raft.copied[id] ?? 0)
                 life.require(raft.isQuorum(among: raft.voters), .quorumKept, "a promotion leaves no quorum")
             case .remove(let id):
                 if let home = raft.home(of: id), home.serves {

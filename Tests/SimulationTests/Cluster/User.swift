@@ -1,3 +1,4 @@
+import Inspectors
 import Model
 
 @testable import Plans
@@ -110,17 +111,22 @@ final class User {
             }
     }
 
-    /// The stored change, if it is a join that has failed repeatedly.
-    private var failingJoin: ClusterAction? {
-        controller.record?.status.action.flatMap { $0.type == .join && $0.failures >= 3 ? $0 : nil }
-    }
-
-    /// Whether a join keeps failing because the interrupted join of a later member has left the one learner that etcd allows.
-    private var isJoinBlocked: Bool {
-        guard let status = controller.record?.status, let action = failingJoin, action.cause == .repair,
-            let learner = simulator.raft?.state.members.first(where: \.isLearner)
-        else { return false }
-        return status.members.contains { $0.peerURL == learner.peerURL && $0.id.isEmpty && $0.name != action.member }
+    /// Runs the `remove-member` that the condition Progressing names, or a finding once the controller has stopped.
+    private func removeStray(of cluster: EtcdCluster, _ progress: Condition) {
+        guard simulator.raft?.state.members.contains(where: \.isLearner) ?? false,
+            cluster.metadata.annotations[EtcdCluster.operationKey] == nil, cluster.status.operation?.state != .running
+        else { return }
+        var advice = [progress.message]
+        if progress.status == .false {
+            let inspector = HealthInspector(thresholds: cluster.spec.inspections.health.thresholds, cluster: cluster)
+            advice += inspector.inspect(Observer(simulator.world).observe(cluster)).findings.map(\.remedy)
+        }
+        let commands = advice.flatMap { Remedy(stored: $0).commands }.map(\.arguments)
+        guard let name = commands.first(where: { $0.starts(with: ["lodestone", "remove-member"]) })?.last else {
+            return
+        }
+        life.count("a user removes a learner", "USER \(name) is removed")
+        request(.removeMember) { $0.members = [name] }
     }
 
     /// Does what the status advises, where the controller stops on purpose.
@@ -138,15 +144,10 @@ final class User {
             life.exclude("a deletion waits until a user removes the record of a destroyed host")
         }
         if hasOrphan { life.exclude("a member that was replaced on a silent host outlives the deletion as an orphan") }
-        if isJoinBlocked { life.exclude("a repaired member cannot join beside a learner whose ID was not stored") }
         guard let cluster = controller.record, let progress = cluster.status.conditions[.progressing] else { return }
         let isStopped = progress.status == .false && progress.observedGeneration == cluster.metadata.generation
-        let stray = simulator.raft?.state.members.first { member in
-            member.name.isEmpty && !cluster.status.members.contains { $0.peerURL == member.peerURL }
-        }
-        if isStopped || failingJoin != nil, stray != nil, life.counts[Edit.olderRecord.rawValue] != nil {
-            life.exclude("an older record lacks a learner that never started, which a user must remove")
-        }
+        // Only an older record lacks a learner; in all other lives the controller must manage alone.
+        if life.counts[Edit.olderRecord.rawValue] != nil { removeStray(of: cluster, progress) }
         if isStopped, progress.reason == cluster.status.rollout?.stopReason {
             life.count("a stopped change is tried again", "USER the change is tried again")
             controller.edit { $0.spec.args["snapshot-count"] = "\(life.draw(10_000...99_999))" }
