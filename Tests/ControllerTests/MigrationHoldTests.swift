@@ -124,6 +124,18 @@ struct MigrationHoldTests {
         }
     }
 
+    @Test("A stored freeze is made again only with the finalizer, which a thaw that was not stored has removed")
+    func unstoredThaw() {
+        var migration = EtcdMigration()
+        migration.metadata.finalizers = [EtcdMigration.finalizer]
+        migration.status.phase = .completed
+        migration.spec.cutover.source = .frozen
+        migration.noteFreeze(at: Self.now)
+        let freeze = MigrationJobID(.freeze, migration.status, isOpen: false)
+        #expect(
+            MigrationStep.step(migration, MigrationFacts(), now: Self.now).effects == [.holdSource, .start(freeze)])
+    }
+
     @Test("A failed attempt lifts the freeze only while its cut-over is recorded")
     func suspendedController() async throws {
         try await ControllerParts.run { parts in

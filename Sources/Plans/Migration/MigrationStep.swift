@@ -122,6 +122,10 @@ package struct MigrationStep {
     }
 
     private mutating func start(_ kind: MigrationJobID.Kind) -> Outcome {
+        // A thaw that was not stored has released the source's record, although the freeze is still stored.
+        if [.freeze, .cutOver].contains(kind), step.record.isSourceFrozen, facts.canHoldSource {
+            step.effects.append(.holdSource)
+        }
         step.effects.append(.start(job(kind)))
         return .again(after: .milliseconds(kind == .cutOver ? 50 : 200), because: "the job has started")
     }

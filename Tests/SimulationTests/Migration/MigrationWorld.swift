@@ -12,8 +12,6 @@ final class MigrationWorld {
     private var due: Timestamp?
     private var seesFreeze = false
     private var hasCompleted = false
-    /// Whether the source's record was released after a thaw that the stored migration does not show.
-    private var isReleaseUnstored = false
     private var hasFaults: Bool { jobs.hasFaults }
 
     init(in life: Life) {
@@ -143,12 +141,8 @@ final class MigrationWorld {
         case .create(let cluster):
             life.require(world.destinationRecord == nil, .writesKept, "the destination is created twice")
             world.destinationRecord = cluster
-        case .holdSource:
-            world.sourceRecord?.metadata.finalizers = [migration.sourceHold]
-            isReleaseUnstored = false
-        case .releaseSource:
-            world.sourceRecord?.metadata.finalizers = []
-            isReleaseUnstored = migration.isSourceFrozen
+        case .holdSource: world.sourceRecord?.metadata.finalizers = [migration.sourceHold]
+        case .releaseSource: world.sourceRecord?.metadata.finalizers = []
         case .removeChanges:
             let last = world.spools[migration.status.seeding]?.upperBound ?? 0
             life.require(
@@ -164,7 +158,6 @@ final class MigrationWorld {
     private func store(_ new: EtcdMigration, after old: EtcdMigration) {
         let status = new.status
         world.migration = new
-        if !new.isSourceFrozen { isReleaseUnstored = false }
         if new.metadata.deletionTimestamp != nil {
             guard new.metadata.finalizers.isEmpty else { return }
             life.count("deleted", "the migration is gone")
@@ -293,15 +286,8 @@ final class MigrationWorld {
         life.require(
             world.isFrozen == staysFrozen, staysFrozen ? .oneWriter : .converges,
             "the source \(world.isFrozen ? "stays" : "is not") frozen")
-        // The freeze is still stored, so it is made again without the finalizer; everything else is checked.
-        let lacksHold = staysFrozen && status.hasFailedOver && isReleaseUnstored
-        defer {
-            if lacksHold {
-                life.exclude("a failover after a thaw that was not stored does not hold the source's record")
-            }
-        }
         life.require(
-            (isHeld == staysFrozen || lacksHold) && migration.isSourceFrozen == staysFrozen, .converges,
+            isHeld == staysFrozen && migration.isSourceFrozen == staysFrozen, .converges,
             "the records do not show whether the source is frozen")
         guard status.phase == .completed else { return }
         life.require(
