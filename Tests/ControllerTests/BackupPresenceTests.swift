@@ -40,10 +40,10 @@ struct BackupPresenceTests {
     }
 
     @Test(
-        "A backup that was damaged, or could not be read with its key, is good again only after a whole verification",
+        "A backup that was lost, or could not be read with its key, is good again only after a whole verification",
         arguments: [
             (ArchiveError.Code.contradiction, "Damaged", true), (.invalidManifest, "Damaged", true),
-            (.notFound, "Lost", false), (.keyMissing, "KeyMissing", true), (.wrongKey, "KeyMissing", true),
+            (.notFound, "Lost", true), (.keyMissing, "KeyMissing", true), (.wrongKey, "KeyMissing", true),
             (.storageUnavailable, "StorageUnavailable", false),
         ])
     func proof(code: ArchiveError.Code, reason: String, needsProof: Bool) {
@@ -56,6 +56,18 @@ struct BackupPresenceTests {
         #expect(!BackupPresence.needsProof(Self.backup()))
         backup.status.conditions = [Condition(.stored, .unknown, reason: reason, message: "")]
         #expect(BackupPresence.needsProof(backup) == needsProof)
+    }
+
+    @Test(
+        "A later failure of another kind does not end the need for a whole verification",
+        arguments: [BackupFailure.Kind.damaged, .wrongKey], [BackupFailure.Kind.notFound, .other])
+    func lastingNeed(first: BackupFailure.Kind, second: BackupFailure.Kind) {
+        var backup = Self.backup()
+        for kind in [first, second] {
+            let facts = BackupPresence.Facts(check: .failed(BackupFailure(kind, "it fails")))
+            backup = BackupStep.step(backup, .finished(facts), now: Self.now).record
+            #expect(BackupPresence.needsProof(backup))
+        }
     }
 
     @Test("A backup is checked an hour after the last successful check, spread over time")

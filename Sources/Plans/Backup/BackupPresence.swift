@@ -5,7 +5,7 @@ package import Model
 /// A backup exists only while its manifest exists, so a record without one must not look healthy.
 ///
 /// The check reads the manifest and the sizes of its objects. All stored bytes are read and verified on request, by an
-/// annotation, and before a backup that was damaged or without its key counts as good again. The check runs as a job,
+/// annotation, and before a backup that was lost or without its key counts as good again. The check runs as a job,
 /// so that a storage that does not answer delays only such checks.
 package enum BackupPresence {
     /// The backup that the storage holds.
@@ -108,10 +108,10 @@ package enum BackupPresence {
 
     /// Whether only a complete verification can show that the backup is good.
     ///
-    /// Damaged bytes can have the right size, and a key with the right name can be another one.
+    /// Damaged bytes can have the right size, and a key with the right name can be another one. A missing backup
+    /// may have been damaged before, which its record no longer shows.
     static func needsProof(_ backup: EtcdBackup) -> Bool {
-        let reason = backup.status.conditions[.stored]?.reason
-        return backup.status.phase == .lost ? reason != missing : reason == keyMissing
+        backup.status.phase == .lost || backup.status.conditions[.stored]?.reason == keyMissing
     }
 
     /// Whether the last check lies in the future, because the clock was set back since then.
@@ -150,7 +150,10 @@ package enum BackupPresence {
             set(.ready, .false, "Lost", reason, &step.record, now)
             if before != .lost { step.warning("BackupLost", reason) }
         case .unknown(let reason):
-            set(.stored, .unknown, Self.cause(of: result, finding), reason, &step.record, now)
+            let cause = Self.cause(of: result, finding)
+            // A failure of the storage must not end the need for a proof of the key.
+            if cause != keyMissing, step.record.status.conditions[.stored]?.reason == keyMissing { break }
+            set(.stored, .unknown, cause, reason, &step.record, now)
         }
         step.effects.append(.wakeCluster)
         if case .failure(let error) = result, BackupFailure.kind(of: error) == .wrongKey {

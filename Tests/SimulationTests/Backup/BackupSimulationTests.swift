@@ -10,7 +10,7 @@ import Testing
 private enum BackupScenario: Scenario {
     static let expected = [
         "kill", "BackupSucceeded", "BackupRetried", "BackupFailed", "BackupLost", "pruned", "kept", "recording",
-        "LogInterrupted", "BackupReady BackupFailed",
+        "LogInterrupted", "BackupReady BackupFailed", "damaged returns",
     ]
 
     static func live(_ life: Life) {
@@ -98,8 +98,26 @@ private enum BackupScenario: Scenario {
             storage.files[index].isDamaged = true
         }
         guard life.chance(60) else { return }
+        verify(entry, world, life)
+        guard entry.isKnownDamaged else { return }
+        func hide(_ isAway: Bool) {
+            for index in storage.files.indices where storage.files[index].figures.name == entry.storedName {
+                storage.files[index].isAway = isAway
+            }
+        }
+        hide(true)
+        verify(entry, world, life)
+        hide(false)
+        life.count("damaged returns", "\(entry.record.name) was missing, and returns with its damage")
+        // The hourly check finds it.
+        world.run(until: life.now + .seconds(4300))
+    }
+
+    /// Requests a complete verification, and gives it time.
+    private static func verify(_ entry: BackupWorld.Entry, _ world: BackupWorld, _ life: Life) {
         entry.record.metadata.annotations[EtcdBackup.verifyAnnotation] = "\(life.number())"
         entry.nextPass = life.now
+        if life.chance(80) { world.run(until: life.now + .seconds(60)) }
     }
 
     /// Ends all faults: the next backup is made when it is due, and retention catches up.
