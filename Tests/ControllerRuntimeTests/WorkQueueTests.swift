@@ -141,6 +141,17 @@ struct WorkQueueTests {
         }
         #expect(ended.value == 3)
     }
+
+    @Test("No pass starts after the cancellation")
+    func cancelled() async {
+        let queue = WorkQueue<Int, ContinuousClock>(clock: ContinuousClock())
+        queue.add(1)
+        await withDiscardingTaskGroup { group in
+            group.cancelAll()
+            group.addTask { await queue.run(workers: 1) { _ in .rest } }
+        }
+        #expect(queue.counts.waiting == 1)
+    }
 }
 
 /// Waits until all due keys are processed and the queue sleeps until the next timer.

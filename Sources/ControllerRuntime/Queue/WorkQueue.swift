@@ -85,7 +85,8 @@ public final class WorkQueue<Key: Hashable & Sendable, Time: Clock>: Sendable wh
                 let (ready, lateness, alarm) = state.withLock { state in
                     var ready: [Key] = []
                     var lateness: [Duration] = []
-                    while state.runningCount < workers, let key = state.next(at: now) {
+                    // The stream still delivers its last signal after a cancellation, and cancelled passes free workers.
+                    while !Task.isCancelled, state.runningCount < workers, let key = state.next(at: now) {
                         ready.append(key)
                         if let due = state.lastDue { lateness.append(due.duration(to: now)) }
                     }
