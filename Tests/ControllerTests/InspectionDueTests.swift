@@ -30,6 +30,24 @@ struct InspectionDueTests {
         #expect(InspectionStep.isOutdated(status, by: time) == expected)
     }
 
+    @Test(
+        "A checkup is repeated at once if the members' versions have changed since it began",
+        arguments: [
+            (InspectionType.checkup, 100, true), (.checkup, 96, true), (.checkup, 94, false), (.checkup, nil, false),
+            (.checkup, 500, false), (.consistency, 100, false),
+        ] as [(InspectionType, Int64?, Bool)])
+    func versions(type: InspectionType, change: Int64?, expected: Bool) {
+        let now = Timestamp(secondsSinceEpoch: 110)
+        var inspection = EtcdInspection()
+        (inspection.spec.type, inspection.spec.interval) = (type, .seconds(3600))
+        inspection.status.verdict = .degraded
+        inspection.status.lastRunTime = Timestamp(secondsSinceEpoch: 99)
+        inspection.status.lastDuration = .seconds(4)
+        inspection.status.nextRunTime = Timestamp(secondsSinceEpoch: 3695)
+        let news = MemberNews(doubt: nil, versionChange: change.map { Timestamp(secondsSinceEpoch: $0) })
+        #expect((InspectionStep.wait(inspection, [], news, now: now).next == nil) == expected)
+    }
+
     /// What a checkup has read before, and whether it reads again now.
     struct Reading: Sendable {
         var kind: DataReading.Kind

@@ -83,6 +83,24 @@ struct ObservationBoardTests {
         #expect(times == [nil, 1, 1, 3, 3, 5])
     }
 
+    @Test("A new version of a member is reported once; the first one and a restart are no change")
+    func versions() {
+        var changes: [Bool] = []
+        for (restarts, version) in [nil, "3.4.23", nil, "3.4.23", nil, "3.5.16", "3.5.16"].enumerated() {
+            var member = MemberHealth(name: "m0", id: 1, endpoint: "", isLearner: false)
+            member.lostConnections = restarts
+            if let version {
+                let sample = StatusSample(
+                    clusterID: 1, memberID: 1, version: version, leader: 1, raftTerm: 1, raftIndex: 1,
+                    raftAppliedIndex: 1, revision: 1, dbSize: 1, dbSizeInUse: 1, isLearner: false)
+                member.status = .answered(Timed(sample, .zero))
+            }
+            let health = HealthObservation(takenAt: .now, members: [member])
+            changes.append(board.put(health, from: board.begin("a"), at: "a"))
+        }
+        #expect(changes == [false, false, false, false, false, true, false])
+    }
+
     @Test("A doubt lasts until a comparison that began after it has new hashes")
     func doubts() {
         func observe(lostConnections: Int) {

@@ -40,7 +40,8 @@ struct ClusterObserver: Sendable {
             // An observation that was cancelled because the controller stops is incomplete and is discarded.
             guard !Task.isCancelled else { return }
             let (lastReturn, doubt) = (board.lastReturn(of: key), board.doubt(about: key))
-            board.put(seen, from: start, at: key)
+            let hasOtherVersions = board.put(seen, from: start, at: key)
+            if hasOtherVersions, let record = Self.inspection(.checkup, of: key) { wakeups.wake(record) }
             if board.lastReturn(of: key) != lastReturn {
                 // Both may have lacked the member that serves again.
                 for type in [InspectionType.consistency, .checkup] {

@@ -31,6 +31,9 @@ final class ObservationBoard: Sendable {
         /// What each checkup remembers, by the uid of its record.
         var memories: [String: CheckupMemory] = [:]
         var lastReturn: Timestamp?
+        /// The versions of etcd that the members last reported, and when these last changed.
+        var versions: Set<String> = []
+        var versionChange: Timestamp?
         var budget = ComparisonBudget()
         /// The members that started since the last comparison, with the number of the last observation before that.
         var started: [String: UInt64] = [:]
@@ -45,6 +48,13 @@ final class ObservationBoard: Sendable {
         var readingFailures: [DataReading.Kind: DataReading.Failure] = [:]
 
         var isHealthStale: Bool { health.map { $0.start.events != events } ?? false }
+
+        mutating func noteVersions(in health: HealthObservation) {
+            let found = Set(health.members.compactMap { $0.status.answer?.answer.version })
+            guard !found.isEmpty, found != versions else { return }
+            if !versions.isEmpty { versionChange = .now }
+            versions = found
+        }
     }
 
     private struct State {
@@ -80,18 +90,27 @@ final class ObservationBoard: Sendable {
     ///
     /// An observation that started before the last change is stale at once. One that started before the stored one is
     /// discarded, and so is one of a deleted cluster.
-    func put(_ health: HealthObservation, from start: Start, at cluster: String) {
+    ///
+    /// - Returns: Whether the members run other versions of etcd than before.
+    @discardableResult
+    func put(_ health: HealthObservation, from start: Start, at cluster: String) -> Bool {
         state.withLock { state in
             guard var entry = state.entries[cluster], start.number >= entry.first,
                 start.number > entry.health?.start.number ?? 0
-            else { return }
+            else { return false }
+            let formerChange = entry.versionChange
             let served = entry.health?.observation.servingMembers ?? []
             if !health.servingMembers.isSubset(of: served) { entry.lastReturn = health.takenAt }
             if let earlier = entry.health?.observation, health.castsDoubt(after: earlier) {
                 entry.doubt = (entry.doubt?.since ?? .now, state.count)
+                // A new version needs a restart, which casts doubt; so other probes need not compare the versions.
+                entry.noteVersions(in: health)
+            } else if entry.versions.isEmpty {
+                entry.noteVersions(in: health)
             }
             entry.health = Seen(observation: health, start: start)
             state.entries[cluster] = entry
+            return entry.versionChange != formerChange
         }
     }
 
@@ -139,7 +158,9 @@ final class ObservationBoard: Sendable {
     func news(of cluster: String) -> MemberNews {
         state.withLock { state in
             guard let entry = state.entries[cluster] else { return MemberNews(doubt: creationTime) }
-            return MemberNews(doubt: entry.doubt?.since, isStale: entry.isHealthStale, lastReturn: entry.lastReturn)
+            return MemberNews(
+                doubt: entry.doubt?.since, isStale: entry.isHealthStale, lastReturn: entry.lastReturn,
+                versionChange: entry.versionChange)
         }
     }
 

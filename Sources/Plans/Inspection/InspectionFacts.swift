@@ -12,9 +12,13 @@ package struct MemberNews: Sendable {
     let isStale: Bool
     /// When a member was last found to serve that did not serve before.
     let lastReturn: Timestamp?
+    /// When the members were last found to run other versions of etcd than before.
+    let versionChange: Timestamp?
 
-    package init(doubt: Timestamp?, isStale: Bool = false, lastReturn: Timestamp? = nil) {
-        (self.doubt, self.isStale, self.lastReturn) = (doubt, isStale, lastReturn)
+    package init(
+        doubt: Timestamp?, isStale: Bool = false, lastReturn: Timestamp? = nil, versionChange: Timestamp? = nil
+    ) {
+        (self.doubt, self.isStale, self.lastReturn, self.versionChange) = (doubt, isStale, lastReturn, versionChange)
     }
 }
 

@@ -57,6 +57,7 @@ package enum InspectionStep {
         let isNew =
             inspection.status.observedGeneration != inspection.metadata.generation
             || readings.contains { $0.kind == .keyspace }
+            || missesVersions(inspection, since: inspection.status.lastStart, news, at: now)
         let isUrgent =
             inspection.spec.type == .health ? news.isStale : isOutdated(inspection.status, by: news.lastReturn)
         let pace = InspectionPace(inspection: inspection, doubt: news.doubt)
@@ -103,8 +104,16 @@ package enum InspectionStep {
 
     /// Whether a member serves since `lastReturn` that an unknown comparison may have lacked.
     static func isOutdated(_ status: EtcdInspectionStatus, by lastReturn: Timestamp?) -> Bool {
-        guard status.verdict == .unknown, let ended = status.lastRunTime, let lastReturn else { return false }
-        return ended - (status.lastDuration ?? .zero) < lastReturn
+        guard status.verdict == .unknown, let began = status.lastStart, let lastReturn else { return false }
+        return began < lastReturn
+    }
+
+    /// Whether the members' versions have changed since a checkup began; a change in the future is from a changed clock.
+    private static func missesVersions(
+        _ inspection: EtcdInspection, since began: Timestamp?, _ news: MemberNews, at now: Timestamp
+    ) -> Bool {
+        guard inspection.spec.type == .checkup, let began, let change = news.versionChange else { return false }
+        return began < change && change <= now
     }
 
     private static func planNext(
@@ -123,7 +132,8 @@ package enum InspectionStep {
             }
             inspection.metadata.annotations[EtcdInspection.requestKey] = nil
         }
-        if inspection.spec.type == .health, run.news.isStale {
+        let isStale = inspection.spec.type == .health && run.news.isStale
+        if isStale || missesVersions(inspection, since: run.began, run.news, at: now) {
             return .again(after: .zero, because: "the state of a member changed since the observation began")
         }
         return .again(after: next - now, because: "the next run is due")
@@ -179,6 +189,9 @@ package enum InspectionStep {
 }
 
 extension EtcdInspectionStatus {
+    /// When the last run began, or up to a second earlier.
+    fileprivate var lastStart: Timestamp? { lastRunTime.map { $0 - (lastDuration ?? .zero) } }
+
     /// Adds the names of differing keys to evidence and findings.
     fileprivate mutating func name(_ differences: [String: DataDifference]) {
         var judgement = Judgement(verdict: verdict, message: message, findings: findings, evidence: evidence)
