@@ -182,6 +182,12 @@ struct JoiningPlanTests {
         }
     }
 
+    @Test("A learner gets its vote although an older record lists it as a voter")
+    func unrecordedLearner() {
+        let situation = ClusterPlanTests.situation { ClusterPlanTests.observe("m-2", in: &$0, learner: true) }
+        #expect(Self.describe(ClusterPlan(situation: situation).next()) == "Promote m-2 Repair")
+    }
+
     @Test("A member without a vote leaves if the spec requires fewer members again")
     func withdrawal() {
         #expect(Self.action("", size: 3) == "Retire m-3 Size")

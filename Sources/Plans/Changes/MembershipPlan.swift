@@ -70,10 +70,13 @@ struct MembershipPlan {
     }
 
     /// Gives a learner a vote once it has the data.
+    ///
+    /// An older record can list a member as a voter whose replacement is still a learner.
     var arrival: Decision? {
-        guard let member = situation.planned.first(where: { $0.isJoining && !$0.id.isEmpty }),
-            let cause = member.joiningFor
-        else { return nil }
+        let learners = (situation.health?.members ?? []).filter(\.isLearner).map(\.name)
+        let member = situation.planned.first { !$0.id.isEmpty && ($0.isJoining || learners.contains($0.name)) }
+        guard let member else { return nil }
+        let cause = member.joiningFor ?? .repair
         guard let seen = situation.health?.members.first(where: { $0.name == member.name }) else {
             return .wait(reason: "Joining", "\(member.name) is joining the cluster")
         }
