@@ -333,14 +333,15 @@ struct AbsencePlanTests {
         #expect(down(3, nil, for: .seconds(100)) == "wait NoQuorum")
     }
 
-    @Test("A member whose machine is silent keeps its new settings")
-    func silentHost() {
+    @Test(
+        "New settings are neither undone nor accepted while the member's machine is silent", arguments: [false, true])
+    func silentHost(serves: Bool) {
         let next = Self.next {
             $0.status.members[1].formerSettings = $0.status.members[1].settings
             $0.status.rollout = ClusterRolloutStatus()
             $0.status.rollout?.memberTime = $0.now - .seconds(200)
             $0.processes["m-1"] = ProcessView(newRestarts: 0, message: "", isUnknown: true)
-            Plan.observe("m-1", in: &$0, serving: false)
+            Plan.observe("m-1", in: &$0, serving: serves)
         }
         #expect(next == "wait MembersMissing")
     }

@@ -46,15 +46,15 @@ struct RolloutPlan {
                 changed, reason: "MemberEnded",
                 "\(changed.name) ended unexpectedly with etcd \(changed.settings?.version ?? "")")
         }
-        let seen = situation.voters.first { $0.name == changed.name }
-        if seen?.isServing ?? false {
-            return changed.cause == .version ? upgrade.watch(changed) : .accept(changed.name)
-        }
-        // The settings are not the reason if the whole host is silent.
+        // On a silent host, a member may still serve with its former settings, or be away for another reason.
         if process?.isUnknown ?? false {
             return repair
                 ?? .wait(
                     reason: "MembersMissing", "\(changed.name) has new settings, and its machine does not answer")
+        }
+        let seen = situation.voters.first { $0.name == changed.name }
+        if seen?.isServing ?? false {
+            return changed.cause == .version ? upgrade.watch(changed) : .accept(changed.name)
         }
         // The restart may have had to wait until the other members served.
         let began =

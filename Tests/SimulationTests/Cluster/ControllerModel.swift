@@ -146,12 +146,6 @@ final class ControllerModel {
         record = isGone ? nil : cluster
         if isGone { deleted = cluster }
         if life.isNarrated, Self.summary(of: cluster) != Self.summary(of: base) { life.note(Self.summary(of: cluster)) }
-        // While a host is silent, nothing shows that a member which serves has not been restarted yet.
-        for member in cluster.status.members where member.settings?.args[World.badFlag] != nil {
-            guard member.formerSettings == nil, member.phase == .running, world.host(member.hostName)?.answers == false
-            else { continue }
-            life.exclude("untried flags are accepted while the member's host is silent")
-        }
         // A status that is kept while an observation runs, or while the controller starts, claims nothing new.
         let (served, limit) = (world.clients.servedTime, EtcdCluster.evidenceLimit)
         guard life.now - startTime > limit || cluster.status.observedTime != base.status.observedTime else { return }
