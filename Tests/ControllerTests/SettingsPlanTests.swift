@@ -59,6 +59,30 @@ struct SettingsPlanTests {
         #expect(cluster.settingsOfNewMember(cluster.status.members[index].settings) == proven)
     }
 
+    @Test("Rejected flags without former settings follow the spec, unless a member runs with them")
+    func rejectedAtCreation() {
+        /// The flag of each member; etcd rejects it for `m-0`, and `m-1` still runs without it.
+        func flags(_ change: (inout EtcdCluster) -> Void) -> [String?] {
+            var situation = ClusterPlanTests.situation()
+            situation.processes["m-0"] = ProcessView(newRestarts: 0, message: "", trouble: .settingsRefused)
+            situation.processes["m-1"]?.isOutdated = true
+            var cluster = EtcdCluster()
+            (cluster.spec, cluster.status) = (situation.spec, situation.status)
+            cluster.spec.args = ["heartbeat-interval": "150"]
+            for index in 0..<3 { cluster.status.members[index].settings?.args = ["heartbeat-interval": "900"] }
+            change(&cluster)
+            cluster.replaceRejectedFlags(situation.processes)
+            return cluster.status.members.map { $0.settings?.args["heartbeat-interval"] }
+        }
+        var stopped = ClusterRolloutStatus()
+        stopped.stopReason = "SettingsRefused"
+        let (corrected, unchanged): ([String?], [String?]) = (["150", "150", "900"], ["900", "900", "900"])
+        #expect(flags { _ in } == corrected)
+        #expect(flags { $0.status.members[0].formerSettings = MemberSettings() } == unchanged)
+        #expect(flags { $0.spec.paused = true } == unchanged)
+        #expect(flags { ($0.status.rollout, $0.metadata.generation) = (stopped, stopped.generation) } == unchanged)
+    }
+
     @Test("New flags are given up when the member ends twice, not after a single end")
     func crashes() {
         func crashed(_ times: Int) -> ClusterPlan.Decision {

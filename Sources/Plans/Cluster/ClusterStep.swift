@@ -22,7 +22,9 @@ package enum ClusterStep {
         case (_, .inspections(let found)): pass.observed.inspections = OwnedInspections.keep(found, &step)
         case (.stop, _): HibernationStep.stop(&step, since: pass.formerPhase)
         case (_, .evidence(let evidence, let processes)): evidence.judge(with: processes, &step, &pass)
-        case (.status, _): pass.observed.update(&step.record)
+        case (.status, _):
+            pass.observed.update(&step.record)
+            step.record.replaceRejectedFlags(pass.observed.processes)
         case (_, .placement(let placement)): note(placement, &step.record, at: now)
         case (_, .operation), (_, .action), (_, .decision), (_, .change): change(facts, &step, &pass)
         case (_, .hibernation(let backup)): HibernationStep.follow(backup, &step, &pass)
@@ -112,6 +114,24 @@ extension EtcdCluster {
             if EtcdVersion(member.version) != nil { settings.version = member.version }
             status.members[index].settings = settings
             if member.host.isEmpty { status.members[index].host = HostName.own }
+        }
+    }
+
+    /// Replaces flags that etcd rejects with those of the spec, in members that have no former settings to return to.
+    ///
+    /// Members get such flags while their cluster forms. A rollout cannot correct them, because it needs all members.
+    mutating func replaceRejectedFlags(_ processes: [String: ProcessView]) {
+        // A member that has just got its former settings back must not get the rejected ones again.
+        let isStopped = status.rollout.map { $0.generation == metadata.generation && !$0.stopReason.isEmpty } ?? false
+        guard !spec.paused, !isStopped else { return }
+        let members = status.members.filter { $0.formerSettings == nil }
+        let rejected = members.filter { processes[$0.name]?.trouble == .settingsRefused }.map(\.settings?.args)
+        let wanted = spec.args
+        for member in members where rejected.contains(member.settings?.args) {
+            // A member that runs with the flags keeps them until the rollout.
+            guard let process = processes[member.name], process.trouble == .settingsRefused || process.isOutdated
+            else { continue }
+            update(member: member.name) { $0.settings?.args = wanted }
         }
     }
 

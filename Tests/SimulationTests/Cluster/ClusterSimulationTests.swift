@@ -28,7 +28,12 @@ enum ClusterScenario: Scenario {
         }
         let user = User(simulator)
         // Most faults meet a cluster that has formed.
-        if life.chance(85) { simulator.run(atMost: 30) { simulator.gap == nil } }
+        if life.chance(85) {
+            simulator.run(atMost: 30) { simulator.gap == nil }
+        } else if life.chance(30) {
+            simulator.run(steps: life.draw(0...6))
+            user.make(.badFlag)
+        }
         simulator.controller.mishaps = ControllerModel.Mishaps(
             kills: life.either(0, 0, 10, 25), lostAnswers: life.either(0, 0, 30), lostWrites: life.either(0, 0, 15))
         user.saveRecord()

@@ -46,10 +46,7 @@ final class User {
             spec.size = life.pick([1, 3, 3, 5].filter { $0 != spec.size })
             detail = "\(spec.size ?? 0)"
         case .flag: spec.args["snapshot-count"] = "\(life.draw(1000...9999))"
-        case .badFlag:
-            // A known limit: until the cluster has formed, all members get new flags at once, and keep no former ones.
-            guard cluster.status.revision != nil else { return }
-            spec.args[World.badFlag] = "1"
+        case .badFlag: spec.args[World.badFlag] = "1"
         case .version:
             guard spec.backup != nil else { return }
             spec.version = spec.version == "3.5.30" ? "3.5.33" : "3.5.30"
