@@ -126,6 +126,16 @@ struct ClusterPassTests {
         #expect(stopped.failure is CancellationError && stopped.record == cluster && stopped.events.isEmpty)
     }
 
+    @Test("A deletion that waits for a silent machine names the command that gives the machine up")
+    func deletionOnSilentHost() throws {
+        var cluster = Self.cluster { ($0.metadata.deletionTimestamp, $0.status.members[1].host) = (Self.now, "rack2") }
+        var pass = try Self.pass(at: .disposal, over: &cluster)
+        _ = ClusterStep.step(cluster, .disposal(hasJobs: false, silentHosts: ["rack2", "rack3"]), in: &pass)
+        let failed = ClusterStep.step(cluster, .failure(Self.problem), in: &pass)
+        let message = try #require(failed.record.status.lastOperation?.description)
+        #expect(message.hasSuffix("run `lodestone host remove rack2 --force`"))
+    }
+
     @Test(
         "A deletion that fails takes back that the cluster is available",
         arguments: [(ConditionStatus.true, ConditionStatus.unknown), (.false, .false), (.unknown, .unknown)])

@@ -24,7 +24,8 @@ struct ClusterReader: Sendable {
     func facts(for stage: ClusterStage, of cluster: EtcdCluster, in pass: ClusterPass) async throws -> ClusterFacts {
         switch stage {
         case .disposal:
-            return .disposal(hasJobs: await !(restores.jobs(of: cluster) + changes.jobs(of: cluster)).isEmpty)
+            let hasJobs = await !(restores.jobs(of: cluster) + changes.jobs(of: cluster)).isEmpty
+            return .disposal(hasJobs: hasJobs, silentHosts: hosts.silentHosts)
         case .run where !cluster.spec.paused:
             if let plan = try await planner.replan(cluster) {
                 return .run(.portsTaken(plan.taken, members: plan.members))

@@ -7,8 +7,8 @@ package enum ClusterFacts {
     /// The stage could not read its facts, or one of its effects failed.
     case failure(any Error)
 
-    /// Whether a job on the members has not ended yet.
-    case disposal(hasJobs: Bool)
+    /// Whether a job on the members has not ended yet, and the hosts that do not answer.
+    case disposal(hasJobs: Bool, silentHosts: [String] = [])
     case run(RunFacts)
     /// The records with the names of the cluster's inspections, by their type in that name.
     case inspections([InspectionType: EtcdInspection])

@@ -18,6 +18,8 @@ package struct ClusterPass {
     package var hasNextStep: Bool = false
     /// The planned restart or defragmentation that explains a missing member.
     var work: PlannedWork?
+    /// The hosts that did not answer when the disposal began.
+    var silentHosts: [String] = []
     /// The record when the present stage began.
     private(set) var stageRecord: EtcdCluster
     /// The phase when the pass began.

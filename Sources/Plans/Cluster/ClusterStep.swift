@@ -12,7 +12,9 @@ package enum ClusterStep {
         switch (pass.stage, facts) {
         case (_, .failure(let error)): fail(with: error, &step, &pass)
         case (.deletion, _): DeletionStep.begin(&step, at: now)
-        case (_, .disposal(let hasJobs)): DeletionStep.dispose(&step, hasJobs: hasJobs)
+        case (_, .disposal(let hasJobs, let silentHosts)):
+            pass.silentHosts = silentHosts
+            DeletionStep.dispose(&step, hasJobs: hasJobs)
         case (.release, _): step.record.metadata.finalizers.removeAll { $0 == EtcdCluster.finalizer }
         case (.connections, _): step.effects = [.reviewConnections]
         case (.settings, _): step.record.adoptSettings()
@@ -42,7 +44,7 @@ package enum ClusterStep {
             guard let problem = error as? AccessProblem else { break }
             pass.observed.obstacle = .init(reason: problem.reason, message: problem.description)
             return pass.skip(through: .run)
-        case .disposal where !(error is CancellationError): DeletionStep.show(error, &step, at: pass.now)
+        case .disposal where !(error is CancellationError): DeletionStep.show(error, &step, pass)
         // The status must not name a backup that was not created.
         case .change, .hibernation: step.record = pass.stageRecord
         default: break

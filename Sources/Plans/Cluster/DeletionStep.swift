@@ -28,8 +28,14 @@ enum DeletionStep {
     }
 
     /// Shows why the record cannot be deleted yet.
-    static func show(_ error: any Error, _ step: inout ClusterStep.Result, at now: Timestamp) {
-        let message = "EtcdCluster \(step.record.displayName) cannot be deleted: \(error)"
+    static func show(_ error: any Error, _ step: inout ClusterStep.Result, _ pass: ClusterPass) {
+        let now = pass.now
+        var message = "EtcdCluster \(step.record.displayName) cannot be deleted: \(error)"
+        for host in step.record.plannedMembers.byHost.map(\.name) where pass.silentHosts.contains(host) {
+            message =
+                "\(message.withoutFullStop). The deletion waits for machine \(host), which may hold data. If it never "
+                + "returns, run `lodestone host remove \(host) --force`"
+        }
         step.record.status.lastOperation = LastOperation(type: "Delete", state: "Error", description: message, at: now)
         step.error("DeletionBlocked", message, at: now)
         // Some members may have been stopped, and nothing observes the others any more.

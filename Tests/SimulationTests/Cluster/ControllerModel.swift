@@ -274,7 +274,7 @@ final class ControllerModel {
     private func facts(for stage: ClusterStage, of cluster: EtcdCluster, in pass: ClusterPass) throws -> ClusterFacts? {
         switch stage {
         case .deletion, .release, .settings, .reservation, .rest, .stop, .status, .report: return ClusterFacts.none
-        case .disposal: return .disposal(hasJobs: false)
+        case .disposal: return .disposal(hasJobs: false, silentHosts: world.silentHosts)
         case .run:
             guard !cluster.spec.paused else { return ClusterFacts.none }
             guard cluster.status.members.contains(where: { $0.isJoining && $0.mayRun }) else { return .run(.peers([])) }

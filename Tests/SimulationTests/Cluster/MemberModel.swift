@@ -44,7 +44,7 @@ struct MemberModel {
                 world.quarantine(home, reason: "the cluster was created again")
             }
         case .disposeOfData:
-            for member in cluster.plannedMembers {
+            for member in placed(cluster) {
                 guard let home = try host(member.hostName).home(member.name, of: cluster.status.incarnation) else {
                     continue
                 }
@@ -70,6 +70,11 @@ struct MemberModel {
     func host(_ name: String) throws -> Host {
         guard let host = world.host(name), host.answers else { throw ModelError("\(name) does not answer") }
         return host
+    }
+
+    /// The planned members; a deletion leaves out those on hosts whose record was removed.
+    private func placed(_ cluster: EtcdCluster) -> [MemberStatus] {
+        cluster.plannedMembers.filter { cluster.metadata.deletionTimestamp == nil || world.host($0.hostName) != nil }
     }
 
     private func reachableHomes(of cluster: EtcdCluster) -> [Home] {
@@ -99,7 +104,7 @@ struct MemberModel {
         let homes = reachableHomes(of: cluster)
         requireNoClients(at: homes, of: cluster)
         for home in homes { world.stop(home) }
-        for member in cluster.plannedMembers { _ = try host(member.hostName) }
+        for member in placed(cluster) { _ = try host(member.hostName) }
     }
 
     private func retire(_ home: Home, reason: String) {

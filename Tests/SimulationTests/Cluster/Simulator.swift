@@ -60,6 +60,7 @@ final class Simulator {
         life.note("all faults end")
         faults.end(all: true)
         controller.mishaps = ControllerModel.Mishaps()
+        let intact = world.homes.filter { $0.data != nil }
         let isReached = run(atMost: 600) {
             help()
             return gap == nil
@@ -67,12 +68,25 @@ final class Simulator {
         guard !life.hasEnded || isReached else { return }
         life.require(isReached, .converges, gap ?? "")
         life.count("the spec is reached")
+        for home in intact where controller.record == nil {
+            life.require(home.data != nil, .quarantined, "the data of \(home.name) is gone after the deletion")
+            if world.homes.contains(where: { $0 === home }) { life.count("an orphan keeps its data") }
+        }
+    }
+
+    /// Whether a deleted cluster had removed this member while its host was away.
+    ///
+    /// The controller reports such a home as `OrphanMembers`, and leaves it to a person.
+    private func isOrphan(_ home: Home) -> Bool {
+        guard let deleted = controller.deleted, home.host.hasBeenSilent, let data = home.data else { return false }
+        return data.raft[data.id] == nil
+            && !deleted.plannedMembers.contains { world.home(of: $0, in: deleted) === home }
     }
 
     /// How the world or the status differs from the spec; nil if it does not.
     var gap: String? {
         guard let cluster = controller.record else {
-            return world.homes.first { $0.data != nil && $0.host.answers }.map {
+            return world.homes.first { $0.data != nil && $0.host.answers && !isOrphan($0) }.map {
                 "\($0.name) is left after the deletion"
             }
         }

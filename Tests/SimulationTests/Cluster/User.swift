@@ -95,19 +95,6 @@ final class User {
         }
     }
 
-    /// Whether a deleted cluster has left only members that it had removed while their hosts were away.
-    ///
-    /// The controller reports such homes, and leaves them to a person.
-    private var hasOrphan: Bool {
-        guard controller.record == nil, let deleted = controller.deleted else { return false }
-        let left = simulator.world.homes.filter { $0.data != nil && $0.host.answers }
-        return !left.isEmpty
-            && left.allSatisfy { home in
-                guard home.host.hasBeenSilent, let data = home.data, data.raft[data.id] == nil else { return false }
-                return !deleted.plannedMembers.contains { simulator.world.home(of: $0, in: deleted) === home }
-            }
-    }
-
     /// Runs the `remove-member` that the condition Progressing names, or a finding once the controller has stopped.
     private func removeStray(of cluster: EtcdCluster, _ progress: Condition) {
         guard simulator.raft?.state.members.contains(where: \.isLearner) ?? false,
@@ -137,10 +124,12 @@ final class User {
                 simulator.world.exit(home, .crashing(1))
             }
         }
-        if phase == .deleting, simulator.world.hosts.contains(where: { $0.trouble == .destroyed }) {
-            life.exclude("a deletion waits until a user removes the record of a destroyed host")
+        for host in simulator.world.hosts where host.trouble == .destroyed && !host.isRemoved {
+            let advice = controller.record?.status.lastOperation?.description ?? ""
+            guard advice.contains("`lodestone host remove \(host.name) --force`") else { continue }
+            host.isRemoved = true
+            life.count("a deletion gives up a host", "USER \(host.name) is removed")
         }
-        if hasOrphan { life.exclude("a member that was replaced on a silent host outlives the deletion as an orphan") }
         guard let cluster = controller.record, let progress = cluster.status.conditions[.progressing] else { return }
         let isStopped = progress.status == .false && progress.observedGeneration == cluster.metadata.generation
         // Only an older record lacks a learner; in all other lives the controller must manage alone.

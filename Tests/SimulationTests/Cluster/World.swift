@@ -46,6 +46,8 @@ final class World {
 
     var homes: [Home] { hosts.flatMap(\.homes) }
 
+    var silentHosts: [String] { hosts.filter { !$0.answers && !$0.isRemoved }.map(\.name) }
+
     func host(_ name: String) -> Host? { hosts.first { $0.name == name && !$0.isRemoved } }
 
     func raft(of cluster: EtcdCluster) -> Raft? {

@@ -90,7 +90,7 @@ private struct Remains {
         var check = QuorumCheck(of: cluster)
         controller.observer.refresh()
         var seen = QuorumCheck.Observation(controller.observer.observe(cluster))
-        (seen.remains, seen.silentHosts) = (remains(of: cluster), silentHosts)
+        (seen.remains, seen.silentHosts) = (remains(of: cluster), world.silentHosts)
         seen.found = CreationModel.found(in: world, for: cluster)
         while true {
             switch try check.judge(seen, after: QuorumCheck.patience) {
@@ -104,7 +104,7 @@ private struct Remains {
         try controller.members.perform(.stopReachable, for: cluster)
         var evidence = RecoveryEvidence(
             of: cluster, remains.map { examine($0, of: cluster) }, found: CreationModel.found(in: world, for: cluster),
-            silentHosts: silentHosts)
+            silentHosts: world.silentHosts)
         evidence.add(
             controller.backups.records, of: cluster, served: servedIncarnations(of: cluster), at: world.life.now)
         return evidence.result(for: remains)
@@ -133,8 +133,6 @@ private struct Remains {
     }
 
     // MARK: What is left
-
-    private var silentHosts: [String] { world.hosts.filter { !$0.answers && !$0.isRemoved }.map(\.name) }
 
     private func remains(of cluster: EtcdCluster) -> [MemberRemains] {
         cluster.plannedMembers.filter { !$0.isJoining }.map { member in
