@@ -117,7 +117,8 @@ struct Remedies {
     /// For members that accept connections but do not answer.
     func wake(_ names: [String]) -> Remedy {
         if isLocal, let restart = onMembers("restart", names) {
-            return "The controller restarts \(names.listed) after a minute. To do it now, run \(restart)."
+            return "While a quorum serves, the controller restarts \(names.listed) after a minute. To do it now, run "
+                + "\(restart). Without a quorum, follow the cluster's condition Progressing."
         }
         return "Check the log, the disk and the CPU load of \(names.listed), and that the process is not suspended."
     }

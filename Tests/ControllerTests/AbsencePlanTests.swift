@@ -305,6 +305,40 @@ struct AbsencePlanTests {
         #expect(after(.seconds(901), .defragment) == "Defragment m-1 Operation")
     }
 
+    @Test("Without a quorum, only the only member is restarted when it hangs; the status names the process of others")
+    func hangWithoutQuorum() {
+        /// The decision while no member serves, and `m-0` has accepted connections without an answer for this time.
+        func hanging(_ count: Int, _ seconds: Int, _ change: (inout ClusterSituation) -> Void = { _ in }) -> String {
+            let situation = Plan.situation { situation in
+                situation.spec.size = count
+                situation.status.members.removeLast(3 - count)
+                situation.health?.members.removeAll()
+                for member in situation.status.members { Plan.observe(member.name, in: &situation, serving: false) }
+                situation.health?.members[0].connection = .answered(.milliseconds(1))
+                situation.health?.members[0].status = .failed(EvidenceFailure(.timeout, "no answer"))
+                situation.status.members[0].servingTime = situation.now - .seconds(5000)
+                situation.status.members[0].unhealthyTime = situation.now - .seconds(seconds)
+                change(&situation)
+            }
+            switch ClusterPlan(situation: situation).next() {
+            case .act(let action): return "\(action.type.rawValue) \(action.member)"
+            case .wait("NoQuorum", let message): return message.contains("`kill -9 1`") ? "advice" : "wait"
+            case let other: return "\(other)"
+            }
+        }
+        #expect(hanging(1, 59) == "wait")
+        #expect(hanging(1, 899) == "advice")
+        #expect(hanging(1, 900) == "Restart m-0")
+        #expect(hanging(3, 900) == "advice")
+        #expect(hanging(1, 900) { $0.spec.repair = .manual } == "advice")
+        #expect(hanging(1, 899) { $0.status.members[0].servingTime = nil } == "wait")
+        #expect(hanging(1, 900) { $0.status.members[0].servingTime = nil } == "advice")
+        let defragmentation = ClusterAction(.defragment, "m-0", id: "1", for: .operation, because: "")
+        #expect(hanging(1, 900) { $0.status.action = defragmentation } == "advice")
+        let refused = EvidenceFailure(.unreachable, "connection refused")
+        #expect(hanging(1, 900) { $0.health?.members[0].connection = .failed(refused) } == "wait")
+    }
+
     // MARK: Settings
 
     @Test("New settings that etcd rejects are undone without a quorum too, because they can be the reason")

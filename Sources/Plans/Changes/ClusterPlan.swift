@@ -64,7 +64,7 @@ package struct ClusterPlan {
         guard situation.spec.provider == .local else { return care }
         guard situation.health != nil else { return .wait(reason: "NotObserved", "the members are being observed") }
         guard situation.voters.contains(where: \.isServing) else {
-            return rollout.undoing ?? .wait(reason: "NoQuorum", "the members are not changed while no quorum serves")
+            return rollout.undoing ?? repair.withoutQuorum
         }
         if let urgent = frozen ?? operation.strayRemoval { return urgent }
         let steps: [Decision?] = [

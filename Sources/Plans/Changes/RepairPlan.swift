@@ -46,6 +46,33 @@ struct RepairPlan {
         return delay
     }
 
+    /// Restarts the only member if it hangs, and otherwise names the processes that a person may have to end.
+    ///
+    /// One of several members is never restarted: the members may have a quorum that the controller does not reach, and
+    /// one that restarts without a quorum no longer answers serializable reads.
+    var withoutQuorum: Decision {
+        var message = "the members are not changed while no quorum serves"
+        for member in situation.planned {
+            // A member that has not served since its start may be reading its data, or waiting for the others.
+            let limit = member.servingTime == nil ? MemberLimits.start : MemberLimits.hang
+            guard let since = member.unhealthyTime, situation.now - since >= limit,
+                let pid = situation.processes[member.name]?.pid,
+                let seen = situation.health?.members.first(where: { $0.name == member.name }),
+                seen.connection.answer != nil, seen.status.failure?.failureClass == .timeout
+            else { continue }
+            if situation.status.members.count == 1, situation.spec.repair == .automatic, member.servingTime != nil,
+                situation.status.action?.type != .defragment, situation.now - since >= MemberLimits.start
+            {
+                let reason = "\(member.name) runs but has not served for \(MemberLimits.start.goText)"
+                return .act(ClusterAction(.restart, member.name, id: member.id, for: .repair, because: reason))
+            }
+            message +=
+                ". \(member.name) runs but does not answer; if its log shows no progress, run `kill -9 \(pid)` on "
+                + "machine \(member.hostName) to restart it with its data"
+        }
+        return .wait(reason: "NoQuorum", message)
+    }
+
     /// What comes before a member joins or gets a vote: with a copy of wrong data, the majority would be wrong.
     var correction: Decision? { situation.accused.isEmpty ? doubt : next }
 

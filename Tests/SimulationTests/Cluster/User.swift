@@ -113,17 +113,26 @@ final class User {
         request(.removeMember) { $0.members = [name] }
     }
 
+    /// Ends the processes that the status names, and those that keep a cluster from forming.
+    private func endHangingProcesses() {
+        guard let status = controller.record?.status else { return }
+        // The controller restarts the only member, unless it may be defragmenting.
+        if status.members.count == 1, status.members[0].servingTime != nil, status.action?.type != .defragment {
+            return
+        }
+        let isLate = life.now - Life.start > .seconds(1800) && status.clusterID.isEmpty
+        let advice = status.conditions[.progressing]?.message ?? ""
+        for home in simulator.world.homes {
+            guard let process = home.process, process.hangs, isLate || advice.contains("`kill -9 \(process.pid)`")
+            else { continue }
+            life.count("a user ends a process that hangs", "USER \(home.name) is killed")
+            simulator.world.exit(home, .crashing(1))
+        }
+    }
+
     /// Does what the status advises, where the controller stops on purpose.
     func help() {
-        // Without a quorum the controller changes no member, not even one that hangs.
-        let phase = controller.record?.status.phase
-        let isLate = life.now - Life.start > .seconds(1800) && [.creating, .failed].contains(phase)
-        if isLate || [.quorumLost, .unknown].contains(phase) {
-            for home in simulator.world.homes where home.process?.hangs ?? false {
-                life.count("a user ends a process that hangs", "USER \(home.name) is killed")
-                simulator.world.exit(home, .crashing(1))
-            }
-        }
+        endHangingProcesses()
         for host in simulator.world.hosts where host.trouble == .destroyed && !host.isRemoved {
             let advice = controller.record?.status.lastOperation?.description ?? ""
             guard advice.contains("`lodestone host remove \(host.name) --force`") else { continue }
