@@ -15,7 +15,7 @@ enum ClusterScenario: Scenario {
         Faults.Kind.allCases.map(\.rawValue) + User.Edit.allCases.map(\.rawValue)
         + ClusterAction.Kind.allCases.filter { $0 != .stop }.map { "change \($0.rawValue)" } + [
             "the controller is killed", "an answer is lost", "the status is not stored", "write", "backup",
-            "quarantine", "event SettingsRefused", "the spec is reached",
+            "quarantine", "event SettingsRefused", "a deletion gives up a host", "the spec is reached",
         ]
 
     static func live(_ life: Life) {
@@ -51,6 +51,12 @@ enum ClusterScenario: Scenario {
                 simulator.faults.strike(in: simulator.raft, among: [.crash, .hang, .isolation, .hostOff, .lostData])
             }
             if life.chance(20) { user.saveRecord() }
+        }
+        // A deletion meets a host that is away, before or after its member is replaced.
+        if simulator.world.hosts.count > 1, life.chance(12) {
+            simulator.faults.strike(in: simulator.raft, among: [.cutHost, .lostHost])
+            simulator.run(steps: life.either(0, 0, 30))
+            user.make(.deletion)
         }
         simulator.run(steps: life.draw(0...4))
         user.relent()

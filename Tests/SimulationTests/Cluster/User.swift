@@ -89,6 +89,10 @@ final class User {
 
     /// Takes back what keeps the controller from reaching the spec.
     func relent() {
+        let untried = controller.record?.status.members.filter { $0.formerSettings == nil } ?? []
+        if simulator.raft != nil, untried.contains(where: { $0.settings?.args[World.badFlag] != nil }) {
+            life.count("a cluster has formed with stored flags that etcd rejects")
+        }
         controller.edit { cluster in
             (cluster.spec.paused, cluster.spec.repair, cluster.spec.args[World.badFlag]) = (false, .automatic, nil)
             if life.chance(60) { cluster.spec.hibernated = false }
