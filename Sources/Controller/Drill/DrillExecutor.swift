@@ -15,6 +15,7 @@ struct DrillExecutor: RoundExecutor {
 
     /// Takes the next step of the cluster's trial restores; returns when the following one is due.
     func advance(_ cluster: inout EtcdCluster, at now: Timestamp) async throws -> Timestamp? {
+        if DrillStep.isIdle(cluster) { return nil }
         var due: Timestamp?
         _ = try await rounds(&cluster, from: DrillFacts()) { cluster, facts in
             let round = DrillStep.step(cluster, facts, now: now)

@@ -15,6 +15,7 @@ struct ClusterRecovery: RoundExecutor {
 
     /// Takes the next step of a recovery; nil if the cluster has none, or if its members may run meanwhile.
     func advance(_ cluster: inout EtcdCluster, at now: Timestamp) async throws -> Outcome? {
+        if RecoveryStep.isIdle(cluster) { return nil }
         _ = try await rounds(&cluster, from: RecoveryFacts()) { cluster, _ in
             RecoveryStep.takeRequest(cluster, now: now)
         }

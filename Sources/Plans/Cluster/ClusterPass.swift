@@ -20,8 +20,8 @@ package struct ClusterPass {
     var work: PlannedWork?
     /// The hosts that did not answer when the disposal began.
     var silentHosts: [String] = []
-    /// The record when the present stage began.
-    private(set) var stageRecord: EtcdCluster
+    /// The record when the present stage began, if an error of this stage takes its changes back.
+    private(set) var stageRecord: EtcdCluster?
     /// The phase when the pass began.
     let formerPhase: ClusterPhase
     private let declaredTLS: ClusterTLS?
@@ -33,7 +33,7 @@ package struct ClusterPass {
     package init(over cluster: inout EtcdCluster, at now: Timestamp) {
         (formerPhase, declaredTLS) = (cluster.status.phase, cluster.spec.tls)
         if cluster.metadata.deletionTimestamp == nil { cluster.spec.tls = cluster.appliedTLS }
-        (observed, stageRecord) = (ClusterStatusBuilder(now: now), cluster)
+        observed = ClusterStatusBuilder(now: now)
     }
 
     /// When the pass began; all its steps use this time.
@@ -44,7 +44,9 @@ package struct ClusterPass {
         // What later stages change, such as a hibernation that begins, must be stored before it has an effect.
         if stage ?? .restore <= .restore { stages = ClusterMode(of: cluster).stages(for: cluster.spec.provider) }
         guard let next = stages.first(where: { next in stage.map { next > $0 } ?? true }) else { return nil }
-        (stage, stageRecord) = (next, cluster)
+        stage = next
+        // The status must not name a backup that was not created.
+        stageRecord = next == .change || next == .hibernation ? cluster : nil
         return stage
     }
 

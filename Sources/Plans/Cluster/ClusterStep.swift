@@ -45,9 +45,7 @@ package enum ClusterStep {
             pass.observed.obstacle = .init(reason: problem.reason, message: problem.description)
             return pass.skip(through: .run)
         case .disposal where !(error is CancellationError): DeletionStep.show(error, &step, pass)
-        // The status must not name a backup that was not created.
-        case .change, .hibernation: step.record = pass.stageRecord
-        default: break
+        default: if let record = pass.stageRecord { step.record = record }
         }
         step.failure = error
     }
@@ -125,7 +123,7 @@ extension EtcdCluster {
     mutating func replaceRejectedFlags(_ processes: [String: ProcessView]) {
         // A member that has just got its former settings back must not get the rejected ones again.
         let isStopped = status.rollout.map { $0.generation == metadata.generation && !$0.stopReason.isEmpty } ?? false
-        guard !spec.paused, !isStopped else { return }
+        guard !processes.isEmpty, !spec.paused, !isStopped else { return }
         let members = status.members.filter { $0.formerSettings == nil }
         let rejected = members.filter { processes[$0.name]?.trouble == .settingsRefused }.map(\.settings?.args)
         let wanted = spec.args

@@ -54,7 +54,13 @@ package struct DrillStep {
 
     private var cluster: EtcdCluster {
         get { step.record }
-        set { step.record = newValue }
+        _modify { yield &step.record }
+    }
+
+    /// Whether no step would change anything; most clusters of a fleet are spared the copies of their record.
+    package static func isIdle(_ cluster: EtcdCluster) -> Bool {
+        cluster.spec.backup?.drill == nil && cluster.status.drill == nil && cluster.status.conditions[.drilled] == nil
+            && cluster.metadata.annotations[EtcdCluster.drillKey] == nil
     }
 
     /// The next round, which never ends the pass, and when the following step is due.

@@ -51,6 +51,11 @@ package enum RecoveryStep {
 
     private static let pollInterval: Duration = .milliseconds(300)
 
+    /// Whether no step would change anything; most clusters of a fleet are spared the copies of their record.
+    package static func isIdle(_ cluster: EtcdCluster) -> Bool {
+        cluster.status.recovery == nil && cluster.metadata.annotations[EtcdCluster.operationKey] == nil
+    }
+
     /// The next round up to the restore; the pass continues if the members may run, or if the restore is next.
     package static func step(_ cluster: EtcdCluster, _ facts: RecoveryFacts, now: Timestamp) -> Result {
         var step = Result(cluster)
