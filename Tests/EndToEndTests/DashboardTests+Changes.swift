@@ -38,7 +38,7 @@ extension DashboardTests {
         try await press("Move the leader", browser)
         try await browser.run(
             """
-            const field = document.querySelector("dialog select");
+            const field = document.querySelector("dialog[open] select");
             field.value = arguments[0];
             field.dispatchEvent(new Event("change"));
             """, .string(next))
@@ -52,7 +52,7 @@ extension DashboardTests {
     /// A deletion needs the typed name, and a refusal has the words of admission.
     static func checkRefusals(_ browser: Browser) async throws {
         try await browser.run("location.hash = '#/clusters/default/orders'")
-        let isBlocked = "return document.querySelector('dialog button[type=submit]').disabled"
+        let isBlocked = "return document.querySelector('dialog[open] button[type=submit]').disabled"
         try await press("More changes", browser)
         try await press("Delete", browser)
         try await browser.wait(for: "3 members")
@@ -62,7 +62,7 @@ extension DashboardTests {
         try await press("Compact", browser)
         try await browser.run(
             """
-            const field = document.querySelector("dialog input");
+            const field = document.querySelector("dialog[open] input");
             field.value = "0s";
             field.dispatchEvent(new Event("change"));
             """)
@@ -99,7 +99,7 @@ extension DashboardTests {
         try await press("Unlock changes", browser)
         try await browser.run(
             """
-            const field = document.querySelector("dialog input");
+            const field = document.querySelector("dialog[open] input");
             field.value = "orders";
             field.dispatchEvent(new Event("input"));
             """)
@@ -109,6 +109,8 @@ extension DashboardTests {
         try await press("More changes", browser)
         try await press("Wake", browser)
         try await press("Wake", browser)
+        // An earlier event on the page can have the same words.
+        try await fixture.waitForCluster("orders")
         try await browser.wait(for: "3 of 3 voting members serve", timeout: .seconds(60))
     }
 
@@ -118,7 +120,7 @@ extension DashboardTests {
         try await press("Migrate", browser)
         try await browser.run(
             """
-            const field = [...document.querySelectorAll("dialog select")].at(-1);
+            const field = [...document.querySelectorAll("dialog[open] select")].at(-1);
             field.value = "1";
             field.dispatchEvent(new Event("change"));
             """)

@@ -130,7 +130,12 @@ struct DashboardTests {
         try await browser.wait(for: "2 of 3 voting members serve")
         try await browser.wait(for: "vera")
         try await checkViewer(browser)
+        try await checkLog(browser)
         try await fixture.succeed("token", "revoke", "vera")
         try await browser.wait(for: "Or enter a token", timeout: .seconds(5))
+        // The page can load records before its stream ends, and the browser logs each refused request.
+        try await browser.open("about:blank")
+        let log = try await browser.log()
+        #expect(log.allSatisfy { $0.contains("status of 401") }, "\(log)")
     }
 }
