@@ -37,7 +37,7 @@ enum ClusterScenario: Scenario {
         simulator.controller.mishaps = ControllerModel.Mishaps(
             kills: life.either(0, 0, 10, 25), lostAnswers: life.either(0, 0, 30), lostWrites: life.either(0, 0, 15))
         user.saveRecord()
-        for _ in 0..<life.draw(1...3) where !life.hasEnded {
+        for _ in 0..<life.draw(1...3) where !life.hasFailed {
             if life.chance(45) {
                 simulator.faults.strike(
                     in: simulator.raft, among: Faults.Kind.allCases + [.silentAgent, .cutHost, .lostHost])

@@ -42,13 +42,13 @@ final class Simulator {
     }
 
     func run(steps: Int) {
-        for _ in 0..<steps where !life.hasEnded { step() }
+        for _ in 0..<steps where !life.hasFailed { step() }
     }
 
     /// Runs until something is true; false if it is not within a number of steps.
     @discardableResult
     func run(atMost steps: Int, until isDone: () -> Bool) -> Bool {
-        for _ in 0..<steps where !life.hasEnded {
+        for _ in 0..<steps where !life.hasFailed {
             if isDone() { return true }
             step()
         }
@@ -65,7 +65,7 @@ final class Simulator {
             help()
             return gap == nil
         }
-        guard !life.hasEnded || isReached else { return }
+        guard !life.hasFailed || isReached else { return }
         life.require(isReached, .converges, gap ?? "")
         life.count("the spec is reached")
         for home in intact where controller.record == nil {

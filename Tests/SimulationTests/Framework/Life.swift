@@ -18,7 +18,6 @@ final class Life {
     private(set) var violation: Violation?
     /// Whether the history is written, which is only done when a life has failed and is run again.
     let isNarrated: Bool
-    private var isExcluded = false
     private var random: SeededRandom
 
     init(seed: UInt64, isNarrated: Bool = false) {
@@ -65,20 +64,11 @@ final class Life {
 
     /// Checks an invariant; the life has failed after the first one that does not hold.
     func require(_ holds: Bool, _ invariant: Invariant, _ detail: @autoclosure () -> String) {
-        guard !holds, !hasEnded else { return }
+        guard !holds, !hasFailed else { return }
         violation = Violation(invariant: invariant, detail: detail())
     }
 
     var hasFailed: Bool { violation != nil }
-
-    /// Ends a life that has met a known limit of the product; the reason is counted, and nothing more is checked.
-    func exclude(_ reason: String) {
-        guard !hasEnded else { return }
-        count("excluded: \(reason)", "EXCLUDED \(reason)")
-        isExcluded = true
-    }
-
-    var hasEnded: Bool { hasFailed || isExcluded }
 }
 
 /// What must hold in every life.

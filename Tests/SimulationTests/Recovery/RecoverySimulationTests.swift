@@ -19,7 +19,7 @@ enum RecoveryScenario: Scenario {
     static func live(_ life: Life) {
         let simulator = Simulator(life, hosts: life.either(1, 1, 4, 6)) { $0.spec.size = life.either(1, 3, 3, 3, 5) }
         let (controller, rescuer) = (simulator.controller, Rescuer(simulator))
-        for _ in 0..<life.either(1, 1, 1, 2) where !life.hasEnded {
+        for _ in 0..<life.either(1, 1, 1, 2) where !life.hasFailed {
             guard simulator.run(atMost: 60, until: { simulator.gap == nil }), let cluster = controller.record else {
                 break
             }
@@ -38,7 +38,7 @@ enum RecoveryScenario: Scenario {
                 kills: life.either(0, 10, 25), lostAnswers: life.either(0, 0, 30), lostWrites: life.either(0, 0, 15))
             rescuer.restore.failures = life.either(0, 0, 15)
             rescuer.restore.isToolFaulty = life.chance(15)
-            for _ in 0..<life.draw(10...45) where !life.hasEnded {
+            for _ in 0..<life.draw(10...45) where !life.hasFailed {
                 if life.chance(5) {
                     simulator.faults.strike(
                         in: simulator.raft, among: [.crash, .hang, .silentAgent, .hostOff, .fullDisk])
@@ -52,7 +52,7 @@ enum RecoveryScenario: Scenario {
                 simulator.endHangingProcesses()
                 rescuer.act()
             }
-            for (home, keys) in homes where !life.hasEnded && home.incarnation != controller.record?.status.incarnation
+            for (home, keys) in homes where !life.hasFailed && home.incarnation != controller.record?.status.incarnation
             {
                 let kept = home.host.quarantine.contains { $0.home === home && !$0.isCopy }
                 life.require(

@@ -8,7 +8,7 @@ enum DrillScenario: Scenario {
 
     static func live(_ life: Life) {
         let model = DrillModel(life)
-        for number in 1...life.draw(1...2) where !life.hasEnded { model.drill(number, isDamaged: life.chance(30)) }
+        for number in 1...life.draw(1...2) where !life.hasFailed { model.drill(number, isDamaged: life.chance(30)) }
     }
 }
 
@@ -44,7 +44,7 @@ private final class DrillModel {
         let (request, hadFailed) = ("request-\(number)", cluster.status.conditions[.drilled]?.status == .false)
         cluster.metadata.annotations[EtcdCluster.drillKey] = request
         var deletion = life.chance(15) ? life.draw(2...12) : nil
-        for step in 0..<300 where !life.hasEnded {
+        for step in 0..<300 where !life.hasFailed {
             if cluster.status.drill?.request == request, cluster.status.drill?.running == nil { break }
             if step == 30 { calm() }
             if step == deletion { delete() }

@@ -227,7 +227,7 @@ private final class MigrationScript {
                 simulator.endHangingProcesses()
                 return isDone()
             }
-            life.require(isReached || life.hasEnded, .converges, "the destination is not \(what): \(status.message)")
+            life.require(isReached || life.hasFailed, .converges, "the destination is not \(what): \(status.message)")
         }
         wait(for: "following") { phase == .ready && status.phase == .following }
         (simulator.controller.mishaps, restore.failures) = (mishaps, failures)
