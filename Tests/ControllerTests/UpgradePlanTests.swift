@@ -185,6 +185,8 @@ struct UpgradePlanTests {
         #expect(reverted(Self.watched(2, for: .seconds(2), slow)) == "m-2 returns: ReadsSlower")
         #expect(reverted(Self.watched(3, for: .seconds(2), slow)) == "m-0 stays: ReadsSlower")
         #expect(reverted(Self.watched(2, for: .seconds(2), Self.check(reads: 50_000))) == "accept(\"m-2\")")
+        let busy = Self.check(.unknown, reads: 60_000)
+        #expect(Self.reason(Self.watched(2, for: .seconds(2), busy)) == "wait: NotCompared")
         let differs = Self.check(.diverged)
         #expect(reverted(Self.watched(1, for: .seconds(31), differs)) == "m-1 returns: MembersDiffer")
         func crashed(_ count: Int, hasServed: Bool) -> String {

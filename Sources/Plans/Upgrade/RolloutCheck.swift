@@ -42,7 +42,10 @@ package struct RolloutCheck: Sendable, Equatable {
         if verdict == .diverged {
             return ChangeRefusal(reason: "MembersDiffer", description: message)
         }
-        guard let before, let now = reads[member], now > Self.limit(before: before) else { return nil }
+        // A host that is too busy for the comparison also delays the reads; the check is then repeated.
+        guard verdict == .consistent, let before, let now = reads[member], now > Self.limit(before: before) else {
+            return nil
+        }
         return ChangeRefusal(
             reason: "ReadsSlower",
             description: "reads through \(member) take \(Self.text(now)); before the change they took "
