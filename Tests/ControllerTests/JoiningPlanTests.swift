@@ -188,6 +188,14 @@ struct JoiningPlanTests {
         #expect(Self.describe(ClusterPlan(situation: situation).next()) == "Promote m-2 Repair")
     }
 
+    @Test("A voter that has not applied its promotion is not promoted again")
+    func latePromotion() {
+        let situation = ClusterPlanTests.situation {
+            ClusterPlanTests.observe("m-2", in: &$0, learner: true, revision: 99)
+        }
+        #expect(Self.describe(ClusterPlan(situation: situation).next()) != "Promote m-2 Repair")
+    }
+
     @Test("A member without a vote leaves if the spec requires fewer members again")
     func withdrawal() {
         #expect(Self.action("", size: 3) == "Retire m-3 Size")

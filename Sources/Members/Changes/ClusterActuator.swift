@@ -85,12 +85,12 @@ package struct ClusterActuator: Job {
     /// A learner that cannot reach the others still answers and names a leader, and etcd would promote it.
     private func requireFollowing(_ id: UInt64, in membership: Membership) async throws {
         let leader = try membership.leader
+        let before = try await leader.status().raftIndex
         // A cluster with a full database rejects the proposal, but its log grows nevertheless.
         _ = try? await leader.proposeNothing(timeout: .seconds(5))
-        let index = try await leader.status().raftIndex
         let deadline = ContinuousClock.now + .seconds(10)
         while let learner = membership.clients[id], ContinuousClock.now < deadline {
-            if try await learner.status().raftAppliedIndex >= index { return }
+            if try await learner.status().raftAppliedIndex > before { return }
             try await Task.sleep(for: .milliseconds(50))
         }
         throw ChangeRefusal(

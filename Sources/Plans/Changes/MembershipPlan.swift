@@ -73,7 +73,11 @@ struct MembershipPlan {
     ///
     /// An older record can list a member as a voter whose replacement is still a learner.
     var arrival: Decision? {
-        let learners = (situation.health?.members ?? []).filter(\.isLearner).map(\.name)
+        // A voter that has not applied its promotion still calls itself a learner, but it is behind the others.
+        let applied = situation.voters.filter(\.isServing).compactMap { $0.status.answer?.answer.raftAppliedIndex }
+        let learners = (situation.health?.members ?? []).filter { member in
+            member.isLearner && member.status.answer?.answer.raftAppliedIndex ?? 0 >= applied.min() ?? .max
+        }.map(\.name)
         let member = situation.planned.first { !$0.id.isEmpty && ($0.isJoining || learners.contains($0.name)) }
         guard let member else { return nil }
         let cause = member.joiningFor ?? .repair
