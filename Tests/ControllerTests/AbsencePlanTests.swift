@@ -330,6 +330,8 @@ struct AbsencePlanTests {
         #expect(hanging(1, 899) == "advice")
         #expect(hanging(1, 900) == "Restart m-0")
         #expect(hanging(3, 900) == "advice")
+        #expect(hanging(3, 900) { $0.spec.auth = ClusterAuth() } == "wait")
+        #expect(hanging(1, 900) { $0.spec.auth = ClusterAuth() } == "Restart m-0")
         #expect(hanging(1, 900) { $0.spec.repair = .manual } == "advice")
         #expect(hanging(1, 899) { $0.status.members[0].servingTime = nil } == "wait")
         #expect(hanging(1, 900) { $0.status.members[0].servingTime = nil } == "advice")

@@ -52,7 +52,11 @@ struct RepairPlan {
     /// one that restarts without a quorum no longer answers serializable reads.
     var withoutQuorum: Decision {
         var message = "the members are not changed while no quorum serves"
-        for member in situation.planned {
+        // Without a quorum no member issues a token, so all of them can seem to hang.
+        let mayLackToken =
+            situation.spec.auth != nil && situation.status.members.count > 1
+            && situation.voters.allSatisfy { $0.status.answer == nil }
+        for member in situation.planned where !mayLackToken {
             // A member that has not served since its start may be reading its data, or waiting for the others.
             let limit = member.servingTime == nil ? MemberLimits.start : MemberLimits.hang
             guard let since = member.unhealthyTime, situation.now - since >= limit,
