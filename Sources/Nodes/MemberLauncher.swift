@@ -10,6 +10,8 @@ enum MemberLauncher {
         var process: ProcessHandle
         /// The size of the log when the process was started; 0 if unknown.
         var logOffset: Int
+        /// The spec with which it was started; nil if it was adopted.
+        var spec: PlacedMember?
     }
 
     /// Returns the process of the member, and starts it if it does not run.
@@ -47,7 +49,7 @@ enum MemberLauncher {
         }
         // The process runs, so an error when writing the note, such as a full disk, is ignored.
         try? ProcessNote(identity: identity, logOffset: offset).write(to: directory)
-        return Launched(process: handle, logOffset: offset)
+        return Launched(process: handle, logOffset: offset, spec: spec)
     }
 
     /// The process that uses `directory`; nil if there is none.

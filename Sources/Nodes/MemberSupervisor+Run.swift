@@ -58,7 +58,9 @@ extension MemberSupervisor {
         let lines = MemberLog(path: directory.logPath).lines(since: known.logOffset)
         var (reason, evidence) = ExitClassifier.classify(exit.status, log: lines)
         if reason == .unexplained, isFull(directory) { reason = .diskFull }
-        let isRestarted = !reason.isPermanent && !known.isLeftAlone
+        // The spec may have been corrected after the start of the process.
+        let isUntried = [.invalidFlag, .invalidDowngrade].contains(reason) && known.startedSpec != known.spec
+        let isRestarted = (!reason.isPermanent || isUntried) && !known.isLeftAlone
         let last = MemberExit(
             member: known.spec.identity, status: exit.status, reason: reason, at: exit.at, evidence: evidence,
             isRestarted: isRestarted)

@@ -25,6 +25,8 @@ public actor MemberSupervisor {
         var spec: PlacedMember
         var state: MemberState
         var process: ProcessHandle?
+        /// The spec with which the process was started; nil if it was adopted.
+        var startedSpec: PlacedMember?
         var logOffset = 0
         var failures = 0
         var isStopping = false
@@ -151,6 +153,7 @@ public actor MemberSupervisor {
             let process = launched.process
             try watcher.watch(process)
             members[directory]?.process = process
+            members[directory]?.startedSpec = launched.spec
             members[directory]?.logOffset = launched.logOffset
             members[directory]?.epoch += 1
             let since = process.identity.startedAt

@@ -180,6 +180,19 @@ struct MemberFailureTests {
         }
     }
 
+    @Test("A flag that is corrected before etcd has rejected it does not keep the member down")
+    func flagCorrectedEarly() async throws {
+        let member = try MemberFixture()
+        var wrong = member.spec
+        wrong.extraArguments = ["no-such-flag": "1"]
+        try await withSupervisor { [wrong] supervisor, _ in
+            await supervisor.ensureRunning(wrong)
+            #expect(await supervisor.ensureRunning(member.spec).isRunning)
+            try await member.waitUntilHealthy()
+            try await supervisor.stop(member.directory, grace: .zero, force: true)
+        }
+    }
+
     @Test("A member that was removed from the cluster is reported as removed and not restarted")
     func removed() async throws {
         let root = try TemporaryDirectory("removed")

@@ -99,13 +99,13 @@ final class User {
         }
     }
 
-    /// Runs the `remove-member` that the condition Progressing names, or a finding once the controller has stopped.
+    /// Runs the `remove-member` that the condition Progressing names, or a finding once the controller has to wait.
     private func removeStray(of cluster: EtcdCluster, _ progress: Condition) {
         guard simulator.raft?.state.members.contains(where: \.isLearner) ?? false,
             cluster.metadata.annotations[EtcdCluster.operationKey] == nil, cluster.status.operation?.state != .running
         else { return }
         var advice = [progress.message]
-        if progress.status == .false {
+        if progress.status == .false || progress.reason == "NotCompared" {
             let inspector = HealthInspector(thresholds: cluster.spec.inspections.health.thresholds, cluster: cluster)
             advice += inspector.inspect(Observer(simulator.world).observe(cluster)).findings.map(\.remedy)
         }

@@ -160,7 +160,8 @@ final class World {
         home.newExits += 1
         home.trouble = if case .crashing = trouble { .crashing(home.failures) } else { trouble }
         hasNews = true
-        guard home.trouble == .environment || home.trouble == .crashing(home.failures) else { return }
+        let isUntried = trouble == .settingsRefused && process.launch != home.launch
+        guard isUntried || home.trouble == .environment || home.trouble == .crashing(home.failures) else { return }
         home.restartTime = life.now + .milliseconds(min(60_000, 250 << min(home.failures - 1, 10)))
     }
 
