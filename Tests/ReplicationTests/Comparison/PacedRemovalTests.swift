@@ -36,12 +36,13 @@ struct PacedRemovalTests {
             try await client.put("/events/new", "new")
 
             let removal = PacedRemoval(from: try ends.from(), proof: proof, options: quick)
-            let first = Task { try await removal.run() }
-            try await eventually("some are removed") { try await client.count(.prefix("/events/")) < 1_800 }
-            first.cancel()
-            _ = await first.result
+            // It ends between two batches, because etcd may apply a cancelled one after the keys were counted.
+            let first = Task {
+                try await removal.run { if $0.removed > 200 { withUnsafeCurrentTask { $0?.cancel() } } }
+            }
+            await #expect(throws: CancellationError.self) { try await first.value }
             let left = try await client.count(.prefix("/events/"))
-            #expect(left > 3)
+            #expect(left > 3 && left < 1_800)
             // The revision that the removal has read is compacted in the meantime.
             try await client.compact(at: try await client.status().header.revision)
             let progress = try await removal.run()
