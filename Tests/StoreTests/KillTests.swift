@@ -17,9 +17,15 @@ struct KillTests {
         var total = 0
         for round in 0..<32 {
             let name = "round\(round)"
+            // Each new process would draw the same numbers.
+            let delay = TestSeed.draw(0...30_000)
+            let records = round % 4 == 0 ? -1 : TestSeed.draw(0...10)
             await #expect(processExitsWith: .signal(SIGKILL)) {
-                [directory = directory as String, name = name as String] in
-                try await Writer(directory: directory, name: name).runUntilKilled()
+                [
+                    directory = directory as String, name = name as String, delay = delay as Int,
+                    records = records as Int
+                ] in
+                try await Writer(directory: directory, name: name).run(killedAfter: records, .microseconds(delay))
             }
             let store = try await scratch.open()
             let acknowledged = try readAcknowledgements(directory, name)
@@ -85,18 +91,17 @@ private struct Writer {
     let directory: String
     let name: String
 
-    func runUntilKilled() async throws {
+    /// The delay begins when the first task has written so many records; with -1, before the store is opened.
+    func run(killedAfter records: Int, _ delay: Duration) async throws {
         let options = StoreOptions(directory: directory, kinds: [Namespace.kind, Widget.kind])
         let log = open("\(directory)/\(name).log", O_WRONLY | O_CREAT | O_APPEND, 0o600)
-        let delay = Duration.microseconds(TestSeed.draw(0...120_000))
-        let isEarly = TestSeed.draw(0..<4) == 0
-        if isEarly { scheduleKill(after: delay / 4) }
+        if records < 0 { scheduleKill(after: delay) }
         let store = try await RecordStore.open(options)
-        if !isEarly { scheduleKill(after: delay) }
         try await withThrowingDiscardingTaskGroup { group in
             for task in 0..<Self.tasks {
                 group.addTask {
                     for number in 0... {
+                        if task == 0, number == records { scheduleKill(after: delay) }
                         var widget = try await store.create(Widget("\(name)-\(task)-\(number)"))
                         note(widget.metadata.name, widget.revision, in: log)
                         widget.status.phase = "Good"
