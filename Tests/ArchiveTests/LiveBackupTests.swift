@@ -32,6 +32,7 @@ struct LiveBackupTests {
                         number += 1
                     }
                 }
+                try await eventually("the writes have begun") { try await client.get("/registry/events/e0") != nil }
                 for round in 0..<5 {
                     let id = BackupID(cluster: orders, name: "b\(round)")
                     let manifest = try await untilDone {

@@ -25,9 +25,16 @@ struct SlowDiskTests {
                     ClusterTarget(endpoints: etcd.endpoints), named: "test", timeout: .seconds(20))
                 return CheckupInspector().inspect(CheckupEvidence(observation), &memory, isRequested: true).findings
             }
-            func write(_ duration: Duration) async throws {
-                let end = ContinuousClock.now + duration
-                while .now < end { _ = try await client.put("key", "value", timeout: .seconds(20)) }
+            /// Writes for `duration`, then for up to a minute more until `wanted` writes were delayed.
+            func write(_ duration: Duration, delayed wanted: Int = 0) async throws {
+                let end: ContinuousClock.Instant = ContinuousClock.now + duration
+                let deadline: ContinuousClock.Instant = end + Duration.seconds(60)
+                var delayed = 0
+                while ContinuousClock.now < (delayed < wanted ? deadline : end) {
+                    let start = ContinuousClock.now
+                    _ = try await client.put("key", "value", timeout: .seconds(20))
+                    if start.duration(to: ContinuousClock.now) > Duration.milliseconds(delay / 2) { delayed += 1 }
+                }
             }
             let slowness: Set<FindingCode> = ["DatabaseSlow", "LogDiskSlow", "NetworkSlow"]
             _ = await findings()
@@ -37,7 +44,8 @@ struct SlowDiskTests {
             let member = etcd.members[0]
             let file = SlowFile.newest(in: "\(member.dataDirectory)/member/\(part)")
             try await SlowFile.with(file, of: try #require(member.pid), delay: .milliseconds(delay)) {
-                try await write(.seconds(12))
+                // A finding needs ten slow writes. A machine that stalls makes fewer in a fixed time.
+                try await write(.seconds(12), delayed: 15)
             }
             let slow = await findings().filter { slowness.contains($0.code) }
             #expect(slow.map(\.code.rawValue) == [code] && slow.first?.members == [member.name], "\(slow)")

@@ -104,6 +104,9 @@ struct CopyReplicationTests {
             let source = try ends.from().preferred
             let target = try ends.to().preferred
             let short = try await source.leaseGrant(timeToLive: .seconds(3))
+            // The start of the copy can take longer than this lease lives.
+            let keeper = Task { try await source.leaseKeepAlive(short.id, timeToLive: short.timeToLive) }
+            defer { keeper.cancel() }
             let long = try await source.leaseGrant(timeToLive: .seconds(100))
             let bare = try await source.leaseGrant(timeToLive: .seconds(200))
             let taken = try await source.leaseGrant(timeToLive: .seconds(50))
@@ -122,6 +125,7 @@ struct CopyReplicationTests {
                 #expect(try await target.leaseTimeToLive(long.id).granted == .seconds(100))
                 let other = try #require(try await target.get("/l/taken")?.lease)
                 #expect(other != taken.id && other != 0)
+                keeper.cancel()
                 // The source renews the lease for longer than its time to live, so the copy must renew it as well.
                 for _ in 0..<5 {
                     try await source.leaseKeepAliveOnce(short.id)
