@@ -14,6 +14,20 @@ extension CopyReplication {
     func begin(
         _ head: ResponseHeader, _ carrier: LeaseCarrier, mustCompare: Bool
     ) async throws(ReplicationError) -> Turn {
+        // The last request of a process that has ended can still change the checkpoint after it was read.
+        for _ in 0..<4 {
+            do {
+                return try await takeOver(head, carrier, mustCompare: mustCompare)
+            } catch {
+                guard error.code == .diverged else { throw error }
+            }
+        }
+        return try await takeOver(head, carrier, mustCompare: mustCompare)
+    }
+
+    private func takeOver(
+        _ head: ResponseHeader, _ carrier: LeaseCarrier, mustCompare: Bool
+    ) async throws(ReplicationError) -> Turn {
         guard let (found, guarded) = try await destination.checkpoint() else { return try await beginNew(head) }
         guard found.sourceID == head.clusterID else {
             throw Self.otherSource(head.clusterID, expected: found.sourceID)
