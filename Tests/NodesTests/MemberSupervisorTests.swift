@@ -118,11 +118,11 @@ struct MemberSupervisorTests {
             await #expect(processExitsWith: .signal(SIGKILL)) {
                 [
                     home = member.directory.path as String, client = member.clientPort as Int,
-                    peer = member.peerPort as Int
+                    peer = member.peerPort as Int, delay = TestSeed.draw(0..<12_000) as UInt32
                 ] in
                 let spec = try MemberFixture.spec(home: home, clientPort: client, peerPort: peer)
                 async let _: MemberState = MemberSupervisor().ensureRunning(spec)
-                usleep(TestSeed.draw(0..<12_000))
+                usleep(delay)
                 kill(getpid(), SIGKILL)
             }
             let left = member.pids

@@ -117,9 +117,9 @@ struct SealingKeyTests {
                 _ = try options.keys.rotate(at: .now)
             }
             for _ in 0..<2 {
+                let delay = UInt32(TestSeed.draw(0...60_000))
                 await #expect(processExitsWith: .signal(SIGKILL)) {
-                    [directory = options.directory as String] in
-                    let delay = UInt32(TestSeed.draw(0...60_000))
+                    [directory = options.directory as String, delay = delay as UInt32] in
                     DetachedThread.start {
                         usleep(delay)
                         kill(getpid(), SIGKILL)
