@@ -158,6 +158,8 @@ struct SharedConnectionTests {
             _ = try await channel.call(EtcdWire.range, EtcdWire.rangeRequest("k"), options: Self.options())
             #expect(channel.lostConnections == 0)
             try await etcd.kill(0)
+            // A call that is written before the engine has noticed the end may have been sent.
+            try await eventually("the connection is closed") { engine.statistics.openConnections == 0 }
             let error = await channel.attempt(EtcdWire.range, EtcdWire.rangeRequest("k"), options: Self.options())
                 .failure
             #expect(error?.code == .unavailable)
