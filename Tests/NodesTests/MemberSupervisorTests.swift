@@ -1,7 +1,8 @@
 import Glibc
-import Nodes
 import TestSupport
 import Testing
+
+@testable import Nodes
 
 @Suite("Members as processes", .timeLimit(.minutes(10)))
 struct MemberSupervisorTests {
@@ -125,14 +126,31 @@ struct MemberSupervisorTests {
                 usleep(delay)
                 kill(getpid(), SIGKILL)
             }
+            // No controller starts as fast as this test continues: a new process may not have become etcd yet.
+            try await eventually("no process is being started") { !Self.isStarting(member) }
             let left = member.pids
             #expect(left.count <= 1)
             let supervisor = MemberSupervisor()
-            let pid = try #require(await supervisor.ensureRunning(member.spec).pid)
+            let state = await supervisor.ensureRunning(member.spec)
+            let pid = try #require(state.pid, "\(state)")
             #expect(left.isEmpty || left == [pid])
             try await member.waitUntilHealthy()
             #expect(member.pids == [pid])
             try await supervisor.stop(member.directory, grace: .zero, force: true)
+        }
+    }
+
+    /// Whether a process has not executed etcd yet: it first holds the lock, and then works in the home.
+    private static func isStarting(_ member: MemberFixture) -> Bool {
+        var home = stat()
+        guard access(member.directory.lockPath, F_OK) == 0, stat(member.directory.path, &home) == 0 else {
+            return false
+        }
+        guard (try? StartLock(member.directory)) != nil else { return true }
+        return ProcessTable.processes { !ProcessTable.uses(member.directory, $0) }.contains { process in
+            var place = stat()
+            return stat("/proc/\(process.pid)/cwd", &place) == 0 && place.st_ino == home.st_ino
+                && place.st_dev == home.st_dev
         }
     }
 }
