@@ -77,6 +77,7 @@ let package = Package(
         library("Inspectors", ["Model"]),
         library("Observers", ["Model", "Transport", "Etcd", "Crypto"]),
         library("Report", ["Model"]),
+        library("LogAnalysis", ["Model", "Etcd"]),
 
         // Layer 4: machines that run members; reconciling in general, which knows nothing of etcd.
         library("Nodes", ["Model", "System", "Threads", "Crypto", "Transport", "Etcd", "Archive", "CPlatform"], quick),
@@ -116,7 +117,7 @@ let package = Package(
             "Client",
             [
                 "Model", "System", "Threads", "Crypto", "Manifests", "Transport", "Etcd", "Archive", "Observers",
-                "Inspectors", "Report", "Build", "CPlatform",
+                "Inspectors", "Report", "LogAnalysis", "Build", "CPlatform",
             ], quick),
 
         // Layer 6: the one executable.
@@ -162,6 +163,7 @@ let package = Package(
         tests(of: "Replication", ["TestSupport", "Model", "Etcd", "Crypto", "Transport"]),
         tests(of: "Nodes", ["TestSupport", "Model", "System", "Crypto", "Transport", "Etcd", "Archive"]),
         tests(of: "Inspectors", ["Model"]),
+        tests(of: "LogAnalysis", ["Model", "TestSupport"]),
         tests(of: "Observers", ["TestSupport", "Model", "Inspectors", "Transport", "Etcd", "Crypto"]),
         tests(
             of: "Controller",

@@ -6,6 +6,8 @@ public struct CheckupObservation: Sendable, Equatable {
     public var members: [CheckupMember]
     /// The reason why the list of members may be incomplete; nil if it is complete.
     public var membershipProblem: EvidenceFailure?
+    /// The client connections of each member; none unless the members run on Lodestone's machines.
+    public var connections: [MemberConnections] = []
 
     /// Creates an observation.
     public init(takenAt: Timestamp, members: [CheckupMember], membershipProblem: EvidenceFailure? = nil) {

@@ -26,6 +26,10 @@ public struct KeyspaceReport: Structure {
     public var prefixes: [KeyspacePrefix] = []
     /// The prefixes with a Kubernetes namespace that have the most keys: `/registry/pods/default/`.
     public var namespaces: [KeyspacePrefix] = []
+    /// The totals of the Kubernetes namespaces with the most data, the largest first; then one entry for all others.
+    public var namespaceTotals: [KeyspaceNamespace] = []
+    /// The number of Kubernetes namespaces that have keys; nil if there is none.
+    public var namespaceCount: Int64?
     /// The largest keys, the largest first.
     public var largestKeys: [KeyspaceKey] = []
     /// The keys with the most writes, the most written first.
@@ -49,6 +53,10 @@ public struct KeyspaceReport: Structure {
         Field("leases", \.leases, "The use of leases."),
         Field("prefixes", \.prefixes, "The prefixes with the most data, the largest first."),
         Field("namespaces", \.namespaces, "The prefixes with a Kubernetes namespace that have the most keys."),
+        Field(
+            "namespaceTotals", \.namespaceTotals,
+            "The totals of the Kubernetes namespaces with the most data, the largest first; then all others."),
+        Field("namespaceCount", \.namespaceCount, "The number of Kubernetes namespaces that have keys."),
         Field("largestKeys", \.largestKeys, "The largest keys, the largest first."),
         Field("mostWrittenKeys", \.mostWrittenKeys, "The keys with the most writes, the most written first."),
     ]

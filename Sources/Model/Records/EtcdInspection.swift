@@ -117,6 +117,8 @@ public struct EtcdInspectionStatus: Structure {
     public var keyspace: KeyspaceReport?
     /// Which keys are written, as a checkup found it last; nil before the first watch.
     public var writes: WriteReport?
+    /// The client connections of each member of a Local cluster, as the last run of a checkup found them.
+    public var connections: [MemberConnections] = []
     /// The observation of each member.
     public var evidence: [MemberEvidence] = []
     /// Earlier verdicts, newest first; consecutive runs with the same verdict are one entry.
@@ -139,6 +141,9 @@ public struct EtcdInspectionStatus: Structure {
         Field("checks", \.checks, "The results of the checks of a Checkup."),
         Field("keyspace", \.keyspace, "What fills the database, as a Checkup found it last."),
         Field("writes", \.writes, "Which keys are written, as a Checkup found it last."),
+        Field(
+            "connections", \.connections,
+            "The client connections of each member of a Local cluster, as the last run of a Checkup found them."),
         Field("evidence", \.evidence, "The observation of each member."),
         Field(
             "history", \.history,
