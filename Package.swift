@@ -82,6 +82,7 @@ let package = Package(
         // Layer 4: machines that run members; reconciling in general, which knows nothing of etcd.
         library("Nodes", ["Model", "System", "Threads", "Crypto", "Transport", "Etcd", "Archive", "CPlatform"], quick),
         library("ControllerRuntime", ["Model", "Store", "Telemetry"]),
+        library("Past", ["Model", "System", "Threads", "Etcd", "Archive"]),
         library("Plans", ["Model", "Inspectors"], quick),
 
         // Layer 5: reconciling etcd, and the face to the outside.
@@ -97,14 +98,14 @@ let package = Package(
             "Services",
             [
                 "Model", "System", "Telemetry", "Crypto", "Store", "Etcd", "Archive", "Nodes", "Observers",
-                "ControllerRuntime", "Plans", "Members",
+                "ControllerRuntime", "Plans", "Members", "Past",
             ], quick),
         library(
             "Controller",
             [
                 "Model", "System", "Threads", "Telemetry", "Transport", "Crypto", "Store", "Etcd", "Archive",
                 "Replication", "Nodes", "Inspectors", "Observers", "Report", "ControllerRuntime", "Plans", "Members",
-                "Admission", "Services",
+                "Admission", "Services", "Past",
             ], quick),
         library(
             "API",
@@ -160,6 +161,7 @@ let package = Package(
         tests(of: "EtcdStore", ["TestSupport", "Transport", "Model", "Store", "Etcd", "Crypto"]),
         tests(of: "Etcd", ["TestSupport", "Transport", "Model", "Crypto"]),
         tests(of: "Archive", ["TestSupport", "Model", "Etcd", "Crypto", "Transport"]),
+        tests(of: "Past", ["TestSupport", "Model", "Etcd", "Archive", "Crypto", "Transport"]),
         tests(of: "Replication", ["TestSupport", "Model", "Etcd", "Crypto", "Transport"]),
         tests(of: "Nodes", ["TestSupport", "Model", "System", "Crypto", "Transport", "Etcd", "Archive"]),
         tests(of: "Inspectors", ["Model"]),

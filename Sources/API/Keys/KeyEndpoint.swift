@@ -101,7 +101,7 @@ struct KeyEndpoint: Sendable {
         return key.bytes
     }
 
-    private static func number(
+    static func number(
         _ name: String, in range: ClosedRange<Int64>, _ request: HTTPServerRequest
     ) throws(APIStatus) -> Int64? {
         guard let text = request.query(name), !text.isEmpty else { return nil }

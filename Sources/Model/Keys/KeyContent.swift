@@ -24,6 +24,8 @@ public struct KeyContent: Structure {
     public var historyEnd = ""
     /// The revision that deleted the key; nil if the key exists.
     public var deleteRevision: Int64?
+    /// The state that was read; nil if the cluster was asked.
+    public var source: PastSource?
 
     /// Creates empty content.
     public init() {}
@@ -43,6 +45,7 @@ public struct KeyContent: Structure {
         Field("historyEnd", \.historyEnd, "Why the history ends before the creation of the key."),
         Field(
             "deleteRevision", \.deleteRevision, "The revision that deleted the key. It is missing if the key exists."),
+        Field("source", \.source, "The state that was read from backups. It is missing if the cluster was asked."),
     ]
 }
 
@@ -62,6 +65,10 @@ public struct KeyVersion: Structure {
     public var version: Int64 = 0
     /// The revision that wrote it.
     public var modRevision: Int64 = 0
+    /// When the controller received it; nil if the change log does not contain it.
+    public var time: Timestamp?
+    /// Whether the revision deleted the key.
+    public var isDeleted: Bool = false
 
     /// Creates an empty version.
     public init() {}
@@ -76,5 +83,7 @@ public struct KeyVersion: Structure {
     public static let fields: [Field<KeyVersion>] = [
         Field("version", \.version, "The number of writes since the creation of the key."),
         Field("modRevision", \.modRevision, "The revision that wrote it."),
+        Field("time", \.time, "When the controller received it, if the change log contains it."),
+        Field("deleted", \.isDeleted, "Whether the revision deleted the key."),
     ]
 }

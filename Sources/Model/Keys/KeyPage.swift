@@ -6,6 +6,12 @@ public struct KeyPage: Structure {
     public var keys: [KeyEntry] = []
     /// Whether more keys follow.
     public var hasMore = false
+    /// The directories, if a delimiter was given.
+    public var directories: [KeyDirectory] = []
+    /// The key after which the next page begins, if a delimiter was given.
+    public var next: EtcdKey?
+    /// The state that was read; nil if the cluster was asked.
+    public var source: PastSource?
 
     /// Creates an empty page.
     public init() {}
@@ -15,6 +21,26 @@ public struct KeyPage: Structure {
         Field("revision", \.revision, "The revision at which the keys were read. Use it for further pages."),
         Field("keys", \.keys, "The keys, in their order in etcd."),
         Field("hasMore", \.hasMore, "Whether more keys follow. The next page begins after the last key."),
+        Field("directories", \.directories, "The directories, if a delimiter was given."),
+        Field("next", \.next, "The key after which the next page begins, if a delimiter was given."),
+        Field("source", \.source, "The state that was read from backups. It is missing if the cluster was asked."),
+    ]
+}
+
+/// All keys that are equal up to a delimiter.
+public struct KeyDirectory: Structure {
+    /// The beginning of the keys, including the delimiter.
+    public var prefix: EtcdKey = EtcdKey()
+    /// The number of the keys; nil if they were not counted.
+    public var count: Int?
+
+    /// Creates an empty directory.
+    public init() {}
+
+    /// The fields.
+    public static let fields: [Field<KeyDirectory>] = [
+        Field("prefix", \.prefix, "The beginning of the keys, including the delimiter, in base64url."),
+        Field("count", \.count, "The number of the keys. It is missing if the cluster was asked."),
     ]
 }
 

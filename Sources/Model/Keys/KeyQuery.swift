@@ -14,6 +14,12 @@ public struct KeyQuery: Sendable, Equatable {
     public var limit = 100
     /// Whether a key that does not exist is looked for at earlier revisions.
     public var findsDeleted: Bool = false
+    /// The state to read from backups and the change log; nil to ask the cluster.
+    public var past: PastPoint?
+    /// The byte that ends the name of a directory; nil to list all keys.
+    public var delimiter: UInt8?
+    /// Whether the history continues in backups and the change log.
+    public var readsLog: Bool = false
 
     /// Selects all keys of no cluster.
     public init() {}
@@ -33,6 +39,8 @@ public struct StoredKey: Sendable, Equatable {
     public var historyEnd = ""
     /// The revision that deleted the key; nil if the key exists.
     public var deleteRevision: Int64?
+    /// The state that was read; nil if the cluster was asked.
+    public var source: PastSource?
 
     /// Creates an empty key.
     public init() {}

@@ -1,0 +1,74 @@
+import Model
+
+/// The options that name a state of a cluster in its backups and its change log.
+struct PastOptions {
+    var time: PastTime?
+    var revision: Int?
+    var backup: String?
+    var incarnation: String?
+
+    static let options: [CommandOption<PastOptions>] = [
+        CommandOption("at-time", \.time, "Time of the state, such as 2026-11-21T14:00:00Z, or 10m for 10 minutes ago"),
+        CommandOption("at-revision", \.revision, placeholder: "REVISION", "Revision of the state"),
+        CommandOption(
+            "from-backup", \.backup, placeholder: "NAME", completing: .records(EtcdBackup.kind),
+            "Backup with the state; with --at-time or --at-revision, the backup to start from"),
+        CommandOption(
+            "incarnation", \.incarnation, placeholder: "TOKEN",
+            "Incarnation whose backups are read; the present one if not given"),
+    ]
+
+    /// Why the options do not fit together; nil if they do.
+    var complaint: String? {
+        if let revision, revision < 1 { return "--at-revision: \(revision) is not a revision" }
+        if revision != nil, time != nil { return "\"--at-revision\" and \"--at-time\" cannot be used together" }
+        if incarnation != nil, point == nil {
+            return "\"--incarnation\" needs \"--at-time\", \"--at-revision\" or \"--from-backup\""
+        }
+        return nil
+    }
+
+    /// The state; nil if no option names one.
+    var point: PastPoint? {
+        guard time != nil || revision != nil || backup != nil else { return nil }
+        return PastPoint(
+            time: time?.time, revision: revision.map { Int64($0) }, backup: backup, incarnation: incarnation)
+    }
+}
+
+/// A time on the command line: in the format of RFC 3339, or as the duration since then.
+struct PastTime: OptionValue {
+    let time: Timestamp
+
+    static let expectation: String = "a time such as 2026-11-21T14:00:00Z, or a duration such as 10m"
+    static let placeholder: String = "TIME"
+
+    init?(argument: String) {
+        if let time = Timestamp(argument) {
+            self.time = time
+        } else if let age = Duration(goText: argument), age >= .zero, age <= .seconds(50 * 365 * 86_400) {
+            time = Timestamp.now - age
+        } else {
+            return nil
+        }
+    }
+
+    var argument: String { time.description }
+}
+
+extension PastPoint {
+    /// The parameters of a request for this state.
+    var parameters: [(String, String?)] {
+        [
+            ("atTime", time?.text(fractionDigits: 3)), ("atRevision", revision.map { "\($0)" }), ("backup", backup),
+            ("incarnation", incarnation),
+        ]
+    }
+}
+
+extension PastSource {
+    /// The state for people, such as "revision 41 (2026-11-21T14:00:00Z), from the backup orders-1".
+    var sentence: String {
+        "revision \(revision)" + (time.map { " (\($0))" } ?? "") + (backup.isEmpty ? "" : ", from the backup \(backup)")
+    }
+}
