@@ -97,7 +97,7 @@ let package = Package(
         library(
             "Services",
             [
-                "Model", "System", "Telemetry", "Crypto", "Store", "Etcd", "Archive", "Nodes", "Observers",
+                "Model", "System", "Threads", "Telemetry", "Crypto", "Store", "Etcd", "Archive", "Nodes", "Observers",
                 "ControllerRuntime", "Plans", "Members", "Past",
             ], quick),
         library(

@@ -59,7 +59,10 @@ struct RandomRecords {
     /// Gives a notifier exactly one receiver, at a closed port.
     private mutating func chooseReceiver(of document: inout Value) {
         var spec = document["spec"]?.members ?? Value.Members()
-        for name in ["alertmanager", "webhook", "email"] { spec[name] = nil }
+        // PagerDuty has a default URL, which no test may contact.
+        for name in ["alertmanager", "webhook", "email", "pagerDuty"] + ChatService.allCases.map(\.rawValue) {
+            spec[name] = nil
+        }
         switch Int.random(in: 0..<3, using: &random) {
         case 0: spec["alertmanager"] = ["urls": [.string("http://127.0.0.1:\(port)")]]
         case 1: spec["webhook"] = ["url": .string("http://127.0.0.1:\(port)")]

@@ -22,6 +22,9 @@ struct NotifierRecordTests {
             #"{"alertmanager":{"urls":["http://10.0.0.9:9093","https://alerts.example.com/prefix"]}}"#,
             #"{"webhook":{"url":"https://hooks.example.com/etcd?team=a"}}"#,
             #"{"webhook":{"urlSecretRef":{"name":"hook"}}}"#,
+            #"{"slack":{"urlSecretRef":{"name":"hook"}},"dashboardURL":"https://etcd.example.com/ui/"}"#,
+            #"{"dingTalk":{"urlSecretRef":{"name":"hook"},"signingSecretRef":{"name":"hook"}}}"#,
+            #"{"pagerDuty":{"routingKeySecretRef":{"name":"key"}}}"#,
             #"{"email":{"server":"smtp://mail.example.com:587",\#(mail)}}"#,
             #"{"email":{"server":"smtps://mail.example.com",\#(mail)},"silences":[{"until":"2026-12-24T06:00:00Z"}]}"#,
         ])
@@ -38,6 +41,23 @@ struct NotifierRecordTests {
             (
                 #"{"alertmanager":{"urls":["alerts:9093"]}}"#,
                 "spec.alertmanager.urls[0]: \"alerts:9093\" must begin with"
+            ),
+            (
+                #"{"slack":{"urlSecretRef":{"name":"a"}},"teams":{"urlSecretRef":{"name":"a"}}}"#,
+                "spec: must have exactly"
+            ),
+            (#"{"feishu":{}}"#, "spec.feishu.urlSecretRef"),
+            (
+                #"{"weCom":{"urlSecretRef":{"name":"a"},"signingSecretRef":{"name":"a"}}}"#,
+                "spec.weCom.signingSecretRef: WeCom does not check signatures"
+            ),
+            (
+                #"{"pagerDuty":{"routingKeySecretRef":{"name":"a"},"url":"events"}}"#,
+                "spec.pagerDuty.url: \"events\" must"
+            ),
+            (
+                #"{"webhook":{"url":"http://a"},"dashboardURL":"https://a/ui/#/"}"#,
+                "spec.dashboardURL: must not contain"
             ),
             (#"{"webhook":{}}"#, "spec.webhook: must have either url or urlSecretRef"),
             (#"{"webhook":{"url":"https://a b"}}"#, "spec.webhook.url: \"https://a b\" is not a URL"),

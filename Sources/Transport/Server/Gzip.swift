@@ -4,7 +4,7 @@ import Synchronization
 /// The only file that calls zlib.
 
 /// Compresses answers with gzip (RFC 1952) for clients that accept it.
-enum Gzip {
+package enum Gzip {
     /// The size in bytes above which answers are compressed.
     ///
     /// Smaller ones need more time to compress than to send.
@@ -16,12 +16,18 @@ enum Gzip {
 
     /// The compressed bytes; nil if they would not be smaller.
     static func compressed(_ bytes: [UInt8]) -> [UInt8]? {
+        guard let compressed = file(of: bytes), compressed.count < bytes.count else { return nil }
+        return compressed
+    }
+
+    /// The content of a gzip file with these bytes; nil above 1 GiB, or if memory is exhausted.
+    package static func file(of bytes: [UInt8]) -> [UInt8]? {
         guard bytes.count <= limit else { return nil }
         let room = lodestone_gzip_bound(bytes.count)
         let compressed = [UInt8](unsafeUninitializedCapacity: room) { buffer, count in
             count = lodestone_gzip(bytes, bytes.count, buffer.baseAddress, room)
         }
-        return compressed.isEmpty || compressed.count >= bytes.count ? nil : compressed
+        return compressed.isEmpty ? nil : compressed
     }
 
     /// Compresses a large answer if the client accepts gzip.

@@ -7,7 +7,7 @@ extension Role {
             RoleRule(
                 reading,
                 on: RegisteredKind.all.map(\.kind).filter { !$0.categories.contains("access") }.flatMap(names(of:))
-                    + ["services", "*/scale", "etcdclusters/log"]),
+                    + ["services", "*/scale", "etcdclusters/log", "etcdclusters/metrics"]),
             RoleRule([.get], at: ["/metrics", "/findings"]),
         ])
 
@@ -22,6 +22,7 @@ extension Role {
                 on: RegisteredKind.all.map(\.kind).filter { $0.categories.contains("etcd") && $0.isNamespaced }
                     .map(\.plural)),
             RoleRule([.get, .update, .patch], on: ["etcdclusters/scale"]),
+            RoleRule([.get], on: ["etcdclusters/profiles"]),
             RoleRule([.create, .update, .patch, .delete], on: [Secret.kind.plural]),
         ])
 

@@ -2,7 +2,8 @@
 public struct EtcdNotifier: SpecifiedResource {
     /// The description that `kubectl explain` shows.
     public static let summary =
-        "A receiver that gets a message about problems of clusters: an Alertmanager, a webhook or e-mail addresses."
+        "A receiver that gets a message about problems of clusters: a chat, PagerDuty, an Alertmanager, a webhook or "
+        + "e-mail addresses."
     /// The kind.
     public static let kind = Kind(
         group: Kind.lodestoneGroup, version: "v1alpha1", name: "EtcdNotifier", plural: "etcdnotifiers",
@@ -61,6 +62,20 @@ public struct EtcdNotifierSpec: Structure {
     public var webhook: WebhookReceiver?
     /// The e-mail addresses that get messages.
     public var email: EmailReceiver?
+    /// The Slack channel that gets messages.
+    public var slack: ChatReceiver?
+    /// The channel of Microsoft Teams that gets messages.
+    public var teams: ChatReceiver?
+    /// The DingTalk group that gets messages.
+    public var dingTalk: ChatReceiver?
+    /// The WeCom group that gets messages.
+    public var weCom: ChatReceiver?
+    /// The Feishu or Lark group that gets messages.
+    public var feishu: ChatReceiver?
+    /// The PagerDuty service that gets an alert for each problem.
+    public var pagerDuty: PagerDutyReceiver?
+    /// The URL of the dashboard, for links; empty for the URL of the controller.
+    public var dashboardURL: String = ""
     /// The namespaces of the clusters; all if there are none.
     public var namespaces: [String] = []
     /// The labels that a cluster must have.
@@ -77,7 +92,7 @@ public struct EtcdNotifierSpec: Structure {
     public var groupInterval = Duration.seconds(60)
     /// The interval at which open problems are sent again; zero for never.
     public var repeatInterval = Duration.seconds(4 * 3600)
-    /// Whether the end of a problem is sent too; an Alertmanager always gets it.
+    /// Whether the end of a problem is sent too; an Alertmanager and PagerDuty always get it.
     public var sendResolved = true
     /// Times without messages.
     public var silences: [NotifierSilence] = []
@@ -90,7 +105,19 @@ public struct EtcdNotifierSpec: Structure {
     /// The type of the receiver, as lists show it.
     public var receiverType: String {
         if alertmanager != nil { return "Alertmanager" }
+        if let chat { return chat.service.title }
+        if pagerDuty != nil { return "PagerDuty" }
         return webhook != nil ? "Webhook" : email != nil ? "Email" : ""
+    }
+
+    /// The receiver with its service, if it is a chat.
+    public var chat: (service: ChatService, receiver: ChatReceiver)? { chats.first }
+
+    private var chats: [(service: ChatService, receiver: ChatReceiver)] {
+        let all: [(ChatService, ChatReceiver?)] = [
+            (.slack, slack), (.teams, teams), (.dingTalk, dingTalk), (.weCom, weCom), (.feishu, feishu),
+        ]
+        return all.compactMap { service, receiver in receiver.map { (service, $0) } }
     }
 
     /// The fields.
@@ -98,6 +125,17 @@ public struct EtcdNotifierSpec: Structure {
         Field("alertmanager", \.alertmanager, "The Alertmanager that gets the problems as alerts."),
         Field("webhook", \.webhook, "The URL that gets the problems as JSON, in the form of Alertmanager's webhooks."),
         Field("email", \.email, "The e-mail addresses that get messages."),
+        Field("slack", \.slack, "The Slack channel that gets messages, through an incoming webhook."),
+        Field(
+            "teams", \.teams, "The channel of Microsoft Teams that gets messages, through the webhook of a workflow."),
+        Field("dingTalk", \.dingTalk, "The DingTalk group that gets messages, through a custom robot."),
+        Field("weCom", \.weCom, "The WeCom group that gets messages, through a group robot."),
+        Field("feishu", \.feishu, "The Feishu or Lark group that gets messages, through a custom bot."),
+        Field("pagerDuty", \.pagerDuty, "The PagerDuty service that gets an alert for each problem."),
+        Field(
+            "dashboardURL", \.dashboardURL,
+            "The URL at which readers reach the dashboard, such as \"https://etcd.example.com/ui/\". Without it, chats "
+                + "and PagerDuty get links to the controller's own URL, and other receivers get no links."),
         Field(
             "namespaces", \.namespaces, "The namespaces of the clusters; all if there are none.", .atMost(1000)),
         Field("clusterSelector", \.clusterSelector, "The labels that a cluster must have."),
@@ -119,16 +157,22 @@ public struct EtcdNotifierSpec: Structure {
             .between(.zero, .seconds(30 * 86400))),
         Field(
             "sendResolved", \.sendResolved,
-            "Whether the end of a problem is sent too. An Alertmanager always gets it."),
+            "Whether the end of a problem is sent too. An Alertmanager and PagerDuty always get it."),
         Field("silences", \.silences, "Times without messages, for all or some clusters.", .atMost(1000)),
         Field("suspend", \.suspend, "Whether no messages are sent."),
     ]
 
     func validate(at path: FieldPath) -> [FieldProblem] {
         var problems: [FieldProblem] = []
-        if [alertmanager != nil, webhook != nil, email != nil].count(where: \.self) != 1 {
-            problems.append(
-                FieldProblem(path, .required, "must have exactly one of alertmanager, webhook and email"))
+        if [alertmanager != nil, webhook != nil, email != nil, pagerDuty != nil].count(where: \.self) + chats.count != 1
+        {
+            let names = "alertmanager, webhook, email, slack, teams, dingTalk, weCom, feishu and pagerDuty"
+            problems.append(FieldProblem(path, .required, "must have exactly one of \(names)"))
+        }
+        problems += chats.flatMap { $0.receiver.validate(for: $0.service, at: path.appending($0.service.rawValue)) }
+        problems += pagerDuty?.validate(at: path.appending("pagerDuty")) ?? []
+        if !dashboardURL.isEmpty, let problem = ReceiverURL.problem(ofDashboard: dashboardURL) {
+            problems.append(FieldProblem(path.appending("dashboardURL"), .invalid, problem))
         }
         problems += alertmanager?.validate(at: path.appending("alertmanager")) ?? []
         problems += webhook?.validate(at: path.appending("webhook")) ?? []

@@ -151,8 +151,106 @@ public struct EmailReceiver: Structure {
     }
 }
 
+/// A chat service that takes messages at a webhook; the raw value is its field in the spec of a notifier.
+public enum ChatService: String, Sendable, CaseIterable {
+    /// Slack.
+    case slack
+    /// Microsoft Teams.
+    case teams
+    /// DingTalk.
+    case dingTalk
+    /// WeCom, also called WeChat Work.
+    case weCom
+    /// Feishu, also called Lark.
+    case feishu
+
+    /// The name of the service.
+    public var title: String { rawValue.prefix(1).uppercased() + rawValue.dropFirst() }
+}
+
+/// A channel or group of a chat service.
+public struct ChatReceiver: Structure {
+    /// A Secret with `url`; the URL of a chat's webhook is a credential.
+    public var urlSecretRef: SecretReference = SecretReference()
+    /// A Secret with `key`, which signs each message.
+    public var signingSecretRef: SecretReference?
+    /// A Secret with `ca.crt`: the certificate authorities to trust instead of those of the system.
+    public var caSecretRef: SecretReference?
+
+    /// Creates an empty receiver.
+    public init() {}
+
+    /// The fields.
+    public static let fields: [Field<ChatReceiver>] = [
+        Field("urlSecretRef", \.urlSecretRef, "A Secret with url: the URL of the webhook.", required: true),
+        Field(
+            "signingSecretRef", \.signingSecretRef,
+            "A Secret with key: the signing secret of the robot. Only DingTalk and Feishu have one."),
+        Field(
+            "caSecretRef", \.caSecretRef,
+            "A Secret with ca.crt: the certificate authorities to trust instead of those of the system."),
+    ]
+
+    func validate(for service: ChatService, at path: FieldPath) -> [FieldProblem] {
+        guard signingSecretRef != nil, service != .dingTalk, service != .feishu else { return [] }
+        let problem = "\(service.title) does not check signatures; remove it"
+        return [FieldProblem(path.appending("signingSecretRef"), .forbidden, problem)]
+    }
+}
+
+/// A service of PagerDuty, with an integration of the type Events API v2.
+public struct PagerDutyReceiver: Structure {
+    /// A Secret with `key`: the integration key.
+    public var routingKeySecretRef: SecretReference = SecretReference()
+    /// The URL of the Events API.
+    public var url: String = "https://events.pagerduty.com/v2/enqueue"
+    /// A Secret with `ca.crt`: the certificate authorities to trust instead of those of the system.
+    public var caSecretRef: SecretReference?
+
+    /// Creates an empty receiver.
+    public init() {}
+
+    /// The fields.
+    public static let fields: [Field<PagerDutyReceiver>] = [
+        Field(
+            "routingKeySecretRef", \.routingKeySecretRef,
+            "A Secret with key: the integration key of an integration of the type Events API v2.", required: true),
+        Field(
+            "url", \.url,
+            "The URL of the Events API; \"https://events.eu.pagerduty.com/v2/enqueue\" for the service region EU."),
+        Field(
+            "caSecretRef", \.caSecretRef,
+            "A Secret with ca.crt: the certificate authorities to trust instead of those of the system."),
+    ]
+
+    func validate(at path: FieldPath) -> [FieldProblem] {
+        let problem = ReceiverURL.problem(ofPublic: url, example: Self().url)
+        return problem.map { [FieldProblem(path.appending("url"), .invalid, $0)] } ?? []
+    }
+}
+
 /// The URLs of receivers.
-private enum ReceiverURL {
+enum ReceiverURL {
+    /// The problem of an HTTP URL that takes no credentials; nil if there is none.
+    static func problem(ofPublic url: String, example: String) -> String? {
+        guard !url.contains("@") else {
+            return "must not contain a user name or password; write it like \"\(example)\""
+        }
+        return problem(url, schemes: ["http://", "https://"], example: example)
+    }
+
+    /// The problem of the URL of the dashboard; nil if there is none.
+    ///
+    /// Links append a fragment to it, and stand in the markup of chats.
+    static func problem(ofDashboard url: String) -> String? {
+        let example = "https://etcd.example.com/ui/"
+        if let problem = problem(ofPublic: url, example: example) { return problem }
+        guard url.utf8.count <= 300 else { return "is longer than 300 characters; write it like \"\(example)\"" }
+        return url.first(where: "#?<>|\"\\`".contains).map {
+            "must not contain \"\($0)\"; write it like \"\(example)\""
+        }
+    }
+
     /// The problem of an HTTP URL; nil if there is none.
     static func problem(_ url: String) -> String? {
         problem(url, schemes: ["http://", "https://"], example: "https://alerts.example.com:9093")
