@@ -73,6 +73,8 @@ let package = Package(
         // Layer 3: what is done with clusters.
         library("Archive", ["Model", "System", "Threads", "Transport", "Etcd", "Crypto", "CPlatform", "CZstd"]),
         library("Replication", ["Model", "System", "Threads", "Transport", "Etcd", "Crypto", "CPlatform"]),
+        library("Kubernetes", ["Model", "Etcd"]),
+        library("KeyRestore", ["Model", "Crypto", "Etcd", "Kubernetes"]),
         library("EtcdStore", ["Model", "System", "Store", "Transport", "Etcd"]),
         library("Inspectors", ["Model"]),
         library("Observers", ["Model", "Transport", "Etcd", "Crypto"]),
@@ -98,7 +100,7 @@ let package = Package(
             "Services",
             [
                 "Model", "System", "Threads", "Telemetry", "Crypto", "Store", "Etcd", "Archive", "Nodes", "Observers",
-                "ControllerRuntime", "Plans", "Members", "Past",
+                "ControllerRuntime", "Plans", "Members", "Past", "Kubernetes", "KeyRestore",
             ], quick),
         library(
             "Controller",
@@ -112,6 +114,7 @@ let package = Package(
             [
                 "Model", "System", "Threads", "Manifests", "Telemetry", "Transport", "Crypto", "Store", "Etcd",
                 "Inspectors", "Report", "CDashboard",
+                "Kubernetes", "KeyRestore",
             ]),
 
         library(
@@ -119,6 +122,7 @@ let package = Package(
             [
                 "Model", "System", "Threads", "Crypto", "Manifests", "Transport", "Etcd", "Archive", "Observers",
                 "Inspectors", "Report", "LogAnalysis", "Build", "CPlatform",
+                "Kubernetes", "KeyRestore",
             ], quick),
 
         // Layer 6: the one executable.
@@ -128,6 +132,7 @@ let package = Package(
                 "Model", "Telemetry", "Transport", "Crypto", "Manifests", "Store", "Etcd", "EtcdStore", "Archive",
                 "Nodes", "Inspectors", "ControllerRuntime", "Members", "Admission", "Services", "Controller", "API",
                 "Client", "Build", "CPlatform",
+                "KeyRestore",
             ], swiftSettings: quick),
 
         // Programs that compare with stock tools; scripts/bench runs them.
@@ -156,6 +161,7 @@ let package = Package(
             [
                 "Model", "Report", "Inspectors", "Manifests", "Transport", "Telemetry", "Crypto", "Store", "Etcd",
                 "Archive", "API", "Build", "TestSupport",
+                "Kubernetes", "KeyRestore",
             ]),
         tests(of: "Store", ["Model", "Threads", "TestSupport"]),
         tests(of: "EtcdStore", ["TestSupport", "Transport", "Model", "Store", "Etcd", "Crypto"]),
@@ -164,6 +170,8 @@ let package = Package(
         tests(of: "Past", ["TestSupport", "Model", "Etcd", "Archive", "Crypto", "Transport"]),
         tests(of: "Replication", ["TestSupport", "Model", "Etcd", "Crypto", "Transport"]),
         tests(of: "Nodes", ["TestSupport", "Model", "System", "Crypto", "Transport", "Etcd", "Archive"]),
+        tests(of: "Kubernetes", ["Model", "TestSupport"]),
+        tests(of: "KeyRestore", ["Model", "Etcd", "Kubernetes", "TestSupport"]),
         tests(of: "Inspectors", ["Model"]),
         tests(of: "LogAnalysis", ["Model", "TestSupport"]),
         tests(of: "Observers", ["TestSupport", "Model", "Inspectors", "Transport", "Etcd", "Crypto"]),
@@ -173,6 +181,7 @@ let package = Package(
                 "TestSupport", "Model", "System", "Threads", "Store", "ControllerRuntime", "Nodes", "Observers",
                 "Inspectors", "Telemetry", "Transport", "Etcd", "Archive", "Crypto", "Report", "Plans", "Members",
                 "Admission", "Services",
+                "Kubernetes", "KeyRestore",
             ]),
         .testTarget(
             name: "EndToEndTests",
@@ -185,6 +194,9 @@ let package = Package(
         tests(of: "ControllerRuntime", ["Model", "Store", "Telemetry", "TestSupport"]),
         tests(
             of: "API",
-            ["Model", "System", "Report", "Manifests", "Store", "Telemetry", "Transport", "Crypto", "TestSupport"]),
+            [
+                "Model", "System", "Report", "Manifests", "Store", "Telemetry", "Transport", "Crypto", "TestSupport",
+                "Kubernetes", "KeyRestore",
+            ]),
     ]
 )

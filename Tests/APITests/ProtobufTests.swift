@@ -1,5 +1,6 @@
 import API
 import Crypto
+import Kubernetes
 import Model
 import TestSupport
 import Testing
@@ -124,7 +125,7 @@ struct ProtobufTests {
         ])
     func reasons(hex: String, reason: String) throws {
         let bytes = try Self.bytes("6b387300" + hex)
-        #expect(throws: ProtobufError.malformed(reason)) { try ProtobufDocument.read(bytes) }
+        #expect(throws: ProtobufProblem.malformed(reason)) { try ProtobufDocument.read(bytes) }
     }
 
     @Test("Deep nesting and endless repetition are rejected quickly")
@@ -134,12 +135,12 @@ struct ProtobufTests {
             nested = Self.field(2, nested)
         }
         // Where the schema has no further messages, the nested bytes are read as text, which is not valid.
-        #expect(throws: ProtobufError.self) {
+        #expect(throws: ProtobufProblem.self) {
             try ProtobufDocument.read(Self.document("SelfSubjectAccessReview", nested))
         }
         let many = [UInt8](repeating: 0x0A, count: 1) + [0x00]
         let endless = Self.document("Namespace", Array(repeatElement(many, count: 200_000).joined()))
-        #expect(throws: ProtobufError.malformed("a message has more than 100000 fields")) {
+        #expect(throws: ProtobufProblem.malformed("a message has more than 100000 fields")) {
             try ProtobufDocument.read(endless)
         }
     }

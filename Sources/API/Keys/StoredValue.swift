@@ -1,3 +1,4 @@
+import Kubernetes
 import Manifests
 import Model
 
@@ -17,7 +18,7 @@ struct StoredValue {
         // The key decides, so that a value in an unknown format is masked too.
         let isNamedSecret = Self.contains(Array("/secrets/".utf8), in: key[...])
         if bytes.starts(with: StorageDecoder.mark) {
-            do throws(ProtobufError) {
+            do throws(ProtobufProblem) {
                 let object = try StorageDecoder().object(bytes)
                 type = "\(object.kind) (\(object.apiVersion)), Kubernetes protobuf"
                 document = object.document
@@ -27,8 +28,9 @@ struct StoredValue {
                 document = nil
                 isSecret = isNamedSecret || Self.contains(Array("Secret".utf8), in: bytes.prefix(64))
             }
-        } else if let encryption = Self.encryption(of: bytes) {
-            (type, document, isSecret) = (encryption, nil, isNamedSecret)
+        } else if let encryption = KubernetesEncryption(bytes) {
+            type = "encrypted by Kubernetes" + (encryption.description.isEmpty ? "" : " (\(encryption))")
+            (document, isSecret) = (nil, isNamedSecret)
         } else if let first = bytes.first, first == UInt8(ascii: "{") || first == UInt8(ascii: "["),
             let value = try? Value(exactJSON: bytes)
         {
@@ -89,17 +91,6 @@ struct StoredValue {
     }
 
     // MARK: Formats
-
-    /// Names the provider that encrypted a value: Kubernetes writes `k8s:enc:PROVIDER:v1:KEY:` before the data.
-    private static func encryption(of bytes: [UInt8]) -> String? {
-        guard bytes.starts(with: Array("k8s:enc:".utf8)) else { return nil }
-        let words = bytes.prefix(256)
-            .split(separator: UInt8(ascii: ":"), maxSplits: 5, omittingEmptySubsequences: false)
-            .map { EtcdKey(Array($0)).description }
-        guard words.count == 6 else { return "encrypted by Kubernetes" }
-        let name = words[2] == "kms" ? "plugin" : "key"
-        return "encrypted by Kubernetes (provider \(words[2]) \(words[3]), \(name) \(words[4]))"
-    }
 
     /// Whether bytes are text without control characters.
     private static func isText(_ bytes: [UInt8]) -> Bool {

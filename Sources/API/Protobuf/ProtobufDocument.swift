@@ -1,3 +1,4 @@
+package import Kubernetes
 package import Model
 
 /// Documents in Kubernetes' protobuf format, which kubectl sends since version 1.32 for kinds that it knows.
@@ -14,7 +15,7 @@ package enum ProtobufDocument {
     /// Parses a document: the magic bytes, then a message `Unknown` with the type and the bytes of the object.
     ///
     /// - Throws: `.malformed`; `.unknownKind` for a kind that is not supported in this format.
-    package static func read(_ bytes: [UInt8]) throws(ProtobufError) -> Value {
+    package static func read(_ bytes: [UInt8]) throws(ProtobufProblem) -> Value {
         guard bytes.starts(with: magic) else {
             throw .malformed("the magic bytes of Kubernetes' protobuf format are missing")
         }

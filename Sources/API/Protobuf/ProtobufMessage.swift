@@ -1,3 +1,4 @@
+import Kubernetes
 import Model
 
 /// The fields of a message that are copied into a document; unknown fields are ignored, as protobuf requires.
@@ -38,7 +39,7 @@ struct ProtobufMessage: Sendable {
     /// The shapes have a fixed depth, so the bytes cannot cause deep recursion.
     ///
     /// - Throws: `.malformed`.
-    func document(_ bytes: ArraySlice<UInt8>) throws(ProtobufError) -> Value {
+    func document(_ bytes: ArraySlice<UInt8>) throws(ProtobufProblem) -> Value {
         var reader = ProtobufFields(bytes)
         var found: [UInt64: [ProtobufFields.Content]] = [:]
         var count = 0
@@ -62,7 +63,7 @@ struct ProtobufMessage: Sendable {
     /// Converts all occurrences of a field to its value; the last one counts if the field is not repeated.
     private static func value(
         _ contents: [ProtobufFields.Content], _ shape: Shape, _ name: String
-    ) throws(ProtobufError) -> Value? {
+    ) throws(ProtobufProblem) -> Value? {
         switch shape {
         case .list(let element):
             var values: [Value] = []
@@ -92,7 +93,7 @@ struct ProtobufMessage: Sendable {
     /// Returns the value of a map entry; a missing value is empty.
     private static func value(
         inEntry bytes: ArraySlice<UInt8>, _ shape: Shape, _ name: String
-    ) throws(ProtobufError) -> Value {
+    ) throws(ProtobufProblem) -> Value {
         var reader = ProtobufFields(bytes)
         var value: Value = ""
         while let field = try reader.next() {
@@ -105,7 +106,7 @@ struct ProtobufMessage: Sendable {
 
     private static func single(
         _ content: ProtobufFields.Content, _ shape: Shape, _ name: String
-    ) throws(ProtobufError) -> Value {
+    ) throws(ProtobufProblem) -> Value {
         switch (shape, content) {
         case (.text, .bytes(let bytes)):
             guard let text = String(validating: bytes, as: UTF8.self) else {
@@ -123,7 +124,7 @@ struct ProtobufMessage: Sendable {
 
     private static let timeParts = ProtobufMessage([(1, "seconds", .integer), (2, "nanoseconds", .integer)])
 
-    private static func time(_ bytes: ArraySlice<UInt8>, _ name: String) throws(ProtobufError) -> Value {
+    private static func time(_ bytes: ArraySlice<UInt8>, _ name: String) throws(ProtobufProblem) -> Value {
         guard !bytes.isEmpty else { return nil }
         let parts = try timeParts.document(bytes)
         let (seconds, nanoseconds) = (parts["seconds"]?.integer ?? 0, parts["nanoseconds"]?.integer ?? 0)
@@ -135,7 +136,7 @@ struct ProtobufMessage: Sendable {
         return .string(moment.text(fractionDigits: nanoseconds == 0 ? 0 : 9))
     }
 
-    private static func mismatch(_ name: String) -> ProtobufError {
+    private static func mismatch(_ name: String) -> ProtobufProblem {
         .malformed("\"\(name)\" has the wrong wire type")
     }
 }

@@ -1,3 +1,4 @@
+import Kubernetes
 import Manifests
 import Model
 import Transport
@@ -120,7 +121,7 @@ enum RequestBody {
     }
 
     private static func protobuf(_ bytes: [UInt8]) throws(APIStatus) -> Value {
-        do throws(ProtobufError) {
+        do throws(ProtobufProblem) {
             return try ProtobufDocument.read(bytes)
         } catch {
             guard case .unknownKind = error else {

@@ -57,7 +57,7 @@ struct KeyEndpointTests {
         let key = "/registry/secrets/default/db"
         let api = try await APIFixture {
             $0.audit = log
-            $0.keys = Self.source([key: StoredObject.secret(password: "hunter2")])
+            $0.keys = Self.source([key: KubernetesBytes.secret(password: "hunter2")])
         }
         let reader = try await api.makeToken(
             "rita", user: "rita", rules: [RoleRule([.get], on: ["etcdclusters/keys", "etcdclusters/values"])])

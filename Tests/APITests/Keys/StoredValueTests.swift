@@ -1,4 +1,5 @@
 import Model
+import TestSupport
 import Testing
 
 @testable import API
@@ -30,7 +31,7 @@ struct StoredValueTests {
             Case(
                 "/registry/example.com/widgets/x", #"{"apiVersion":"example.com/v1","kind":"Widget"}"#,
                 "Widget (example.com/v1), JSON"),
-            Case("/registry/pods/default/a", StoredObject.object("v1", "Pod", []), "Pod (v1), Kubernetes protobuf"),
+            Case("/registry/pods/default/a", KubernetesBytes.object("v1", "Pod", []), "Pod (v1), Kubernetes protobuf"),
             Case(
                 "/registry/configmaps/default/a", "k8s:enc:aescbc:v1:key1:\u{1}\u{2}",
                 "encrypted by Kubernetes (provider aescbc v1, key key1)"),
@@ -40,7 +41,7 @@ struct StoredValueTests {
             Case("/registry/secrets/default/a", "anything", "text", isSecret: true),
             // A server with another prefix, and objects in other places.
             Case(
-                "/other/x", StoredObject.secret(password: "hunter2"), "Secret (v1), Kubernetes protobuf",
+                "/other/x", KubernetesBytes.secret(password: "hunter2"), "Secret (v1), Kubernetes protobuf",
                 isSecret: true),
             Case("/other/x", #"{"kind":"Secret","data":{}}"#, "Secret (no version), JSON", isSecret: true),
             Case("/other/x", #"{"kind":"Secret","data":{"#, "text", isSecret: true),
@@ -53,7 +54,7 @@ struct StoredValueTests {
 
     @Test("A damaged Secret is masked, wherever it ends")
     func damage() throws {
-        let whole = StoredObject.secret(password: "hunter2")
+        let whole = KubernetesBytes.secret(password: "hunter2")
         for length in 24..<whole.count {
             let value = StoredValue(Array(whole.prefix(length)), of: Array("/other/x".utf8))
             #expect(value.isSecret, "\(length) bytes")
@@ -63,7 +64,7 @@ struct StoredValueTests {
 
     @Test("A masked Secret keeps its names and no value; a revealed one is complete")
     func masking() throws {
-        let value = StoredValue(StoredObject.secret(password: "hunter2"), of: Array("/registry/secrets/a/db".utf8))
+        let value = StoredValue(KubernetesBytes.secret(password: "hunter2"), of: Array("/registry/secrets/a/db".utf8))
         for format in [KeyFormat.yaml, .json] {
             let masked = String(decoding: try #require(try value.content(as: format, isRevealed: false)), as: UTF8.self)
             #expect(masked.contains("password") && masked.contains("(masked)") && masked.contains("Opaque"))

@@ -1,29 +1,34 @@
-import Model
+package import Model
 
 /// Decodes objects in the format in which Kubernetes stores them: a mark, an envelope with the kind, and the fields by
 /// number.
-struct StorageDecoder {
+package struct StorageDecoder {
     /// An object with its kind.
-    struct Object: Equatable {
-        var apiVersion: String
-        var kind: String
+    package struct Object: Equatable {
+        /// The group and the version.
+        package var apiVersion: String
+        /// The kind.
+        package var kind: String
         /// The object as kubectl shows it.
-        var document: Value
+        package var document: Value
         /// Whether the fields have names; otherwise only those of the metadata have one.
-        var isKnown: Bool
+        package var isKnown: Bool
     }
 
     /// The first bytes of every object in this format.
-    static let mark: [UInt8] = [0x6B, 0x38, 0x73, 0x00]
+    package static let mark: [UInt8] = [0x6B, 0x38, 0x73, 0x00]
     /// How deep messages may be nested; damaged bytes could claim any depth.
     private static let depth = 40
 
     private let fields = StorageFields.all
 
+    /// Creates a decoder.
+    package init() {}
+
     /// Decodes an object.
     ///
     /// - Throws: `.malformed` if the bytes are not an object.
-    func object(_ bytes: [UInt8]) throws(ProtobufError) -> Object {
+    package func object(_ bytes: [UInt8]) throws(ProtobufProblem) -> Object {
         guard bytes.starts(with: Self.mark) else { throw .malformed("the value does not begin with k8s") }
         var (apiVersion, kind) = ("", "")
         var body: ArraySlice<UInt8> = []
@@ -64,7 +69,7 @@ struct StorageDecoder {
 
     private func members(
         of bytes: ArraySlice<UInt8>, _ message: String, depth: Int
-    ) throws(ProtobufError) -> Value.Members {
+    ) throws(ProtobufProblem) -> Value.Members {
         guard let known = fields.fields(of: message) else { return try unknownMembers(of: bytes, depth: depth) }
         guard depth < Self.depth else { throw .malformed("the messages are nested too deeply") }
         var found: [UInt64: Found] = [:]
@@ -106,7 +111,7 @@ struct StorageDecoder {
 
     private func entry(
         _ bytes: ArraySlice<UInt8>, _ field: StorageFields.Field, depth: Int
-    ) throws(ProtobufError) -> (String, Value) {
+    ) throws(ProtobufProblem) -> (String, Value) {
         var key = ""
         var value = field.content == .text ? Value.string("") : .null
         var reader = ProtobufFields(bytes)
@@ -119,7 +124,7 @@ struct StorageDecoder {
 
     private func value(
         _ content: ProtobufFields.Content, _ type: StorageFields.Content, depth: Int
-    ) throws(ProtobufError) -> Value {
+    ) throws(ProtobufProblem) -> Value {
         switch (type, content) {
         case (.boolean, .number(let number)): .bool(number != 0)
         case (_, .number(let number)): .integer(Int64(bitPattern: number))
@@ -140,7 +145,7 @@ struct StorageDecoder {
     /// The fields of a kind without a table: the metadata by name, all others by number.
     private func unknownMembers(
         of bytes: ArraySlice<UInt8>, depth: Int
-    ) throws(ProtobufError) -> Value.Members {
+    ) throws(ProtobufProblem) -> Value.Members {
         guard depth < Self.depth else { throw .malformed("the messages are nested too deeply") }
         var members = Value.Members()
         var reader = ProtobufFields(bytes)
@@ -159,7 +164,7 @@ struct StorageDecoder {
     }
 
     /// A value of unknown type: text if it is printable, else a message if it can be one, else bytes.
-    private func unknown(_ content: ProtobufFields.Content, depth: Int) throws(ProtobufError) -> Value {
+    private func unknown(_ content: ProtobufFields.Content, depth: Int) throws(ProtobufProblem) -> Value {
         switch content {
         case .number(let number): return .integer(Int64(bitPattern: number))
         case .skipped: return .null

@@ -5,7 +5,7 @@ struct StorageValue {
     let value: Value
 
     /// Decodes a message; nil if the name belongs to an ordinary one.
-    init?(_ name: String, _ bytes: ArraySlice<UInt8>) throws(ProtobufError) {
+    init?(_ name: String, _ bytes: ArraySlice<UInt8>) throws(ProtobufProblem) {
         switch name {
         case "Time", "MicroTime": value = try Self.time(bytes, isPrecise: name == "MicroTime")
         case "Quantity": value = .string(try Self.texts(in: bytes).first ?? "0")
@@ -17,7 +17,7 @@ struct StorageValue {
     }
 
     /// The texts of field 1.
-    private static func texts(in bytes: ArraySlice<UInt8>) throws(ProtobufError) -> [String] {
+    private static func texts(in bytes: ArraySlice<UInt8>) throws(ProtobufProblem) -> [String] {
         var texts: [String] = []
         var reader = ProtobufFields(bytes)
         while let field = try reader.next() {
@@ -27,7 +27,7 @@ struct StorageValue {
     }
 
     /// Seconds and nanoseconds since 1970; nothing for the time zero.
-    private static func time(_ bytes: ArraySlice<UInt8>, isPrecise: Bool) throws(ProtobufError) -> Value {
+    private static func time(_ bytes: ArraySlice<UInt8>, isPrecise: Bool) throws(ProtobufProblem) -> Value {
         var (seconds, nanoseconds): (Int64, Int64) = (0, 0)
         var reader = ProtobufFields(bytes)
         while let field = try reader.next() {
@@ -43,7 +43,7 @@ struct StorageValue {
     }
 
     /// A port or percentage: field 1 is 1 for text.
-    private static func numberOrText(_ bytes: ArraySlice<UInt8>) throws(ProtobufError) -> Value {
+    private static func numberOrText(_ bytes: ArraySlice<UInt8>) throws(ProtobufProblem) -> Value {
         var isText = false
         var (number, text): (Int64, String) = (0, "")
         var reader = ProtobufFields(bytes)
@@ -59,7 +59,7 @@ struct StorageValue {
     }
 
     /// A nested JSON document.
-    private static func raw(_ bytes: ArraySlice<UInt8>) throws(ProtobufError) -> Value {
+    private static func raw(_ bytes: ArraySlice<UInt8>) throws(ProtobufProblem) -> Value {
         var reader = ProtobufFields(bytes)
         while let field = try reader.next() {
             guard case (1, .bytes(let content)) = field, !content.isEmpty else { continue }

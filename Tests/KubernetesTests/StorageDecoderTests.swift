@@ -1,11 +1,12 @@
 import Model
+import TestSupport
 import Testing
 
-@testable import API
+@testable import Kubernetes
 
 /// The format in which Kubernetes stores objects.
 struct StorageDecoderTests {
-    private typealias Bytes = StoredObject
+    private typealias Bytes = KubernetesBytes
 
     @Test("A Deployment has the fields and the forms of kubectl")
     func deployment() throws {
@@ -70,7 +71,7 @@ struct StorageDecoderTests {
         var nested: [UInt8] = []
         for _ in 0..<500 { nested = Bytes.field(2, [0x01] + nested) }
         _ = try? StorageDecoder().object(Bytes.object("example.com/v1", "Deep", nested))
-        #expect(throws: ProtobufError.self) { try StorageDecoder().object(Array("k8s\0\u{7}".utf8)) }
+        #expect(throws: ProtobufProblem.self) { try StorageDecoder().object(Array("k8s\0\u{7}".utf8)) }
     }
 
     @Test("Every message of the table exists, and the table stays small")

@@ -1,10 +1,11 @@
 /// The reason why a protobuf body cannot be read.
-package enum ProtobufError: Error, Equatable, CustomStringConvertible {
+package enum ProtobufProblem: Error, Equatable, CustomStringConvertible {
     /// The bytes violate the wire format.
     case malformed(String)
     /// Documents of this kind are supported only as JSON or YAML.
     case unknownKind(String)
 
+    /// The reason for people.
     package var description: String {
         switch self {
         case .malformed(let reason): reason

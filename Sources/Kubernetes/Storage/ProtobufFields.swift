@@ -3,9 +3,9 @@ import Etcd
 /// The fields of one protobuf message whose types are not known in advance, one after the other.
 ///
 /// It copies no bytes and allocates no memory for claimed lengths: a length beyond the end is an error.
-struct ProtobufFields {
+package struct ProtobufFields {
     /// The content of a field, by its wire type.
-    enum Content {
+    package enum Content {
         /// A number (wire type 0).
         case number(UInt64)
         /// Text, bytes or a message (wire type 2).
@@ -16,16 +16,17 @@ struct ProtobufFields {
 
     private var rest: ArraySlice<UInt8>
 
-    init(_ bytes: ArraySlice<UInt8>) {
+    /// Creates a reader at the first field.
+    package init(_ bytes: ArraySlice<UInt8>) {
         rest = bytes
     }
 
     /// Returns the next field; nil at the end.
     ///
     /// - Throws: `.malformed` for invalid bytes.
-    mutating func next() throws(ProtobufError) -> (number: UInt64, content: Content)? {
+    package mutating func next() throws(ProtobufProblem) -> (number: UInt64, content: Content)? {
         let bytes = rest
-        return try bytes.span.withUnsafeBytes { (buffer) throws(ProtobufError) in
+        return try bytes.span.withUnsafeBytes { (buffer) throws(ProtobufProblem) in
             var reader = ProtobufReader(buffer)
             defer { rest = bytes.dropFirst(reader.offset) }
             do throws(Etcd.ProtobufError) {
