@@ -35,10 +35,13 @@ struct S3Access {
             return try S3CredentialsSource { name in getenv(name).map { String(cString: $0) } }.credentials()
         }
         let keys = try await find(reference, field: "credentialsSecretRef")
+        // Kstone keeps the credentials file of the AWS tools in the Secret.
+        let profile = keys.text("credentials").flatMap { ProfileFile.entries(of: "default", in: $0) }
         // Secrets created from files end with a line feed, which belongs to no key.
         let (id, key, token) = (
-            keys.text("accessKeyID").map(Self.trimmed) ?? "", keys.text("secretAccessKey").map(Self.trimmed) ?? "",
-            keys.text("sessionToken").map(Self.trimmed) ?? ""
+            keys.text("accessKeyID").map(Self.trimmed) ?? profile?["aws_access_key_id"] ?? "",
+            keys.text("secretAccessKey").map(Self.trimmed) ?? profile?["aws_secret_access_key"] ?? "",
+            keys.text("sessionToken").map(Self.trimmed) ?? profile?["aws_session_token"] ?? ""
         )
         guard !id.isEmpty, !key.isEmpty else {
             throw incomplete(reference, field: "credentialsSecretRef", "needs accessKeyID and secretAccessKey")

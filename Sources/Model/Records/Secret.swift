@@ -58,9 +58,16 @@ public struct Secret: Resource {
         }
     }
 
-    /// The bytes of a value; nil if it is missing or not base64.
+    /// The names under which the Secrets of Kstone have the same values.
+    private static let otherNames: [String: [String]] = [
+        "ca.crt": ["ca.pem"], "tls.crt": ["client.pem"], "tls.key": ["client-key.pem"], "accessKeyID": ["secret-id"],
+        "secretAccessKey": ["secret-key", "accessKeySecret"],
+    ]
+
+    /// The bytes of a value, also under the name that Kstone gives it; nil if it is missing or not base64.
     public func bytes(_ key: String) -> [UInt8]? {
-        data[key].flatMap { Base64.decode($0) }
+        let text = data[key] ?? Self.otherNames[key]?.compactMap { data[$0] }.first { !$0.isEmpty }
+        return text.flatMap { Base64.decode($0) }
     }
 
     /// A value as text; nil if it is missing or not UTF-8.

@@ -28,7 +28,7 @@ public struct S3CredentialsSource: Sendable {
         } catch {
             throw missing("the controller's environment has no AWS_ACCESS_KEY_ID, and \(path) cannot be read")
         }
-        let entries = Self.entries(of: profile, in: String(decoding: SavedText.utf8(bytes), as: UTF8.self))
+        let entries = ProfileFile.entries(of: profile, in: String(decoding: SavedText.utf8(bytes), as: UTF8.self))
         guard let entries else { throw missing("\(path) has no profile \"\(profile)\"") }
         guard let id = entries["aws_access_key_id"], let key = entries["aws_secret_access_key"] else {
             throw missing("the profile \"\(profile)\" in \(path) has no aws_access_key_id and aws_secret_access_key")
@@ -45,24 +45,5 @@ public struct S3CredentialsSource: Sendable {
         ArchiveError(
             .misconfigured, "the credentials for S3", detail,
             remedy: "set credentialsSecretRef of the storage, or give the controller credentials")
-    }
-
-    /// The entries of a profile; nil if the text does not contain it.
-    static func entries(of profile: String, in text: String) -> [String: String]? {
-        var entries: [String: String]?
-        var isWanted = false
-        for line in text.split(whereSeparator: \.isNewline) {
-            let line = line.drop(while: \.isWhitespace)
-            if line.first == "[" {
-                let name = line.dropFirst().prefix { $0 != "]" }.split(whereSeparator: \.isWhitespace)
-                isWanted = name.last.map(String.init) == profile
-                if isWanted { entries = entries ?? [:] }
-            } else if isWanted, line.first != "#", line.first != ";", let equals = line.firstIndex(of: "=") {
-                let value = line[line.index(after: equals)...].filter { !$0.isWhitespace }
-                let name = line[..<equals].filter { !$0.isWhitespace }.lowercased()
-                if !value.isEmpty { entries?[name] = value }
-            }
-        }
-        return entries
     }
 }
