@@ -15,8 +15,18 @@ public struct ManifestSource: Sendable {
 }
 
 /// Reads manifests and collects the problems of all records, with their lines, before it fails.
+///
+/// Records of Kstone, etcd-operator and etcd-druid are converted to those of Lodestone.
 public struct ManifestReader {
+    /// A part of the input.
+    private enum Entry {
+        case record(SourceNode, file: String)
+        case problem(ManifestProblem)
+    }
+
     private let namespace: String
+    private var entries: [Entry] = []
+    private var warnings: [ManifestProblem] = []
     private var manifests: [Manifest] = []
     private var problems: [ManifestProblem] = []
     private var seen: [String: ManifestProblem] = [:]
@@ -35,34 +45,88 @@ public struct ManifestReader {
     public static func read(
         _ sources: [ManifestSource], namespace: String = "default"
     ) throws(ManifestError) -> [Manifest] {
-        var reader = ManifestReader(namespace: namespace)
-        for source in sources { reader.read(source) }
-        guard reader.problems.isEmpty else { throw ManifestError(reader.problems) }
-        return reader.manifests
+        try convert(sources, namespace: namespace).manifests
     }
 
-    private mutating func read(_ source: ManifestSource) {
+    /// Reads like ``read(_:namespace:)``, and also returns what the conversion of foreign records has left out.
+    ///
+    /// - Parameters:
+    ///   - sources: The files.
+    ///   - namespace: The namespace of records without one.
+    ///   - etcdVersion: The version for foreign clusters whose manifest has none.
+    /// - Returns: The records, and the warnings in the order of the input.
+    /// - Throws: `ManifestError` with all problems.
+    public static func convert(
+        _ sources: [ManifestSource], namespace: String, etcdVersion: String? = nil
+    ) throws(ManifestError) -> (manifests: [Manifest], warnings: [ManifestProblem]) {
+        var reader = ManifestReader(namespace: namespace)
+        for source in sources { reader.parse(source) }
+        let documents: [Value] = reader.entries.compactMap { entry in
+            guard case .record(let root, _) = entry else { return nil }
+            return root.value
+        }
+        let conversion = Conversion(documents, namespace: namespace, etcdVersion: etcdVersion)
+        for entry in reader.entries {
+            switch entry {
+            case .problem(let problem): reader.problems.append(problem)
+            case .record(let root, let file): reader.convert(root, in: file, conversion)
+            }
+        }
+        guard reader.problems.isEmpty else { throw ManifestError(reader.problems) }
+        return (reader.manifests, reader.warnings)
+    }
+
+    private mutating func parse(_ source: ManifestSource) {
         var stream = DocumentStream(source.bytes, hasLists: true)
         do throws(YAMLError) {
             while let document = try stream.next() {
-                for problem in document.problems {
-                    problems.append(
-                        ManifestProblem(
-                            file: source.file, line: problem.line, path: problem.path, message: problem.message))
+                entries += document.problems.map {
+                    .problem(ManifestProblem(file: source.file, line: $0.line, path: $0.path, message: $0.message))
                 }
                 // A field that could not be read would also be reported as missing, so the record is not validated.
-                if document.problems.isEmpty { read(document.root, in: source.file) }
+                if document.problems.isEmpty { add(document.root, in: source.file) }
             }
         } catch {
-            problems.append(ManifestProblem(file: source.file, line: error.line, message: error.message))
+            entries.append(.problem(ManifestProblem(file: source.file, line: error.line, message: error.message)))
         }
     }
 
-    private mutating func read(_ root: SourceNode, in file: String) {
+    /// Adds a record, or the items of a list.
+    private mutating func add(_ root: SourceNode, in file: String) {
+        let (apiVersion, kind) = (root["apiVersion"]?.value.string ?? "", root["kind"]?.value.string ?? "")
+        let item = String(kind.dropLast(4))
+        let isKnown =
+            item.isEmpty || RegisteredKind.named(item) != nil || ForeignKind(apiVersion: apiVersion, kind: item) != nil
+        guard !apiVersion.isEmpty, kind.hasSuffix("List"), isKnown else {
+            return entries.append(.record(root, file: file))
+        }
+        guard case .sequence(let items)? = root["items"]?.content else {
+            let line = root.line(of: "items")
+            return entries.append(
+                .problem(ManifestProblem(file: file, line: line, path: "items", message: "must be a list of records")))
+        }
+        for item in items { add(item, in: file) }
+    }
+
+    private mutating func convert(_ root: SourceNode, in file: String, _ conversion: Conversion) {
+        let value = root.value
+        guard let result = conversion.convert(value) else { return read(root, value, in: file) }
+        let record = Manifest.displayName(kind: value["kind"]?.string ?? "", source: root)
+        func located(_ remark: ForeignRecord.Remark) -> ManifestProblem {
+            ManifestProblem(
+                file: file, line: root.line(of: remark.path), record: record, path: remark.path, message: remark.message
+            )
+        }
+        warnings += result.warnings.map(located).sorted { $0.line < $1.line }
+        problems += result.problems.map(located)
+        guard result.problems.isEmpty else { return }
+        for document in result.documents { read(root, document, in: file) }
+    }
+
+    private mutating func read(_ root: SourceNode, _ value: Value, in file: String) {
         func problem(_ path: FieldPath, _ message: String) {
             problems.append(ManifestProblem(file: file, line: root.line(of: path), path: path, message: message))
         }
-        let value = root.value
         guard value.members != nil else {
             return problem(FieldPath(), "a record must be an object with apiVersion and kind, not \(value.typeName)")
         }
@@ -72,24 +136,11 @@ public struct ManifestReader {
         guard let kind = value["kind"]?.string, !kind.isEmpty else {
             return problem("kind", "must be given, such as \"EtcdCluster\"")
         }
-        if kind == "List" || kind.hasSuffix("List") && RegisteredKind.named(String(kind.dropLast(4))) != nil {
-            return readItems(of: root, in: file)
-        }
         guard let registered = RegisteredKind.claimed(apiVersion: apiVersion, kind: kind) else {
             let (field, message) = Self.unknownKind(kind, apiVersion: apiVersion)
             return problem(field, message)
         }
         read(root, value, as: registered, in: file)
-    }
-
-    private mutating func readItems(of root: SourceNode, in file: String) {
-        guard case .sequence(let items)? = root["items"]?.content else {
-            problems.append(
-                ManifestProblem(
-                    file: file, line: root.line(of: "items"), path: "items", message: "must be a list of records"))
-            return
-        }
-        for item in items { read(item, in: file) }
     }
 
     private static func unknownKind(_ kind: String, apiVersion: String) -> (FieldPath, String) {

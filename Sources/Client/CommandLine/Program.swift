@@ -9,7 +9,8 @@ public struct Program: Sendable {
 
     /// The commands that do not need the data directory of a controller.
     static let clientCommands: [any Command.Type] = [
-        ApplyCommand.self, GetCommand.self, DescribeCommand.self, DeleteCommand.self, WatchCommand.self,
+        ApplyCommand.self, ConvertCommand.self, GetCommand.self, DescribeCommand.self, DeleteCommand.self,
+        WatchCommand.self,
         EndpointsCommand.self, EditCommand.self, DiffCommand.self, ScaleCommand.self, UpgradeCommand.self,
         EventsCommand.self, ExplainCommand.self, LogsCommand.self, KeysCommand.self, ValueCommand.self,
         RestartCommand.self, MoveLeaderCommand.self, RemoveMemberCommand.self,

@@ -29,7 +29,8 @@ struct ApplyCommand: Command {
         Manifests are YAML or JSON files with one or more documents. The command checks all of them first: if one has a
         mistake, nothing is changed. An existing record gets the complete spec of its manifest, so a field that was
         removed from the manifest gets its default again. Labels and annotations that the manifest does not contain are
-        kept. Namespaces and Secrets are applied first.
+        kept. Namespaces and Secrets are applied first. Manifests of Kstone, etcd-operator and etcd-druid are converted
+        as by "lodestone convert".
 
         With --server-side the controller merges the manifest into the record and records an owner for each field. It
         removes fields that an earlier manifest set and this one does not, and keeps all others. A field with another

@@ -15,7 +15,8 @@ extension ConnectionOptions {
     func manifests(
         in sources: [ManifestSource], namespace: String, _ session: Session, isDeletion: Bool = false
     ) throws -> [Manifest] {
-        let manifests = try ManifestReader.read(sources, namespace: namespace)
+        let (manifests, warnings) = try ManifestReader.convert(sources, namespace: namespace)
+        for warning in warnings where !isDeletion { try session.warnOnce("\(warning)") }
         guard session.givenOptions.contains("namespace") else { return manifests }
         let remedy = isDeletion ? "remove one of them" : "the manifest decides"
         let problems = Self.strangers(to: namespace, in: manifests, remedy: remedy)
