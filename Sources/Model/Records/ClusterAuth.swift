@@ -21,7 +21,12 @@ public struct ClusterAuth: Structure {
             "enabled", \.enabled,
             "Whether Lodestone enables etcd's authentication and manages users and roles. The Secret then contains the "
                 + "user root, and is created if it does not exist. Local only."),
-        Field("users", \.users, "The users. Local only.", .atMost(1000), .keyed(by: "name")),
+        Field(
+            "users", \.users,
+            "The users. Local only. Users and roles that others made in etcd stay. During an upgrade of etcd, "
+                + "changes wait and the former passwords stay valid, because members of 3.4 would store an empty "
+                + "password.",
+            .atMost(1000), .keyed(by: "name")),
         Field("roles", \.roles, "The roles. Local only.", .atMost(1000), .keyed(by: "name")),
     ]
 

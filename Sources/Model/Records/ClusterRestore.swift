@@ -58,8 +58,9 @@ public struct ClusterRestore: Structure {
         Field(
             "time", \.time,
             "The point in time to restore to, such as 2026-11-21T14:00:00Z; needs a change log that starts at an "
-                + "earlier backup."
-        ),
+                + "earlier backup. It means the last revision that the controller had seen by then, by its clock. If "
+                + "that clock was set back and the time means two revisions, the restore is rejected and names both. A "
+                + "time after the end of the log is accepted only if nothing has changed since."),
         Field(
             "revisionBump", \.revisionBump,
             "By how much to increase the revision of the new cluster. All earlier revisions are compacted, so that "
@@ -68,8 +69,11 @@ public struct ClusterRestore: Structure {
             .range(0...1_000_000_000_000)),
         Field(
             "inherit", \.inherit,
-            "Whether the controller fills the fields that the spec leaves open with the settings of the source, from "
-                + "its record or from the backup. Commands and the dashboard set it."),
+            "Whether the controller fills the fields that the spec leaves open with the settings of the source, "
+                + "from its record or from the backup. Commands and the dashboard set it. It covers tls, auth, "
+                + "storage, args, placement, backup, inspections, repair, maintenance, deletionProtection and the "
+                + "labels. An Imported source passes on TLS, and the quota and flags that its members show; without a "
+                + "known quota, a database above 1.6 GiB gets twice its size."),
         Field(
             "without", \.without,
             "The fields of the spec in which the cluster is meant to have less than its source, such as tls, or "

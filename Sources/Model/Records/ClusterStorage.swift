@@ -10,7 +10,7 @@ public struct ClusterStorage: Structure {
     public static let fields: [Field<ClusterStorage>] = [
         Field(
             "quota", \.quota,
-            "The database size at which etcd rejects writes; 2Gi if not given. It can be raised later: the members "
-                + "then restart one after the other.")
+            "The database size at which etcd rejects writes; 2Gi if not given. It can be raised later: the "
+                + "members then restart one after the other. It cannot be less than the size of the database.")
     ]
 }

@@ -18,7 +18,9 @@ public struct ClusterTLS: Structure {
     public static let fields: [Field<ClusterTLS>] = [
         Field(
             "automatic", \.automatic,
-            "Whether Lodestone creates and renews an authority and all certificates of the cluster. Local only."),
+            "Whether Lodestone creates and renews an authority and all certificates of the cluster. Local only. "
+                + "Certificates are renewed in the last third of their year. A new authority is trusted for 30 days "
+                + "before it signs anything, so clients that read their Secret again never fail."),
         Field(
             "secretRef", \.secretRef,
             "A Secret with ca.crt and, for client certificates, tls.crt and tls.key. The members of a Local cluster "

@@ -249,13 +249,21 @@ public struct BackupPolicy: Structure {
         Field(
             "encryption", \.encryption,
             "The encryption of the stored data. If not given, everyone with access to the storage can read it."),
-        Field("retention", \.retention, "How many backups are kept."),
+        Field(
+            "retention", \.retention,
+            "How many backups are kept. The newest good backup, the one with the highest revision and those made "
+                + "on demand are always kept. Backups in a former storage count too. Segments of the change log that "
+                + "no backup needs are removed."),
         Field(
             "log", \.log,
             "The change log. If given, every change between backups is stored, so that any point in time can be "
                 + "restored."
         ),
-        Field("drill", \.drill, "When trial restores of the newest backup are made."),
+        Field(
+            "drill", \.drill,
+            "When trial restores of the newest backup are made. The first one runs as soon as a good backup "
+                + "exists, and one runs at a time in the whole fleet. A passed one is valid for two intervals, or 30 "
+                + "days without a schedule; then the report warns (DrillOverdue)."),
         Field("suspend", \.suspend, "Whether scheduled backups are suspended."),
     ]
 

@@ -157,7 +157,11 @@ public struct EtcdClusterSpec: Structure {
             "provider", \.provider,
             "Local: Lodestone runs the members on its machines. Imported: they run elsewhere."),
         Field("version", \.version, "The etcd version to run, such as \"3.4.23\". Local only."),
-        Field("size", \.size, "The number of voting members: 1, 3, 5 or 7. Local only; 3 if not given."),
+        Field(
+            "size", \.size,
+            "The number of voting members: 1, 3, 5 or 7. Local only; 3 if not given. A new member joins as a "
+                + "learner, and gets a vote when it lacks less than 1,000 revisions. A smaller size first removes "
+                + "members that are down, then those with wrong data, then those with the highest numbers."),
         Field("endpoints", \.endpoints, "Client URLs through which the members are found. Imported only.", .atMost(64)),
         Field(
             "endpointMap", \.endpointMap,
@@ -172,23 +176,35 @@ public struct EtcdClusterSpec: Structure {
             "auth", \.auth, "The etcd user for requests, and the users and roles of a Local cluster."),
         Field("storage", \.storage, "The storage limit of the members. Local only."),
         Field("placement", \.placement, "On which machines the members run. Local only."),
-        Field("args", \.args, "Additional etcd flags by name, without the leading dashes. Local only.", .atMost(64)),
+        Field(
+            "args", \.args,
+            "Additional etcd flags by name, without the leading dashes. Local only. Flags that the etcd version "
+                + "does not know are rejected. After a change, the first member gets its former flags back if it does "
+                + "not serve within 90 s, or 15 minutes while it reads a large database. The members of a new cluster "
+                + "have no former flags: they wait for a correction, and keep their data.",
+            .atMost(64)),
         Field(
             "restore", \.restore, "The backup that a new cluster is restored from. Local only; cannot be added later."),
         Field("backup", \.backup, "When backups are made, where they are stored and how many are kept."),
         Field("inspections", \.inspections, "The inspections of the cluster, with their intervals and thresholds."),
         Field(
             "repair", \.repair,
-            "Automatic: damaged members are replaced, and their data is quarantined. Manual: they are only reported. "
-                + "Local only."),
+            "Automatic: damaged members are replaced, and their data is quarantined. Manual: they are only "
+                + "reported. Local only. With Manual, the controller still frees space, runs operations and reduces "
+                + "the size; new members, versions and settings wait for the repair."),
         Field(
             "maintenance", \.maintenance,
-            "When and how the databases of the members are compacted and defragmented."),
+            "When and how the databases of the members are compacted and defragmented. The work stops until the "
+                + "next window if a member is slow, lags or does not serve, or if the leader changes."),
         Field(
             "hibernated", \.hibernated,
-            "Whether the members are stopped, after a verified backup, until this is false again. Local only."),
+            "Whether the members are stopped, after a verified backup, until this is false again. Local only. "
+                + "Without spec.backup, or if the backup fails, the members keep running (finding NotHibernated). No "
+                + "inspection, backup or trial restore runs meanwhile. The members keep their addresses and data."),
         Field(
-            "paused", \.paused, "Whether the controller makes no changes to the cluster; its status is still updated."),
+            "paused", \.paused,
+            "Whether the controller makes no changes to the cluster; its status is still updated. Nothing is "
+                + "started, stopped, backed up or deleted, and a crashed member stays down."),
         Field(
             "deletionPolicy", \.deletionPolicy,
             "What happens to the members' data when the record is deleted: Retain (quarantine) or Delete."),

@@ -220,17 +220,20 @@ public struct EtcdMigrationSpec: Structure {
             "The keys to move (with V2ToV3, the directories); all if empty. Only for methods Copy and V2ToV3."),
         Field(
             "hiddenPaths", \.hiddenPaths,
-            "Hidden nodes of a v2 store to copy, with all nodes below: their names begin with _, and listings do not "
-                + "show "
-                + "them. Hidden nodes that change during the migration are copied automatically.", .atMost(1000)),
+            "Hidden nodes of a v2 store to copy, with all nodes below: their names begin with _, and listings do "
+                + "not show them. Hidden nodes that change during the migration are copied automatically. So are those "
+                + "that changed within the last 1,000 changes before it.",
+            .atMost(1000)),
         Field(
             "conflictPolicy", \.conflictPolicy,
-            "What happens to keys that already exist at the destination: Refuse, Overwrite or Keep."),
+            "What happens to keys that already exist at the destination: Refuse, Overwrite or Keep. Overwrite "
+                + "leaves the keys that only the destination has. With Keep, the destination's own keys win and are "
+                + "not compared."),
         Field(
             "padRevisions", \.padRevisions,
             "Whether the destination's revision is increased to that of the source, so that clients never see it "
-                + "decrease."
-        ),
+                + "decrease. The destination is then compacted at the cut-over, so that clients with an old watch read "
+                + "everything again."),
         Field("cutover", \.cutover, "When and how the clients move to the destination."),
         Field("verification", \.verification, "How source and destination are compared."),
         Field(

@@ -40,12 +40,15 @@ public struct S3StorageSpec: Structure {
         ),
         Field(
             "credentialsSecretRef", \.credentialsSecretRef,
-            "A Secret with accessKeyID, secretAccessKey and, for temporary credentials, sessionToken. Without it, the "
-                + "controller's own credentials are used: AWS_ACCESS_KEY_ID, or the file that the AWS tools read."),
+            "A Secret with accessKeyID, secretAccessKey and, for temporary credentials, sessionToken; it is read "
+                + "at each use. Without it, the controller uses its own credentials, but only for the buckets of its "
+                + "option --s3-bucket: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, else the "
+                + "profile AWS_PROFILE in AWS_SHARED_CREDENTIALS_FILE or ~/.aws/credentials. It never asks a metadata "
+                + "service."),
         Field(
             "proxy", \.proxy,
-            "The URL of the HTTP proxy, such as \"http://proxy:3128\"; https_proxy of the controller's environment if "
-                + "not given."),
+            "The URL of the HTTP proxy, such as \"http://proxy:3128\". If not given, https_proxy, http_proxy and "
+                + "no_proxy of the controller's environment apply. Connections to members never use a proxy."),
         Field(
             "caSecretRef", \.caSecretRef,
             "A Secret with ca.crt: the certificate authorities to trust instead of those of the system."),
