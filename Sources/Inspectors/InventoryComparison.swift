@@ -1,6 +1,10 @@
 import Model
 
 /// Judges the rounds in which the users, roles and leases of the members were compared.
+///
+/// A member with other users drops writes, and one that lacks a lease keeps its keys for ever. A difference counts only
+/// if eight reads in a row show it. Lease IDs, auth revisions and the names of users and roles are compared; up to 64
+/// users and roles, also their rights. Passwords cannot be compared.
 struct InventoryComparison {
     private let observation: ConsistencyObservation
     private let remedies: Remedies

@@ -4,6 +4,9 @@ import Model
 ///
 /// Such a hash covers all data up to the revision of the compaction, as it was on the disk during the compaction. It
 /// does not cover newer writes, so it must at least cover all that were written before the last comparison.
+///
+/// The result then has the revision of the compaction and no key count. A comparison may wait for a compaction, for
+/// about a quarter of its interval at most. If compactions do not keep up, the members compute a hash.
 enum CompactionChoice: Sendable, Equatable {
     /// The hashes at this revision are compared; the first member computed its hash at `time`.
     case compare(revision: Int64, time: Timestamp)

@@ -6,6 +6,10 @@ public import Model
 /// They are created at the first start and kept in the data directory. Each file is written in one step. A missing or
 /// unusable server certificate is created again from the authority. So the next start works after a crash at any
 /// moment.
+///
+/// The certificates are valid from a year before their creation, so a clock that was ahead at the first start does no
+/// harm. If it was ahead by more, they are created again. The first start in the last year of the server's certificate
+/// renews it.
 public struct APICredentials: Sendable, Equatable {
     /// The common name of the certificates, and the name of the cluster and the context in the kubeconfig.
     private static let name = "lodestone"

@@ -8,6 +8,11 @@ import Transport
 ///
 /// The files are read again and again and their content is compared. So every kind of replacement is noticed: a rename,
 /// a changed link, or an edit. A file that cannot be used is reported once, and the former certificate stays in use.
+///
+/// Files are reported as unusable after two checks in a row, because certificate and key are replaced one after the
+/// other. Certificate and authorities are replaced independently, so a broken certificate does not keep a removed
+/// authority trusted. Open connections continue, and their client certificates are verified again at the next request.
+/// If an authority was removed, watches with a client certificate end, except those of the controller's own authority.
 final class CertificateFollower: Sendable {
     /// The longest time between the first warning and the end of a certificate; the last fifth of a short lifetime.
     private static let notice = Duration.seconds(30 * 86_400)

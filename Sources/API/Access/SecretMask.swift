@@ -6,6 +6,9 @@ import Store
 /// A mask that is written back means the stored value.
 ///
 /// So these users can read, edit and write a Secret without seeing or destroying its values.
+///
+/// The mask is the same in records, lists, tables, watches, responses to writes and the annotation of `kubectl apply`.
+/// JSON patches apply to the masked record, so they can neither copy nor test a value.
 enum SecretMask {
     /// The text that replaces every value, in base64 like all values of Secrets.
     ///

@@ -6,6 +6,10 @@ public import Telemetry
 ///
 /// The line of a write is in the file before the response is sent. A full or blocked disk never blocks the service:
 /// lines that cannot be written are counted, and the controller reports them.
+///
+/// Requests that are rejected unread (400, 413, 431, 503) have an address and a status, and no user. Of many failures
+/// from one address some lines are left out, and the next line has their number. Failed TLS handshakes, connections
+/// without a complete first line and those closed by a limit have no line.
 public final class AuditLog: Sendable {
     /// The path and the limits of the log.
     public struct Options: Sendable {

@@ -3,6 +3,9 @@ package import Model
 /// The rules for field ownership of a kind's records, as in Kubernetes' server-side apply.
 ///
 /// The rules are pure functions from documents to documents.
+///
+/// Fields that the controller writes (status, finalizers) have no owner and never conflict. Defaults belong to the
+/// client that created the record, unless an apply created it.
 package struct Ownership: Sendable {
     private static let path = "managedFields"
     /// The largest accepted number of owners in a written record; a longer list is ignored.

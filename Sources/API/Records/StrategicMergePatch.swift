@@ -4,6 +4,10 @@ import Model
 ///
 /// Only two lists of our kinds have merge keys: `metadata.finalizers` (a set) and `metadata.ownerReferences` (by
 /// `uid`). All other lists are replaced, as in a merge patch.
+///
+/// Secrets, Namespaces and Events accept the directives `$patch`, `$retainKeys`, `$setElementOrder` and
+/// `$deleteFromPrimitiveList`. For Lodestone's own kinds, a patch with a directive is rejected with 415, and one
+/// without is a merge patch.
 enum StrategicMergePatch {
     private static let retention = "$retainKeys"
     private static let order = "$setElementOrder/"

@@ -4,6 +4,10 @@ import Model
 ///
 /// A claim on another namespace needs the right to write the same record there. A claim on the controller's machine
 /// needs that right in all namespaces.
+///
+/// A directory or a flag that a cluster of the namespace already has is allowed for its other records too. Flags with a
+/// switch, a number, a duration or a known word are always allowed. Two clusters that were started with the same flags
+/// have the same ID, and so count as one. A cluster that a migration creates has the limit of that migration.
 struct NamespaceReach: Sendable {
     /// The namespace of the record.
     let namespace: String

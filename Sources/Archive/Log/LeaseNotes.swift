@@ -1,6 +1,10 @@
 import Etcd
 
 /// Detects granted and ended leases by repeated requests, because a watch reports only keys.
+///
+/// A lease without a key that was granted and ended between two lists is missing. One whose ID was granted again has
+/// its old time to live until the next list. A lease with a key is always restored; if its time was never read, with
+/// one hour.
 struct LeaseNotes {
     /// How many new leases are requested in one call.
     ///

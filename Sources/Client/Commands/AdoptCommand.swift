@@ -18,6 +18,10 @@ struct AdoptCommand: Command {
         their data, addresses and cluster ID. Running members are not restarted; stopped members are started.
 
         Nothing is changed if the members cannot be identified with certainty; the error names the reason.
+
+        A member whose data is missing is reported and not started. Members with TLS do restart, because the key of
+        their authority is lost too: they and their clients get new certificates. With kubectl, set the annotation
+        lodestone.dev/adopt to "true" or to an incarnation.
         """
     static let operands: [Operand<AdoptCommand>] = [
         Operand("CLUSTER", \.cluster, completing: .records(EtcdCluster.kind), "Name of the EtcdCluster")

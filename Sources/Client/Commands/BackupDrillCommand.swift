@@ -17,6 +17,10 @@ struct BackupDrillCommand: Command {
         keys, leases and HashKV, measures the time and deletes the new cluster. The original cluster is not used and not
         changed. The trial restore continues if you interrupt the command or its time limit ends:
         "lodestone describe ec" shows it. The exit code is 1 if the trial restore failed or could not run.
+
+        A trial restore needs an installed etcd that reads the backup, three member ports, and space for a copy of the
+        backup and one database. If it cannot run, the result is Unknown, and the controller retries after 5 minutes,
+        later after up to an hour. status.drill of the cluster has the last ten results.
         """
     static let operands: [Operand<BackupDrillCommand>] = [
         Operand("CLUSTER", \.cluster, completing: .records(EtcdCluster.kind), "Name of the EtcdCluster")

@@ -14,6 +14,9 @@ struct BackupVerifyCommand: Command {
         The controller reads the whole backup from its storage. It verifies the digests, the structure of the database
         and every figure of the manifest, including HashKV. If the verification fails, the phase of the backup becomes
         Lost, the backup is ignored from then on, and the exit code is 1.
+
+        A new backup is then due at once. The controller also checks every hour that each backup still exists. A Lost
+        backup counts again only after the controller has verified all of it.
         """
     static let operands: [Operand<BackupVerifyCommand>] = [
         Operand("BACKUP", \.backup, completing: .records(EtcdBackup.kind), "Name of the EtcdBackup")

@@ -25,6 +25,10 @@ struct DeleteCommand: Command {
 
         A cluster with data is protected, unless its spec.deletionProtection is false. A Secret with the keys of backups
         is protected too. --unprotect removes this protection first.
+
+        The deletion of a Local cluster waits for the machines of its members. If one never returns, run "lodestone host
+        remove NAME --force". The ports of the members stay unused while their data is in quarantine, and for at least a
+        day, unless no others are free.
         """
     static let operands: [Operand<DeleteCommand>] = [
         Operand(

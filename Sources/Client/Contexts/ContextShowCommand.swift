@@ -8,7 +8,14 @@ struct ContextShowCommand: Command {
 
     static let name = "context show"
     static let summary = "Show the context in use: server, credentials, namespace and file"
-    static let discussion = "The command shows no secrets and sends no request."
+    static let discussion = """
+        The command shows no secrets and sends no request.
+
+        A kubeconfig can contain certificates as files or as data, tls-server-name, proxy-url, token, tokenFile (read
+        again every minute) and an exec program. The extension lodestone.dev/servers names further controllers.
+        insecure-skip-tls-verify works with a warning. username, password, auth-provider and as are rejected, because
+        ignoring them would use another identity. Files in $KUBECONFIG are merged, and the first entry of a name wins.
+        """
     static let options: [CommandOption<ContextShowCommand>] =
         [CommandOption("output", short: "o", \.output, only: [.table, .name], "Output format")]
         + ConnectionOptions.options.map { $0.within(\.connection) }

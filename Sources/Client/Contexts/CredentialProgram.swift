@@ -3,6 +3,10 @@ import Model
 
 /// A program that prints a token or a certificate for the user: an exec plugin of client-go
 /// (`client.authentication.k8s.io`).
+///
+/// It gets `KUBERNETES_EXEC_INFO`, its own `env` and at most 60 s. Its token is used until it expires or is rejected.
+/// The program of a `.lodestone/kubeconfig` that was found by search runs only if the file belongs to the user or root,
+/// and no other user can write it.
 struct CredentialProgram: Sendable {
     /// The credential that the program printed.
     struct Answer: Sendable, Equatable {

@@ -9,6 +9,9 @@ struct HostUncordonCommand: Command {
     static let summary = "Let a machine get members again, after cordon or drain"
     static let discussion = """
         Clusters whose members share a machine then move one to this machine.
+
+        A member that returns to a machine gets the client port that its cluster had there, if the port is free. So you
+        can drain and uncordon all machines in turn, and clients keep their endpoints.
         """
     static let operands: [Operand<HostUncordonCommand>] = [
         Operand("HOST", \.host, completing: .records(EtcdHost.kind), "Name of the machine")

@@ -16,6 +16,13 @@ struct MigrateFailoverCommand: Command {
         With method Exact, the revision of Kubernetes' data is raised, so that its clients read everything again.
 
         Never let clients write to both clusters.
+
+        The controller first applies the changes that it has recorded. To raise the revision, it rebuilds the
+        destination, which takes as long as a restore. If that fails, the destination serves without a raise (event
+        RevisionNotRaised): then restart all API servers and their clients.
+
+        With several controllers, only the leader records changes. If a former leader is down, start it first: a
+        failover waits only about half a minute for its changes.
         """
     static let operands = [MigrationChange.operand.within(\MigrateFailoverCommand.change)]
     static let options: [CommandOption<MigrateFailoverCommand>] =

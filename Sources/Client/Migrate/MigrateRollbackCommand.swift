@@ -10,6 +10,8 @@ struct MigrateRollbackCommand: Command {
     static let discussion = """
         The source takes writes again. Then connect all clients to the source. Writes to the destination after the
         cut-over are not copied back, so the command needs --yes. A rollback is possible until spec.rollbackWindow ends.
+
+        No rollback is possible once "lodestone migrate remove" has begun to remove keys.
         """
     static let operands = [MigrationChange.operand.within(\MigrateRollbackCommand.change)]
     static let options: [CommandOption<MigrateRollbackCommand>] =

@@ -13,6 +13,13 @@ struct AcceptCommand: Command {
         A cluster whose members started without data, or with an old snapshot, has the finding RevisionWentBack. Its
         earlier backups are kept and stay the latest ones. This command ends the finding: a new backup of the present
         data becomes the latest one and begins a new change log. The earlier backups stay until you delete them.
+
+        Until then, retention removes none of the earlier backups, the change log is not continued, and new backups are
+        stored apart, in an incarnation that ends with "-unaccepted". Afterwards the incarnation ends with "-accepted-"
+        and a number, and --latest and points in time mean the present data. To restore the former data then, use
+        --from-backup, or --source-cluster with the --incarnation that "lodestone describe eb" shows.
+
+        With kubectl, set the annotation lodestone.dev/accept-loss-of-revision to status.history.highestRevision.
         """
     static let operands: [Operand<AcceptCommand>] = [
         Operand("CLUSTER", \.cluster, completing: .records(EtcdCluster.kind), "Name of the EtcdCluster")

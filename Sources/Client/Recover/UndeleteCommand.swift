@@ -17,6 +17,9 @@ struct UndeleteCommand: Command {
         --quarantine-age, unless the deletionPolicy of the cluster was Delete. Without a name, the command lists these
         clusters. With a name, it creates the record again and starts the members with their data, at their former
         addresses.
+
+        If another process or cluster uses a port of the members, the command names the port and changes nothing. The
+        data is on the machines that ran the members; a machine that does not answer is not searched.
         """
     static let operands: [Operand<UndeleteCommand>] = [
         Operand("CLUSTER", \.cluster, "Name of the deleted EtcdCluster")

@@ -6,6 +6,10 @@ import Store
 /// Freezes the source, copies the last changes, and proves that source and destination are equal.
 ///
 /// Any failure lifts the freeze at once.
+///
+/// The source is frozen only when the destination is less than 0.05 s behind, or up to 0.5 s after ten seconds of
+/// waiting. Most of the pause is the HashKV of all members. A source that is not frozen must not change for 12 seconds,
+/// or for half of `spec.cutover.maxPause` if that is shorter.
 struct CutOverJob: MigrationJob {
     let work: MigrationWork
 

@@ -7,6 +7,11 @@ import Threads
 /// The recorded changes of migrations, which this controller applies.
 ///
 /// Only the leading controller records. A new leader gets the changes that it lacks from the former ones.
+///
+/// Until the new leader has them, `status.recordedElsewhere` shows their last revision, and a failover counts them as
+/// lost. To fetch them (`POST /recorded-changes`), a user needs `get` and `reveal` on `etcdclusters/values` in all
+/// namespaces. Changes that a failover cannot apply stay on the disk until the migration is deleted, and are then
+/// quarantined.
 public struct MigrationSpools: Sendable {
     /// Asks another controller for a ``piece(_:)``.
     public typealias Other = @Sendable (RecordedChangesQuery) async throws -> [UInt8]

@@ -1,6 +1,11 @@
 import Model
 
 /// What users request once.
+///
+/// A second request waits for the end of the first. An operation fails after three failed attempts, or if members that
+/// it needs do not serve for 15 minutes; a restart also fails if other work delays it for that time. A member proves
+/// its ID on the connection that then defragments it or takes its leadership, so a load balancer cannot direct the work
+/// to another member.
 struct OperationPlan {
     typealias Decision = ClusterPlan.Decision
 

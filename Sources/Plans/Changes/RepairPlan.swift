@@ -1,6 +1,14 @@
 import Model
 
 /// How damaged and hanging members are repaired.
+///
+/// A member that runs but does not serve for a minute is restarted. Until it has served once after a start, it has 15
+/// minutes, because a large database takes long to read.
+///
+/// Without a quorum, only the member of a cluster of one is restarted: after 15 minutes without an answer, if it has
+/// served since its start. Several members may have a quorum that the controller does not reach, so the status names
+/// their processes instead. With users, it can do so only while some member answers, because no member issues a token
+/// without a quorum.
 struct RepairPlan {
     typealias Decision = ClusterPlan.Decision
 

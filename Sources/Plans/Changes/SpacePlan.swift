@@ -1,6 +1,9 @@
 package import Model
 
 /// What is done about databases that are full.
+///
+/// A member that is down does not delay the work. If only two of three members serve, reads can fail for some seconds
+/// during a defragmentation. A member that returns with a full database gets its space then.
 struct SpacePlan {
     typealias Decision = ClusterPlan.Decision
 

@@ -1,6 +1,10 @@
 package import Model
 
 /// Judges a trial restore by the cluster that was restored: a pure function of records and time.
+///
+/// A trial restore has failed if the backup or a segment is damaged or missing, or if the member does not serve or has
+/// other data. It is unknown without a matching etcd, a port, space or the key, if the storage is silent for a minute,
+/// or if retention deleted the backup. An unknown result neither clears a failure nor confirms a success.
 package enum DrillJudge {
     /// The state of a trial restore.
     package enum State: Equatable {

@@ -43,6 +43,10 @@ package struct DrillFacts: RoundFacts {
 /// The new cluster is an ordinary record with `spec.restore`, whose restore verifies everything, and it serves no
 /// client. Each step is stored before it is taken, so that a restarted controller continues. The original cluster is not
 /// contacted: it may be down, and then its backups matter most.
+///
+/// It uses one of the two places for restores, so a real restore never waits for it. Reports and fleet metrics omit the
+/// new cluster, and nothing inspects it or backs it up. Members that require authentication are verified by their
+/// files, without a password.
 package struct DrillStep {
     /// The interval between two steps of a trial restore.
     private static let pollInterval: Duration = .seconds(1)

@@ -5,6 +5,8 @@ import Model
 /// Each member gets a host of its own where there are enough, in the zones with the fewest members. Then a host
 /// that the cluster has used before is best, and then the one with the most free disk and memory. If there are too few
 /// hosts, the members share them evenly.
+///
+/// A new cluster waits up to a minute for a host that does not answer, before its members share the others.
 package struct Placement: Equatable, Sendable {
     /// The hosts, the controller's own first.
     package var hosts: [HostView] = []

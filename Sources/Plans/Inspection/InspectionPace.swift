@@ -5,6 +5,10 @@ package import Model
 ///
 /// HashKV and counting block a member's writes, so they are rare. A run comes sooner after a doubt from the health probes,
 /// and `ComparisonBudget` decides whether it may hash.
+///
+/// Doubts are: a member restarts, stops serving, joins or leaves; two probes in a row find that a member lags or has
+/// another revision at the same raft index; the last verdict was not Consistent. With an interval above 10 minutes,
+/// they do not bring a run forward.
 package struct InspectionPace {
     /// The shortest interval for a cluster of which no member answers.
     ///

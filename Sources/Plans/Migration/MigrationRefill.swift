@@ -5,6 +5,10 @@ import Model
 /// A refill is necessary if the source compacted required changes, if changes are missing, or if another client writes
 /// to the destination. Each of these can end at any time, so refilling is retried until it succeeds. Each refill reads
 /// the whole source and quarantines the files of the one before it, so the delay grows.
+///
+/// The first refill begins at once, the next ones after 10 s, 20 s, 40 s and so on up to half an hour. Only the newest
+/// former copy stays in quarantine. From the third refill on, the condition `Steady` is False; the count ends when the
+/// destination has been equal for an hour.
 enum MigrationRefill {
     /// The number of refills from which on the condition Steady is False, which the report shows.
     static let limit: Int64 = 3

@@ -6,6 +6,10 @@ package import Model
 /// verified while they run behind a fence: at private addresses that no client knows. Only then does the cluster serve
 /// clients: at these addresses if no other setting has to change, or else at the planned ones after a restart. The
 /// original cluster is never contacted; everything about it comes from the manifest.
+///
+/// Each phase is stored before its work begins, and repeated after a kill: unfinished data directories are never
+/// started, and programs that survived the controller are ended first. Only clusters with TLS, users or automatic
+/// compaction need the phase Proving, in which the files of the stopped members are hashed.
 package enum RestoreStep {
     private static let pollInterval: Duration = .milliseconds(500)
 

@@ -3,6 +3,10 @@ package import Model
 /// Decides which settings reach the members of a cluster while it follows the source of a migration.
 ///
 /// Such a cluster has no rollouts. It has no clients either, so all its members can restart together.
+///
+/// They restart when their own authorities or their quota change. Later changes of the source's users, authority and
+/// TLS reach a standby when it begins to serve. A new password of the controller's user refills it, because etcd does
+/// not report changes of users.
 package enum StandbySettings {
     /// The members with the quota of the spec and the present authorities; nil if they have both.
     package static func renewed(_ cluster: EtcdCluster) -> [MemberStatus]? {

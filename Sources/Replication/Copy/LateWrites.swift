@@ -5,6 +5,10 @@ public import Etcd
 ///
 /// `LateWriteRule` decides about each key. Copied writes and conflicts are noted in keys at the destination
 /// (`CopyState`), in the same transactions as the data, so a run can be interrupted and repeated at any time.
+///
+/// Leases of late writes are copied once and not renewed. A conflict ends when both clusters have the same value, or
+/// when both lack the key. A client that moves and deletes a key before its last write was copied finds the key again
+/// afterwards; etcd reports such a deletion with 0 deleted keys.
 public struct LateWrites: Sendable {
     /// The result of one run.
     public struct Report: Sendable, Hashable {

@@ -2,6 +2,8 @@ public import Etcd
 internal import Model
 
 /// The result of a comparison of a v2 store with the matching keys of the destination.
+///
+/// Clients may write meanwhile, so a key counts as different only if it differs in ten comparisons.
 public struct EtcdV2Comparison: Sendable, Hashable {
     /// A difference between the v2 store and the destination.
     public struct Difference: Sendable, Hashable, CustomStringConvertible {

@@ -7,6 +7,10 @@ import Model
 /// recorded. Each later revision of the source becomes one transaction at the destination, with the same revision, the
 /// same order of changes and the same leases. The `HashKV` of both clusters is therefore equal. No other client may
 /// write to the destination, and it must not compact automatically.
+///
+/// The destination is compacted when the source is. If it reaches its quota, the changes are still recorded, and it is
+/// defragmented and its alarm disarmed. If it stays full for 20 seconds, all its old revisions are removed; it can be
+/// compared again when the source has compacted that far.
 public struct ExactReplication: Sendable {
     /// The options of a replication.
     public struct Options: Sendable {

@@ -7,6 +7,10 @@ public import Etcd
 /// the whole cluster, including deletions, nested transactions, lease grants and the expiry of leases. Reads, watches,
 /// HashKV and snapshots continue. The alarm `NOSPACE` would still permit deletions and expiry. On etcd 3.4 and 3.5 an
 /// alarm also weakens the authorization checks, so a cluster with authentication is never frozen in this way.
+///
+/// The tag of a migration is the letters `lode` and four bytes made from its uid. A freeze can arrive late, from a
+/// member or a controller that hung. The migration that made it then asks a quorum and lifts it, also after its end. A
+/// freeze without a migration record stays, because another Lodestone may need it.
 public struct SourceFreeze: Sendable {
     /// The default tag, for a freeze without a specific owner: the letters `lodest` and two bytes.
     public static let commonTag: UInt64 = 0x6c6f_6465_7374_0001

@@ -5,6 +5,10 @@ internal import Model
 /// Rows of older versions are unencrypted, and rows from before a key rotation use older keys. The pass encrypts these
 /// rows again in transactions of limited size. Then it rewrites the whole file, because free pages still contain old
 /// data. After a kill, the next opening continues: the remaining work is read from the file.
+///
+/// Rows are encrypted in transactions of at most 256. Then the whole file is rewritten and the log emptied, because
+/// freed pages keep their content; memory and time grow with the database. After a kill, the next start continues. If
+/// the disk is full or another process reads the file, the controller serves, warns, and cleans up at its next start.
 struct SealingPass {
     /// The state of the work, stored in the table `meta`.
     private enum Progress: Int64 {

@@ -22,6 +22,11 @@ struct HostCommand: Command {
         controller orders, and keeps them running while no controller answers.
 
         The etcd members keep running when the agent stops. The next start of the agent adopts them.
+
+        If no controller calls for a minute after a restart of the machine, the agent asks the one that it joined
+        whether the machine was removed. If not, or without an answer, it starts the members that ran before. Without an
+        answer and a week after the last call, they wait for a controller, because other machines may run them; the log
+        shows how to start them nevertheless. Only one agent can use a data directory.
         """
     /// An empty value means the default: an installed service must start with the options of its settings file.
     static let options: [CommandOption<HostCommand>] = declarations.map(\.orEmpty)

@@ -2,6 +2,10 @@ import Model
 package import Transport
 
 /// Signs and sends requests, and retries them while this can help.
+///
+/// A request is tried up to six times within about a minute. A retry follows a broken connection, 20 seconds of
+/// silence, a damaged body, and the answers 429, 500, 502, 503, 504 and `SlowDown`. An upload has no time limit while
+/// it makes progress.
 package struct S3Client: Sendable {
     let place: S3Place
     let options: S3Options

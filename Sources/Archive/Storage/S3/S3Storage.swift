@@ -10,7 +10,13 @@ public import Transport
 /// when it is complete. Conditional requests (`If-None-Match: *`) prevent two writers from writing the same key, if the
 /// server supports them. Otherwise the key is checked just before the write. This leaves a window of milliseconds, and
 /// only writers of the same backup can be affected.
-/// milliseconds; only writers of the very same backup could meet in it.
+///
+/// OpenStack Swift answers a conditional request with 501, and Ceph's gateway 16.2 ignores the condition when it
+/// completes parts. After each upload, the size of the object and a token that only this upload has are checked, so a
+/// writer notices that its object was replaced.
+///
+/// A file up to 8 MiB is sent in one request, a larger one in parts, three at a time. Uploads without a journal may
+/// belong to another machine, and are ended only after a day without a new part.
 public struct S3Storage: BackupStorage {
     let client: S3Client
     /// The directory for the staging files of this location.
