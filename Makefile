@@ -37,9 +37,9 @@ check: setup
 	@scripts/lint --changed
 	@scripts/test quick
 
-# Writes the tables of docs/reference.md, which a test compares with the code.
-reference: setup
-	@LODESTONE_WRITE_REFERENCE=1 scripts/test --filter ReferenceTests
+# Writes the generated pages of docs/, which a test compares with the code.
+reference: build
+	@scripts/reference .build/debug/lodestone
 
 soak: setup
 	@scripts/soak

@@ -1,60 +1,44 @@
-import Glibc
 import Inspectors
 import TestSupport
 import Testing
 
-/// `docs/reference.md` lists every metric and every finding code, with the words of the code.
-///
-/// `make reference` runs this suite with `LODESTONE_WRITE_REFERENCE=1`, which writes the tables instead of comparing them.
+/// The generated pages of the manual have the words of the code; `make reference` writes them.
 struct ReferenceTests {
-    private static let page = "docs/reference.md"
-
-    /// Rows of a table: a name and its meaning.
-    private typealias Rows = [(name: String, meaning: String)]
-
-    @Test("All metrics are in the reference")
-    func metrics() async throws {
-        var rows: Rows = []
-        for file in try await ProjectFiles.sources() {
-            for match in file.text.matches(of: /"((?:lodestone|process)_[a-z_]*[a-z])",\s*"([^"]+)"/) {
-                rows.append((String(match.1), String(match.2)))
-            }
-        }
-        #expect(rows.count > 40)
-        try check(rows, under: "metrics")
+    @Test("The generated pages are those of this executable and these sources")
+    func current() async throws {
+        // The executable is beside the test program.
+        let directory = CommandLine.arguments[0].replacing(/[^\/]+$/, with: "")
+        let result = try await ChildProcess.run(
+            "\(ProjectFiles.root)/scripts/reference", ["--check", "\(directory)lodestone"], timeout: .seconds(120))
+        #expect(result.status == 0, "run \"make reference\" and commit the pages\n\(result.output)\(result.errors)")
     }
 
-    @Test("All finding codes are in the reference")
+    @Test(
+        "The generated pages have commands, options, fields, checks, findings and metrics",
+        arguments: [
+            ("command-line", "\n## secrets-key rotate\n"), ("command-line", "| `--log-format text\\|json` | "),
+            ("command-line", "\n| 130 | interrupted |"), ("fields", "| `spec.backup.storage.s3.region` | `string` | "),
+            ("fields", "| `status.members.endpoint` | "), ("reference", "`fsyncMilliseconds: 128`"),
+            ("reference", "| `QuorumLost` | "), ("reference", "| `lodestone_member_up` | "),
+        ])
+    func content(page: String, text: String) throws {
+        let hasText = try #require(readTextFile("\(ProjectFiles.root)/docs/\(page).md")).contains(text)
+        #expect(hasText)
+    }
+
+    @Test("Each finding code is declared once, with its meaning")
     func findings() async throws {
-        let sources = try await ProjectFiles.sources()
-        // The checks of the checkup declare their own codes.
-        let rows = sources.flatMap { file in
-            file.text.matches(of: /\/\/\/ (.+)\n    (?:public |package )?static let \w+: FindingCode = "(\w+)"/).map {
-                (name: String($0.2), meaning: String($0.1))
-            }
-        }
-        #expect(rows.count > 60)
-        #expect(Set(rows.map(\.name)).count == rows.count)
-        // A code that is written where it is used would be missing from the reference.
-        for file in sources {
+        let page = try #require(readTextFile("\(ProjectFiles.root)/docs/reference.md"))
+        var codes: [Substring] = []
+        for file in try await ProjectFiles.sources() where file.text.contains("Finding") {
+            codes += file.text.matches(of: /static let \w+: FindingCode = "(\w+)"/).map(\.1)
+            // A code that is written where it is used would be missing from the reference.
             let literal = file.text.firstMatch(of: /Finding\(\s*"(\w+)"/)
             #expect(literal == nil, "\(file.path): declare the code as a FindingCode")
         }
-        try check(rows, under: "findings")
-    }
-
-    @Test("The manual has exactly the checks of the catalogue, with exactly their limits and defaults")
-    func checks() throws {
-        let page = try #require(readTextFile("\(ProjectFiles.root)/docs/monitoring.md"))
-        let start = try #require(page.firstRange(of: "| check | finds | limits |\n|---|---|---|\n")?.upperBound)
-        let lines = page[start...].split(separator: "\n", omittingEmptySubsequences: false)
-        let rows = lines.prefix { $0.hasPrefix("|") }
-        #expect(rows.count == CheckCatalogue.all.count)
-        for (row, check) in zip(rows, CheckCatalogue.all) {
-            let limits = check.limits.map { "`\($0.name): \($0.standard)`" }.joined(separator: ", ")
-            #expect(row.hasPrefix("| `\(check.name)` | "), "the row of \(check.name) must be here")
-            #expect(row.hasSuffix(limits.isEmpty ? " | |" : " | \(limits) |"), "\(check.name): \(limits)")
-        }
+        #expect(codes.count > 60)
+        #expect(Set(codes).count == codes.count)
+        #expect(codes.filter { !page.contains("| `\($0)` | ") } == [])
     }
 
     @Test("Every check is in the catalogue")
@@ -71,23 +55,6 @@ struct ReferenceTests {
         for line in released.split(separator: "\n") {
             let name = line.prefix { $0 != "{" }.replacing(/_(bucket|sum|count)$/, with: "")
             #expect(sources.contains("\"\(name)\""), "\(name)")
-        }
-    }
-
-    /// Compares the table between the marks of `section` with rows, or writes it.
-    private func check(_ rows: Rows, under section: String) throws {
-        let path = "\(ProjectFiles.root)/\(Self.page)"
-        let page = try #require(readTextFile(path))
-        let (begin, end) = ("<!-- \(section): from the code -->\n", "<!-- end of \(section) -->")
-        let start = try #require(page.firstRange(of: begin)?.upperBound)
-        let stop = try #require(page[start...].firstRange(of: end)?.lowerBound)
-        let table =
-            "| name | meaning |\n|---|---|\n"
-            + rows.sorted { $0.name < $1.name }.map { "| `\($0.name)` | \($0.meaning) |\n" }.joined()
-        if getenv("LODESTONE_WRITE_REFERENCE") != nil {
-            try writeTextFile(path, String(page[..<start]) + table + String(page[stop...]))
-        } else {
-            #expect(page[start..<stop] == table, "run \"make reference\" and commit \(Self.page)")
         }
     }
 }

@@ -41,6 +41,12 @@ extension Command {
     public static var exitCodes: [ExitCode] { [] }
     /// Accepts every combination of options.
     public func complaint() -> String? { nil }
+
+    /// The options without those that all commands with a controller share.
+    static var ownOptions: [CommandOption<Self>] {
+        let shared: Set<String> = Set(ConnectionOptions.options.map(\.name))
+        return shared.isSubset(of: options.map(\.name)) ? options.filter { !shared.contains($0.name) } : options
+    }
 }
 
 /// A command line for the help of a command.

@@ -69,7 +69,8 @@ enum HelpText {
             .joined(separator: " ")
     }
 
-    private static func names<Root>(of option: CommandOption<Root>) -> String {
+    /// Returns the names of an option with its placeholder, indented for the list of options.
+    static func names<Root>(of option: CommandOption<Root>) -> String {
         let short = option.short.map { "-\($0), " } ?? "    "
         let value: String =
             if let placeholder = option.placeholder {

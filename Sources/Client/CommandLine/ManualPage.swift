@@ -57,11 +57,7 @@ struct ManualPage {
         for operand in Root.operands {
             lines += Self.item("\\fI\(Self.escaped(operand.placeholder))\\fR", operand.summary + ".")
         }
-        let common = Set(ConnectionOptions.options.map(\.name))
-        let connects = common.isSubset(of: Set(Root.options.map(\.name)))
-        for option in Root.options where !(connects && common.contains(option.name)) {
-            lines += Self.item(option, in: blank)
-        }
+        for option in Root.ownOptions { lines += Self.item(option, in: blank) }
         for example in Root.examples {
             lines += [".PP", Self.line(example.meaning), ".PP", ".RS", ".EX", Self.line(example.line), ".EE", ".RE"]
         }

@@ -74,11 +74,15 @@ public struct Program: Sendable {
         return try await run(command, leading.words + rest, in: session)
     }
 
-    /// Runs `help COMMAND`, which is the same as `COMMAND --help`, or `help --man`.
+    /// Runs `help COMMAND`, which is the same as `COMMAND --help`, `help --man` or `help --markdown SECTION`.
     private func help(_ words: ArraySlice<String>, in session: Session) async throws -> ExitCode {
         if words.isEmpty { return try showCommands(commands, .success, in: session) }
         if words.first == "--man" {
             try session.console.write(ManualPage(commands: commands).text(version: Version.current))
+            return .success
+        }
+        if words.first == "--markdown" {
+            try session.console.write(ReferenceSection(named: words.dropFirst().first).text(of: commands))
             return .success
         }
         guard let command = command(called: words) else { return try showFamily(words, isHelp: true, in: session) }
