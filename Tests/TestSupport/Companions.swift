@@ -22,5 +22,8 @@ public enum Companions {
     /// The path of kube-apiserver; nil if it is not here.
     public static let apiServer: String? = ["\(directory)/kubernetes/kube-apiserver"].first { access($0, X_OK) == 0 }
 
+    /// The path of kubeadm; nil if it is not here.
+    public static let kubeadm: String? = ["\(directory)/kubernetes/kubeadm"].first { access($0, X_OK) == 0 }
+
     private static func numbers(_ version: String) -> [Int] { version.split(separator: ".").compactMap { Int($0) } }
 }

@@ -13,7 +13,7 @@ final class KubernetesServer: Sendable {
     private let process: ChildProcess
     private let client: HTTPClient
 
-    init(_ access: ClientAccess) async throws {
+    convenience init(_ access: ClientAccess) async throws {
         let (directory, port) = (try TemporaryDirectory("kubernetes", holdsMembers: false), try FreePort.next())
         let authority = try CertificateAuthority(commonName: "kubernetes", lifetime: .seconds(3600))
         let own = try authority.issueServerCertificate(
@@ -36,10 +36,16 @@ final class KubernetesServer: Sendable {
         let tls = TLSOptions(
             certificateAuthority: authority.certificatePEM, clientCertificate: admin.certificatePEM,
             clientKey: admin.privateKeyPEM)
+        try await self.init(access, flags: flags.map { "--\($0)=\($1)" } + files, port: port, tls: tls, in: directory)
+    }
+
+    /// Starts a server with complete flags; `tls` has the certificates of an administrator.
+    init(_ access: ClientAccess, flags: [String], port: Int, tls: TLSOptions, in directory: TemporaryDirectory)
+        async throws
+    {
         (self.access, self.directory) = (access, directory)
         client = HTTPClient(engine: HTTPEngine(), endpoint: try Endpoint(url: "https://127.0.0.1:\(port)", tls: tls))
-        process = try await ChildProcess.start(
-            Companions.apiServer ?? "", flags.map { "--\($0)=\($1)" } + files, output: directory.file("log"))
+        process = try await ChildProcess.start(Companions.apiServer ?? "", flags, output: directory.file("log"))
     }
 
     deinit {
@@ -66,6 +72,21 @@ final class KubernetesServer: Sendable {
             guard listed.sorted() == names else { throw TestSupportError("It lists \(listed).") }
             return items.compactMap { $0[path: "metadata", "resourceVersion"]?.string }.sorted()
         }
+    }
+
+    /// Sends a request until the server answers with one of the codes.
+    @discardableResult
+    func request(_ method: String, _ path: String, _ body: Value? = nil, accepting codes: [Int] = [200]) async throws
+        -> Value
+    {
+        try await eventually("kube-apiserver answers \(method) \(path)", timeout: .seconds(60), poll: .seconds(0.5)) {
+            try await send(method, path, body?.jsonBytes, accepting: codes)
+        }
+    }
+
+    /// Opens a watch, whose lines are events.
+    func watch(_ path: String) async throws -> HTTPClientStream {
+        try await client.stream(HTTPClientRequest(path: path))
     }
 
     private func send(_ method: String, _ path: String, _ body: [UInt8]? = nil, accepting codes: [Int] = [200])
