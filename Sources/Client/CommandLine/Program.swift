@@ -18,7 +18,7 @@ public struct Program: Sendable {
         BackupCommand.self, BackupPruneCommand.self, BackupVerifyCommand.self,
         BackupDrillCommand.self, BackupKeyCommand.self, RestoreCommand.self, RecoverCommand.self,
         UndeleteCommand.self, AcceptCommand.self,
-        AdoptCommand.self,
+        ImportCommand.self, AdoptCommand.self,
         MigrateCommand.self, MigrateWatchCommand.self, MigrateApproveCommand.self, MigrateCancelCommand.self,
         MigrateRemoveCommand.self, MigrateRollbackCommand.self, MigrateFailoverCommand.self,
         SnapshotInspectCommand.self, SnapshotSaveCommand.self,

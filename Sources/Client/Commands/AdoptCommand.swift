@@ -12,6 +12,8 @@ struct AdoptCommand: Command {
     static let name = "adopt"
     static let summary = "Take over the existing members of a cluster whose record was lost"
     static let discussion = """
+        For an etcd that kubeadm, k3s or another system runs, use "lodestone import" instead.
+
         If the record of a Local cluster is lost, for example with the controller's record store, its members keep
         running and their data stays in the data directory. Apply the manifest of the cluster again: the new record
         starts no members and reports MembersExist. This command makes the record take over the existing members with
@@ -45,7 +47,8 @@ struct AdoptCommand: Command {
         let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
         guard let document = try await connection.client.find(query) else {
             throw CommandFailure(
-                "there is no cluster \"\(cluster)\" in namespace \(connection.namespace); apply its manifest first")
+                "there is no cluster \"\(cluster)\" in namespace \(connection.namespace); apply its manifest first, or "
+                    + "use \"lodestone import\" for an etcd that another system runs")
         }
         let before = try EtcdCluster(answer: document)
         guard before.spec.provider == .local else {

@@ -6,7 +6,6 @@ import Transport
 /// `lodestone check`: checks any etcd cluster once, without a controller.
 struct CheckCommand: Command {
     var members = MemberOptions()
-    var metricsURLs: [String] = []
     var only: InspectionChoice?
     var timeout = Duration.seconds(30)
     var threshold = ReportCommand.Threshold.warning
@@ -18,6 +17,8 @@ struct CheckCommand: Command {
     static let discussion = """
         The command finds all members from the given endpoints and queries each member directly. It writes nothing to
         the cluster.
+
+        \(MemberOptions.discussion)
 
         The consistency check reads the number of keys and the hash of each member at one revision, one member after the
         other. A member takes no writes while it computes its hash: about half a second per gigabyte. It also
@@ -32,10 +33,7 @@ struct CheckCommand: Command {
         "--only requests", the command watches all writes for 10 seconds and shows which prefixes get most of them.
         """
     static let options: [CommandOption<CheckCommand>] =
-        MemberOptions.options.map { $0.within(\.members) } + [
-            CommandOption(
-                "metrics-url", \.metricsURLs, placeholder: "URL",
-                "URL at which a member serves /metrics, if its client port does not; one for each member"),
+        (MemberOptions.options + [MemberOptions.metricsOption]).map { $0.within(\.members) } + [
             CommandOption("only", \.only, "Run only this inspection, or one check of the checkup, such as latency"),
             CommandOption("timeout", \.timeout, "Maximum time for each check"),
             CommandOption(
@@ -51,23 +49,19 @@ struct CheckCommand: Command {
     static let examples = [
         CommandExample(
             "lodestone check --endpoints http://127.0.0.1:2379", "Run all inspections on the whole cluster."),
+        CommandExample("lodestone check --kubeadm", "Check the etcd of this control-plane node, as root."),
         CommandExample(
             "lodestone check --endpoints https://etcd:2379 --cacert ca.crt --cert me.crt --key me.key -o json",
             "Check a cluster over TLS and print JSON."),
     ]
     static let exitCodes = [ExitCode.findings, .unreachable]
 
-    func complaint() -> String? {
-        if members.endpoints.isEmpty { return "name at least one member with \"--endpoints http://HOST:PORT\"" }
-        if let wrong = metricsURLs.first(where: { (try? Endpoint(url: $0)) == nil }) {
-            return "\"--metrics-url\": \"\(wrong)\" is not a metrics URL; write it like http://10.0.0.5:2381"
-        }
-        return members.complaint()
-    }
+    func complaint() -> String? { members.complaint() }
 
     func run(in session: Session) async throws -> ExitCode {
+        let members = try members.resolved(in: session, command: Self.name)
         var target = try members.target(in: session, command: Self.name)
-        target.metricsURLs = metricsURLs
+        target.metricsURLs = members.metricsURLs(of: target.endpoints, isOnNode: true)
         let engine = HTTPEngine()
         defer { engine.shutdown() }
         let finder = MemberFinder(engine: engine)
@@ -76,6 +70,7 @@ struct CheckCommand: Command {
         var seen = await HealthObserver(finder: finder).observe(
             target, named: "check", timeout: isWanted(.health) ? timeout : min(timeout, .seconds(5)))
         report.add(seen)
+        target.metricsURLs = members.metricsURLs(of: seen.members.map(\.endpoint), isOnNode: true)
         // The checkup reports a database near its quota too.
         if isWanted(.checkup) { seen.quota = nil }
         if isWanted(.health) {

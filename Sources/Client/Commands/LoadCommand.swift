@@ -42,7 +42,8 @@ struct LoadCommand: Command {
     static let exitCodes = [ExitCode.unreachable]
 
     func complaint() -> String? {
-        switch (cluster, members.endpoints.isEmpty) {
+        // The variables of etcdctl alone select no cluster here, because the command writes to it.
+        switch (cluster, !members.isGiven) {
         case (nil, true): return "name a cluster, or its members with \"--endpoints\""
         case (.some, false): return "name either a cluster or \"--endpoints\", not both"
         default: break
@@ -77,7 +78,7 @@ struct LoadCommand: Command {
             let connection = try await connection.connect(in: session)
             target = try await connection.target(of: cluster)
         } else {
-            target = try members.target(in: session, command: Self.name)
+            target = try members.resolved(in: session, command: Self.name).target(in: session, command: Self.name)
         }
         let finder = MemberFinder(engine: HTTPEngine())
         let urls = target.endpoints + target.knownMembers.map(\.endpoint)

@@ -24,11 +24,35 @@ public struct MemberOptions: Sendable {
     public var user: String?
     /// A file with the password of the user.
     public var passwordFile: String?
+    /// The password from a variable of etcdctl; no option sets it.
+    var password: String?
+    /// The URLs at which members serve `/metrics`.
+    var metricsURLs: [String] = []
+    /// The distribution whose files name the members.
+    var distribution: DistributionOptions = DistributionOptions()
+    /// What these files say, once they are read.
+    private(set) var installed: InstalledEtcd?
+
+    /// The environment variable with the password for `--user`.
+    static let passwordVariable: String = "LODESTONE_ETCD_PASSWORD"
+    /// A paragraph for the help of commands with these options.
+    static let discussion: String = """
+        With --kubeadm, --k3s or --rke2, the addresses and certificates come from the files on this node, which usually
+        only root can read. Otherwise the variables of etcdctl apply: ETCDCTL_ENDPOINTS, ETCDCTL_CACERT, ETCDCTL_CERT,
+        ETCDCTL_KEY, ETCDCTL_USER, ETCDCTL_PASSWORD, ETCDCTL_INSECURE_TRANSPORT and ETCDCTL_INSECURE_SKIP_TLS_VERIFY.
+        Options replace both. To use the variables together with --endpoints, write the URL with its scheme.
+        """
 
     /// Creates options without any member.
     public init() {}
 
-    static let options: [CommandOption<MemberOptions>] = [
+    static let options: [CommandOption<MemberOptions>] =
+        DistributionOptions.options.map { $0.within(\.distribution) } + direct
+    /// The option of commands that read metrics.
+    static let metricsOption: CommandOption<MemberOptions> = CommandOption(
+        "metrics-url", \.metricsURLs, placeholder: "URL",
+        "URL at which a member serves /metrics, if its client port does not; one for each member")
+    private static let direct: [CommandOption<MemberOptions>] = [
         CommandOption(
             "endpoints", \.endpoints, placeholder: "URL", "Client URL of a member; one is enough to find all"),
         CommandOption(
@@ -45,8 +69,18 @@ public struct MemberOptions: Sendable {
             "File with the password of the user; $LODESTONE_ETCD_PASSWORD if not given"),
     ]
 
+    /// Whether the command line names members.
+    var isGiven: Bool { !endpoints.isEmpty || distribution.isGiven }
+
+    /// Whether an option for TLS is given.
+    var usesTLS: Bool { authority != nil || certificate != nil || serverName != nil || skipsVerification }
+
     /// Returns the error message if the options are not valid together.
     func complaint() -> String? {
+        if let complaint = distribution.complaint { return complaint }
+        if let wrong = metricsURLs.first(where: { (try? Endpoint(url: $0)) == nil }) {
+            return "\"--metrics-url\": \"\(wrong)\" is not a metrics URL; write it like http://10.0.0.5:2381"
+        }
         if (certificate == nil) != (key == nil) { return "\"--cert\" and \"--key\" must be used together" }
         if passwordFile != nil, user == nil { return "\"--password-file\" needs \"--user\"" }
         if let wrong = map.first(where: { $0.split(separator: "=").count != 2 }) {
@@ -55,13 +89,64 @@ public struct MemberOptions: Sendable {
         return nil
     }
 
+    /// Returns the options, completed from the files of the distribution or else from the variables of etcdctl.
+    ///
+    /// - Throws: `UsageError` if nothing names a member, `CommandFailure` if the files name none or cannot be read.
+    func resolved(in session: Session, command: String) throws -> MemberOptions {
+        var options = self
+        if let etcd = try distribution.read(in: session) {
+            try options.complete(from: etcd)
+            return options
+        }
+        var variables = EtcdctlVariables(session.environment)
+        do {
+            try variables.complete(&options)
+        } catch {
+            throw UsageError(error.message, command: command)
+        }
+        guard !options.endpoints.isEmpty else {
+            throw UsageError(
+                "name at least one member with \"--endpoints http://HOST:PORT\"\nor use --kubeadm, --k3s, --rke2 or "
+                    + "$ETCDCTL_ENDPOINTS", command: command)
+        }
+        if !variables.used.isEmpty { try session.console.note("using \(variables.used.joined(separator: ", "))") }
+        return options
+    }
+
+    private mutating func complete(from etcd: InstalledEtcd) throws(CommandFailure) {
+        installed = etcd
+        if endpoints.isEmpty { endpoints = etcd.endpoints.map { endpointMap[$0] ?? $0 } }
+        authority = authority ?? etcd.authority
+        if certificate == nil { (certificate, key) = (etcd.client?.certificate, etcd.client?.key) }
+        guard certificate != nil || !etcd.needsClient else {
+            throw CommandFailure(
+                "\(etcd.file.inert): etcd needs a client certificate, but this node has none beside "
+                    + "\(etcd.authority?.inert ?? ""); name one with --cert and --key")
+        }
+        for case let file? in [authority, certificate, key] where file.hasPrefix("/") {
+            guard try NodeFiles().bytes(file) == nil else { continue }
+            throw CommandFailure("\(file.inert) does not exist; name the certificates with --cacert, --cert and --key")
+        }
+    }
+
+    /// The given metrics URLs, or else those that the distribution gives the members with these client URLs.
+    func metricsURLs(of members: [String], isOnNode: Bool) -> [String] {
+        guard metricsURLs.isEmpty, let installed else { return metricsURLs }
+        return MetricsAddresses.urls(like: installed.metricsURLs, for: members, isOnNode: isOnNode)
+    }
+
+    private var endpointMap: [String: String] {
+        let pairs = map.map { $0.split(separator: "=").map(String.init) }
+        return Dictionary(pairs.map { ($0[0], $0[1]) }) { first, _ in first }
+    }
+
     /// Returns the endpoints and credentials of the members.
     ///
     /// An endpoint without a scheme gets https if an option for TLS is given, else http.
     ///
     /// - Throws: `UsageError` for an invalid URL, `FileError` for a file that cannot be read.
     func target(in session: Session, command: String) throws -> ClusterTarget {
-        let isEncrypted = authority != nil || certificate != nil || serverName != nil || skipsVerification
+        let isEncrypted = usesTLS
         let urls = endpoints.map { $0.contains("://") ? $0 : (isEncrypted ? "https://" : "http://") + $0 }
         if isEncrypted, let plain = urls.first(where: { !$0.lowercased().hasPrefix("https://") }) {
             throw UsageError(
@@ -83,9 +168,8 @@ public struct MemberOptions: Sendable {
             tls?.clientKey = try key.map { try text(of: $0, session) }
             try check(tls)
         }
-        let pairs = map.map { $0.split(separator: "=").map(String.init) }
         return ClusterTarget(
-            endpoints: urls, endpointMap: Dictionary(pairs.map { ($0[0], $0[1]) }) { first, _ in first }, tls: tls,
+            endpoints: urls, endpointMap: endpointMap, tls: tls,
             credentials: try credentials(in: session, command: command))
     }
 
@@ -108,7 +192,7 @@ public struct MemberOptions: Sendable {
             let line = text.split(whereSeparator: \.isNewline).first.map(String.init) ?? ""
             return EtcdCredentials(user: user, password: line)
         }
-        guard let password = session.environment["LODESTONE_ETCD_PASSWORD"] else {
+        guard let password = password ?? session.environment[Self.passwordVariable] else {
             throw UsageError(
                 "\"--user\" needs \"--password-file\", or the password in $LODESTONE_ETCD_PASSWORD", command: command)
         }

@@ -15,6 +15,8 @@ struct SnapshotSaveCommand: Command {
     static let discussion = """
         The file equals that of "etcdctl snapshot save". The command checks its SHA-256, reads it completely and shows
         its figures. It never replaces an existing file.
+
+        \(MemberOptions.discussion)
         """
     static let operands: [Operand<SnapshotSaveCommand>] = [Operand("FILE", \.file, "Path of the new file")]
     static let options = MemberOptions.options.map { $0.within(\SnapshotSaveCommand.members) }
@@ -24,14 +26,16 @@ struct SnapshotSaveCommand: Command {
     ]
     static let exitCodes = [ExitCode.findings, .unreachable]
 
-    func complaint() -> String? {
-        guard members.endpoints.count == 1 else {
-            return "name the member to read with one \"--endpoints http://HOST:PORT\""
-        }
-        return members.complaint()
-    }
+    func complaint() -> String? { members.endpoints.count > 1 ? Self.needsOne : members.complaint() }
+
+    private static let needsOne: String = "name the member to read with one \"--endpoints http://HOST:PORT\""
 
     func run(in session: Session) async throws -> ExitCode {
+        let members = try members.resolved(in: session, command: Self.name)
+        // Of the members that a distribution names, any one will do.
+        guard members.endpoints.count == 1 || members.distribution.isGiven else {
+            throw UsageError(Self.needsOne, command: Self.name)
+        }
         let target = try members.target(in: session, command: Self.name)
         let path = session.path(file)
         guard access(path, F_OK) != 0 else { throw CommandFailure("\(file) exists already; name a new file") }

@@ -1,0 +1,259 @@
+import Inspectors
+import Manifests
+import Model
+import Observers
+import Transport
+
+/// `lodestone import`: gives an etcd that runs elsewhere a record with backups, change log and trial restores.
+struct ImportCommand: Command {
+    var cluster: String = ""
+    var members: MemberOptions = MemberOptions()
+    var protection: ProtectionOptions = ProtectionOptions()
+    var isDryRun: Bool = false
+    var waits: Bool = true
+    var timeout: Duration = .seconds(3600)
+    var output: OutputFormat = .table
+    var connection: ConnectionOptions = ConnectionOptions()
+
+    static let name: String = "import"
+    static let summary: String = "Import an existing etcd cluster: check it, back it up and keep watching it"
+    static let discussion: String = """
+        The command checks that the members answer. It then creates the Secret NAME-import with the certificates and
+        the password, and an EtcdCluster with backups, change log and trial restores. It waits for the first backup and
+        prints the report. It writes nothing to etcd, and whatever runs the members now continues to run them.
+
+        \(MemberOptions.discussion)
+
+        The record gets the addresses that the members advertise, so the controller can run on another machine. Import
+        a cluster once, on any one of its nodes.
+
+        You can run the command again, for example after the certificates were renewed. It then updates the Secret and
+        the addresses, and changes only those backup settings that you give. It refuses a name that belongs to another
+        cluster.
+
+        Findings in the report do not change the exit code.
+        """
+    static let operands: [Operand<ImportCommand>] = [Operand("NAME", \.cluster, "Name of the new EtcdCluster")]
+    static let options: [CommandOption<ImportCommand>] =
+        (MemberOptions.options + [MemberOptions.metricsOption]).map { $0.within(\.members) }
+        + ProtectionOptions.options.map { $0.within(\.protection) } + own
+        + ConnectionOptions.options.map { $0.within(\.connection) }
+    private static let own: [CommandOption<ImportCommand>] = [
+        CommandOption("dry-run", \.isDryRun, "Print the manifests, with the credentials; needs no controller"),
+        CommandOption("wait", \.waits, "Wait for the first backup; --wait=false returns when the records exist"),
+        CommandOption("timeout", \.timeout, "Maximum time to wait for the first backup"),
+        CommandOption(
+            "output", short: "o", \.output, only: [.table, .json, .yaml], "Format of the report or the manifests"),
+    ]
+    static let examples: [CommandExample] = [
+        CommandExample("lodestone import prod --kubeadm", "Import the etcd of this control-plane node, as root."),
+        CommandExample(
+            "lodestone import edge --k3s --s3-endpoint https://s3.example.com --s3-bucket etcd --s3-secret s3",
+            "Import the etcd of k3s, with backups in a bucket."),
+        CommandExample(
+            "lodestone import patroni --endpoints https://etcd:2379 --cacert ca.crt --cert me.crt --key me.key",
+            "Import any cluster."),
+        CommandExample(
+            "lodestone import apisix --dry-run", "Print the manifests for the cluster of $ETCDCTL_ENDPOINTS."),
+    ]
+    static let exitCodes: [ExitCode] = [.unreachable, .timedOut]
+
+    func complaint() -> String? { members.complaint() ?? protection.storage.complaint }
+
+    func run(in session: Session) async throws -> ExitCode {
+        let session = session.forSeveralChanges
+        let members = try members.resolved(in: session, command: Self.name)
+        let target = try members.target(in: session, command: Self.name)
+        if isDryRun { return try await printManifests(members, target, in: session) }
+        let connection = try await connection.connect(in: session)
+        let health = try await check(target, in: session)
+        let isOnNode = (try? Endpoint(url: connection.client.server).isOnLoopback) ?? false
+        let plan = plan(members, target, health, namespace: connection.namespace, isOnNode: isOnNode)
+        var writer = ImportWriter(plan: plan, connection: connection) { [output] in
+            try session.console.state($0, besides: output)
+        }
+        do {
+            let stored = try await writer.write { fill(&$0, by: plan, in: session) }
+            for warning in try await warnings(stored, health, connection, isOnNode: isOnNode) {
+                try session.warnOnce(warning)
+            }
+            guard waits else {
+                if output.isDocument { try session.console.write(output.text(of: stored.document)) }
+                return .success
+            }
+            try await follow(stored, plan, health, connection, in: session)
+        } catch {
+            throw try unfinished(error, written: writer.written, connection, in: session)
+        }
+        var report = ReportCommand()
+        (report.clusters, report.output, report.connection) = ([cluster], output, self.connection)
+        report.connection.namespace = connection.namespace
+        if !output.isDocument { try session.console.print() }
+        return try await report.run(in: session)
+    }
+
+    /// Probes the members.
+    ///
+    /// The controller makes the inspections that read all data, so they are not made twice.
+    private func check(_ target: ClusterTarget, in session: Session) async throws -> HealthObservation {
+        let engine = HTTPEngine()
+        defer { engine.shutdown() }
+        let health = await HealthObserver(finder: MemberFinder(engine: engine)).observe(
+            target, named: Self.name, timeout: min(timeout, .seconds(30)))
+        try Task.checkCancellation()
+        let readable = health.members.filter {
+            $0.status.answer != nil && ($0.isServing || $0.serializableRead.answer != nil)
+        }
+        guard !readable.isEmpty, health.clusterID != nil, health.strangers.isEmpty else {
+            let judgement = HealthInspector(thresholds: InspectionThresholds()).inspect(health)
+            let failures = health.members.compactMap { member in
+                [member.status.failure, member.linearizableRead.failure, member.serializableRead.failure]
+                    .compactMap(\.self).first.map { "\(member.endpoint.inert): \($0.message)" }
+            }
+            let isMixed = !health.strangers.isEmpty || health.clusterIDs.count > 1
+            let lines = isMixed || failures.isEmpty ? [judgement.message] : failures
+            // The list of members came from an endpoint, so it is only their own addresses that fail.
+            let others = health.members.filter { $0.id != nil && !target.endpoints.contains($0.endpoint) }
+            let remedy =
+                others.first.flatMap { member in
+                    guard !isMixed, member.status.answer == nil, let given = target.endpoints.first else { return nil }
+                    return "if this machine reaches \(member.name) only at another address than it advertises, add "
+                        + "\(ShellCommand(arguments: ["--endpoint-map", "\(member.endpoint)=\(given)"]))"
+                } as String?
+            throw CommandFailure(
+                (["the cluster cannot be read; nothing was changed"] + lines + [remedy].compactMap(\.self))
+                    .joined(separator: "\n"), code: health.clusterIDs.isEmpty ? .unreachable : .failure)
+        }
+        let count = health.members.count
+        try session.console.state(
+            "found etcd \(Self.version(health).inert), cluster \(health.clusterID.map { String($0, radix: 16) } ?? "")"
+                + ": \(health.servingMembers.count) of \(count) \(count == 1 ? "member serves" : "members serve")",
+            besides: isDryRun ? .yaml : output)
+        return health
+    }
+
+    private static func version(_ health: HealthObservation) -> String {
+        let versions = health.members.compactMap { $0.status.answer?.answer.version }
+        return versions.compactMap { EtcdVersion($0) }.max()?.description ?? versions.first ?? ""
+    }
+
+    private func plan(
+        _ members: MemberOptions, _ given: ClusterTarget, _ health: HealthObservation?, namespace: String,
+        isOnNode: Bool
+    ) -> ImportPlan {
+        var target = given
+        let found = health?.members.map(\.endpoint) ?? []
+        target.endpoints = ImportPlan.endpoints(given: given.endpoints, members: found)
+        target.metricsURLs = ImportPlan.urls(
+            members.metricsURLs(of: found.isEmpty ? given.endpoints : found, isOnNode: isOnNode))
+        return ImportPlan(
+            metadata: ObjectMeta(name: cluster, namespace: namespace), target: target,
+            clusterID: health?.clusterID.map { String($0, radix: 16) } ?? "")
+    }
+
+    private func fill(_ record: inout EtcdCluster, by plan: ImportPlan, in session: Session) {
+        plan.connect(&record)
+        record.spec.backup = protection.policy(changing: record.spec.backup, given: session.givenOptions)
+    }
+
+    private func printManifests(
+        _ members: MemberOptions, _ target: ClusterTarget, in session: Session
+    ) async throws -> ExitCode {
+        var health: HealthObservation?
+        do {
+            health = try await check(target, in: session)
+        } catch let failure as CommandFailure {
+            for line in failure.description.split(separator: "\n") { try session.warnOnce(String(line)) }
+        }
+        let plan = plan(members, target, health, namespace: connection.namespace ?? "default", isOnNode: true)
+        var record = EtcdCluster()
+        record.metadata = plan.metadata
+        fill(&record, by: plan, in: session)
+        _ = try EtcdCluster(document: record.manifest)
+        var documents = [plan.secret?.document, record.manifest].compactMap(\.self)
+        // Without a namespace, `apply` uses that of its context.
+        for index in documents.indices where connection.namespace == nil {
+            documents[index]["metadata"]?["namespace"] = nil
+        }
+        try session.console.write(
+            output == .json ? output.text(of: .list(of: documents)) : documents.map(\.yaml).joined(separator: "---\n"))
+        if target.tls?.clientKey != nil || target.credentials != nil {
+            try session.console.note("the Secret gives access to all data of the cluster; keep this output private")
+        }
+        return .success
+    }
+
+    /// What will not work as the user may expect.
+    private func warnings(
+        _ stored: EtcdCluster, _ health: HealthObservation, _ connection: Connection, isOnNode: Bool
+    ) async throws -> [String] {
+        var warnings: [String] = []
+        let endpoints = stored.spec.endpoints.compactMap { try? Endpoint(url: $0) }
+        if !isOnNode, let own = endpoints.first(where: \.isOnLoopback) {
+            warnings.append("the controller reaches \(own.url) only if it runs on this machine")
+        }
+        if isOnNode, members.distribution.isGiven, stored.spec.backup?.storage == BackupStorageSpec() {
+            warnings.append(
+                "the backups are on this node, and are lost with it; for another place, run the command again with "
+                    + "--s3-endpoint and --s3-bucket, or with --storage-path")
+        }
+        // Without the right to list the versions, the report shows what is missing.
+        if stored.spec.backup?.drill != nil, let installed = try? await connection.client.etcdVersions(),
+            let obstacle = ImportPlan.drillObstacle(version: Self.version(health), installed: installed)
+        {
+            warnings.append(obstacle)
+        }
+        let all: [EtcdCluster] = try await connection.client.records(
+            RecordQuery(EtcdCluster.kind, namespace: connection.namespace))
+        let id = health.clusterID.map { String($0, radix: 16) }
+        for other in all where other.metadata.name != cluster && other.status.clusterID == id {
+            guard other.status.members.contains(where: { stored.spec.endpoints.contains($0.endpoint) }) else {
+                continue
+            }
+            warnings.append("EtcdCluster \"\(other.metadata.name)\" is a record of the same cluster")
+        }
+        return warnings
+    }
+
+    private func follow(
+        _ stored: EtcdCluster, _ plan: ImportPlan, _ health: HealthObservation, _ connection: Connection,
+        in session: Session
+    ) async throws {
+        let follower = ImportFollower(
+            connection: connection, clusterID: plan.clusterID, isServing: !health.servingMembers.isEmpty,
+            timeout: timeout)
+        var record = try await follower.reach(stored)
+        if stored.status.backup?.lastBackup.isEmpty ?? true {
+            try session.console.note("waiting for the first backup")
+            // The schedule would wait after a failure, or make no backup at all.
+            if stored.status.backup?.failures ?? 0 > 0 || stored.spec.paused || stored.spec.backup?.suspend == true {
+                var backup = BackupCommand()
+                (backup.cluster, backup.timeout, backup.connection) = (cluster, timeout, self.connection)
+                _ = try await backup.run(in: session.silent)
+                record = try await follower.noticeBackup(record)
+            }
+        }
+        try await follower.awaitBackup(record) { backup in
+            let status = backup.status
+            try session.console.state(
+                "etcdbackup/\(backup.metadata.name) holds revision \(status.revision ?? 0) with \(status.keys ?? 0) "
+                    + "keys: \(status.location)", besides: output)
+        }
+    }
+
+    /// Adds to an error which records exist, and how to continue.
+    private func unfinished(
+        _ error: any Error, written: [String], _ connection: Connection, in session: Session
+    ) throws -> any Error {
+        guard !written.isEmpty else { return error }
+        let state =
+            "\(written.joined(separator: " and ")) \(written.count == 1 ? "exists" : "exist"); run the command again "
+            + "to continue, or undo the import with \(connection.command("delete \(Array(written.reversed()))"))"
+        guard !Task.isCancelled else {
+            try session.console.note(state)
+            return error
+        }
+        let code = (error as? CommandFailure)?.code ?? (error as? APIError)?.exitCode ?? .failure
+        return CommandFailure("\(error)\n\(state)", code: code)
+    }
+}

@@ -1,0 +1,118 @@
+import Model
+
+/// Follows an imported cluster until the controller has reached it and has made a backup.
+struct ImportFollower: Sendable {
+    /// How far the controller is.
+    enum State: Sendable, Equatable {
+        /// It has not reached the members.
+        case connecting
+        /// Another cluster answers the controller at the same addresses.
+        case otherCluster(String)
+        /// It has no good backup yet.
+        case backingUp
+        /// It has no good backup, and the last attempt failed.
+        case failed(String)
+        /// A backup exists, but the change log or an inspection has no result yet.
+        case settling
+        /// The report is complete.
+        case complete
+    }
+
+    let connection: Connection
+    /// The ID of the cluster that the command has checked.
+    let clusterID: String
+    /// Whether that cluster had a quorum.
+    let isServing: Bool
+    let timeout: Duration
+
+    /// The time for the controller's first answer from the members, and for the first results of its inspections.
+    private static let patience: Duration = .seconds(30)
+
+    /// Judges a record.
+    static func state(of cluster: EtcdCluster, clusterID: String, isServing: Bool) -> State {
+        let status = cluster.status
+        guard !status.clusterID.isEmpty, status.observedGeneration == cluster.metadata.generation else {
+            return .connecting
+        }
+        guard status.clusterID == clusterID else { return .otherCluster(status.clusterID) }
+        guard status.readyMembers > 0 || !isServing else { return .connecting }
+        guard let backup = status.backup else { return .backingUp }
+        if backup.lastBackup.isEmpty { return backup.failures > 0 ? .failed(backup.lastError) : .backingUp }
+        let isLogged = cluster.spec.backup?.log == nil || status.conditions[.logged]?.status == .true
+        let isInspected = !status.inspections.isEmpty && status.inspections.allSatisfy { $0.time != nil }
+        return isLogged && isInspected ? .complete : .settling
+    }
+
+    /// Waits until the controller has reached the members.
+    ///
+    /// - Throws: `CommandFailure` if it does not, or if it reaches another cluster.
+    func reach(_ stored: EtcdCluster) async throws -> EtcdCluster {
+        let cluster = try await wait(stored, min(timeout, Self.patience)) { $0 != .connecting }
+        let (name, places) = (cluster.metadata.name, cluster.spec.endpoints.joined(separator: ", "))
+        switch state(of: cluster) {
+        case .connecting:
+            let cause = cluster.status.members.map(\.message).first { !$0.isEmpty }
+            let message = cause ?? cluster.status.conditions[.ready]?.message ?? "it has not reported a result"
+            throw CommandFailure(
+                "this machine reaches the members, but the controller does not (\(message)); allow connections from "
+                    + "the controller to \(places), or set spec.endpoints and spec.endpointMap with "
+                    + connection.command("edit ec \(name)"), code: .unreachable)
+        case .otherCluster(let id):
+            throw CommandFailure(
+                "the controller finds another cluster at \(places): \(id), not \(clusterID); run "
+                    + "\(connection.command("delete ec \(name)")), and import with addresses that lead to this cluster "
+                    + "from the controller's machine")
+        default: return cluster
+        }
+    }
+
+    /// Waits for a good backup, and then a short time for change log and inspections.
+    ///
+    /// - Parameters:
+    ///   - reached: The last state of the record.
+    ///   - show: Shows the backup as soon as it exists.
+    /// - Throws: `CommandFailure` if the backup fails or is late.
+    func awaitBackup(_ reached: EtcdCluster, show: (EtcdBackup) throws -> Void) async throws {
+        let cluster = try await wait(reached, timeout) { $0 != .backingUp && $0 != .connecting }
+        switch state(of: cluster) {
+        case .failed(let message): throw CommandFailure("the first backup failed: \(message)")
+        case .complete, .settling: break
+        default:
+            throw CommandFailure(
+                "the first backup is not finished after \(timeout.goText), and continues: see "
+                    + connection.command("get eb"), code: .timedOut)
+        }
+        let query = RecordQuery(
+            EtcdBackup.kind, namespace: connection.namespace, name: cluster.status.backup?.lastBackup)
+        if let backup = try await connection.client.find(query) { try show(try EtcdBackup(answer: backup)) }
+        _ = try await wait(cluster, min(timeout, Self.patience)) { $0 == .complete }
+    }
+
+    /// Waits until the record shows a backup that was made on request, so that its earlier failures no longer count.
+    func noticeBackup(_ cluster: EtcdCluster) async throws -> EtcdCluster {
+        try await wait(cluster, min(timeout, Self.patience)) { $0 == .settling || $0 == .complete }
+    }
+
+    private func state(of cluster: EtcdCluster) -> State {
+        Self.state(of: cluster, clusterID: clusterID, isServing: isServing)
+    }
+
+    /// Returns the record when its state is the wanted one, or at the time limit.
+    private func wait(
+        _ cluster: EtcdCluster, _ limit: Duration, until isWanted: @escaping @Sendable (State) -> Bool
+    ) async throws -> EtcdCluster {
+        if isWanted(state(of: cluster)) { return cluster }
+        let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster.metadata.name)
+        let record = FollowedRecord(
+            client: connection.client, query: query, limit: limit, late: { $0 },
+            gone: "etcdcluster/\(cluster.metadata.name) was deleted during the import")
+        do {
+            let latest = try await record.follow(from: cluster.document) { _ in
+                { isWanted(state(of: try EtcdCluster(answer: $0))) }
+            }
+            return try EtcdCluster(answer: latest)
+        } catch let failure as CommandFailure where failure.code == .timedOut {
+            return try EtcdCluster(answer: try await connection.client.get(query))
+        }
+    }
+}

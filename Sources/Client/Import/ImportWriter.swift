@@ -1,0 +1,92 @@
+import Model
+
+/// Writes the Secret and the record of an import, and remembers what exists.
+struct ImportWriter {
+    let plan: ImportPlan
+    let connection: Connection
+    /// Shows what was done to one record.
+    let show: (String) throws -> Void
+    /// The records that are known to exist, as commands name them.
+    private(set) var written: [String] = []
+
+    private var query: RecordQuery {
+        RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: plan.metadata.name)
+    }
+
+    /// Creates the records, or updates those of the same cluster.
+    ///
+    /// The controller checks the record before the Secret is written, so a refusal leaves nothing behind.
+    ///
+    /// - Parameter change: Fills in a new or an existing record.
+    /// - Returns: The stored record.
+    /// - Throws: `CommandFailure` if an existing record is in the way, and `APIError`.
+    mutating func write(_ change: (inout EtcdCluster) -> Void) async throws -> EtcdCluster {
+        let existing = try await connection.client.find(query).map { try EtcdCluster(answer: $0) }
+        let checked = try await store(existing, change, dryRun: true)
+        if let name = checked.spec.backup?.encryption?.secretRef.name { try await demand(name, "--encryption-secret") }
+        if let s3 = checked.spec.backup?.storage.s3 {
+            if let name = s3.caSecretRef?.name { try await demand(name, "--s3-ca-secret") }
+            let credentials: LocalReference? = s3.credentialsSecretRef
+            if let name = credentials?.name, !name.isEmpty { try await demand(name, "--s3-secret") }
+        }
+        if let secret = plan.secret { try await write(secret) }
+        let stored = try await store(existing, change, dryRun: false)
+        try done("etcdcluster/\(plan.metadata.name)", isNew: existing == nil, isChanged: existing?.spec != stored.spec)
+        return stored
+    }
+
+    private func store(
+        _ existing: EtcdCluster?, _ change: (inout EtcdCluster) -> Void, dryRun: Bool
+    ) async throws -> EtcdCluster {
+        guard existing != nil else {
+            var cluster = EtcdCluster()
+            cluster.metadata = plan.metadata
+            change(&cluster)
+            return try EtcdCluster(answer: try await connection.client.create(cluster.manifest, query, dryRun: dryRun))
+        }
+        let answer = try await connection.client.change(query, dryRun: dryRun) { (cluster: inout EtcdCluster) in
+            if let objection = plan.objection(to: cluster) { throw CommandFailure(objection) }
+            change(&cluster)
+        }
+        return try EtcdCluster(answer: answer)
+    }
+
+    /// Fails if a Secret for the backups is missing, because the first backup would fail.
+    private func demand(_ name: String, _ option: String) async throws {
+        let query = RecordQuery(Secret.kind, namespace: connection.namespace, name: name)
+        guard try await connection.client.find(query) == nil else { return }
+        throw CommandFailure(
+            "\"\(option)\": Secret \"\(name)\" does not exist in namespace \(connection.namespace); create it first")
+    }
+
+    private mutating func write(_ secret: Secret) async throws {
+        let name = secret.metadata.name
+        let query = RecordQuery(Secret.kind, namespace: connection.namespace, name: name)
+        guard var found = try await connection.client.find(query) else {
+            _ = try await connection.client.create(secret.document, query)
+            return try done("secret/\(name)", isNew: true, isChanged: true)
+        }
+        // The values are masked for users who may write Secrets but not read them.
+        found["data"] = secret.document["data"]
+        if let objection = plan.objection(to: try Secret(answer: found)) { throw CommandFailure(objection) }
+        let stored = try await connection.client.replace(found, query)
+        let versions = [found, stored].map { $0[path: "metadata", "resourceVersion"] }
+        try done("secret/\(name)", isNew: false, isChanged: versions[0] != versions[1])
+    }
+
+    private mutating func done(_ record: String, isNew: Bool, isChanged: Bool) throws {
+        written.append(record)
+        try show("\(record) \(isNew ? "created" : isChanged ? "configured" : "unchanged")")
+    }
+}
+
+extension EtcdCluster {
+    /// The record without its status and without the fields of the spec that have their default.
+    var manifest: Value {
+        var document = document
+        let defaults = EtcdClusterSpec().encoded
+        document["status"] = nil
+        for (name, value) in spec.encoded.members ?? [:] where value == defaults[name] { document["spec"]?[name] = nil }
+        return document
+    }
+}

@@ -1,0 +1,66 @@
+import Model
+
+/// Finds the etcd of a node that kubeadm has set up.
+///
+/// The paths are those of https://kubernetes.io/docs/setup/best-practices/certificates/.
+struct KubeadmReader: Sendable {
+    let files: NodeFiles
+
+    private static let manifests: String = "/etc/kubernetes/manifests"
+
+    /// Reads the manifest of etcd or, if the node has none, that of kube-apiserver, which names an external etcd.
+    ///
+    /// - Parameter manifest: The manifest to read instead.
+    /// - Returns: The etcd.
+    /// - Throws: `CommandFailure` if no manifest names an etcd, or if a file cannot be read.
+    func read(manifest: String?) throws(CommandFailure) -> InstalledEtcd {
+        let usual = ["etcd", "kube-apiserver"].map { files.path("\(Self.manifests)/\($0).yaml") }
+        for file in manifest.map({ [$0] }) ?? usual {
+            guard let document = try files.document(file) else { continue }
+            guard let pod = StaticPod(document) else {
+                throw CommandFailure("\(file.inert) is not the manifest of a Pod with etcd or kube-apiserver")
+            }
+            return pod.program == .etcd ? try member(pod, in: file) : try servers(of: pod, in: file)
+        }
+        if let manifest { throw CommandFailure("\"--manifest\": \(manifest.inert) does not exist") }
+        throw CommandFailure(
+            "\(files.path(Self.manifests).inert) has neither etcd.yaml nor kube-apiserver.yaml; run the command on a "
+                + "control-plane node, or name the manifest with --manifest FILE")
+    }
+
+    private func member(_ pod: StaticPod, in file: String) throws(CommandFailure) -> InstalledEtcd {
+        var etcd = InstalledEtcd(flags: pod.flags, in: file) { files.path(pod.nodePath($0)) }
+        guard !etcd.endpoints.isEmpty else {
+            throw CommandFailure("\(file.inert): etcd has no flag --advertise-client-urls; use --endpoints URL instead")
+        }
+        guard let authority = etcd.authority else { return etcd }
+        // This certificate comes first, because nothing else depends on it.
+        let directory = NodeFiles.directory(of: authority)
+        etcd.client = try files.keyPair("\(directory)/healthcheck-client")
+        guard etcd.client == nil else { return etcd }
+        let server = try files.document("\(NodeFiles.directory(of: file))/kube-apiserver.yaml").flatMap(StaticPod.init)
+        let usual = try files.keyPair("\(NodeFiles.directory(of: directory))/apiserver-etcd-client")
+        etcd.client = server.flatMap(client) ?? usual
+        return etcd
+    }
+
+    private func servers(of pod: StaticPod, in file: String) throws(CommandFailure) -> InstalledEtcd {
+        var etcd = InstalledEtcd(file: file, endpoints: InstalledEtcd.list(pod.flags["etcd-servers"]))
+        guard !etcd.endpoints.isEmpty else {
+            throw CommandFailure(
+                "\(file.inert): kube-apiserver has no flag --etcd-servers; use --endpoints URL instead")
+        }
+        guard !etcd.endpoints.allSatisfy({ $0.hasPrefix("http://") }) else { return etcd }
+        etcd.authority = pod.flags["etcd-cafile"].map { files.path(pod.nodePath($0)) }
+        etcd.client = client(of: pod)
+        return etcd
+    }
+
+    private func client(of server: StaticPod) -> InstalledEtcd.KeyPair? {
+        guard let certificate = server.flags["etcd-certfile"], let key = server.flags["etcd-keyfile"] else {
+            return nil
+        }
+        return InstalledEtcd.KeyPair(
+            certificate: files.path(server.nodePath(certificate)), key: files.path(server.nodePath(key)))
+    }
+}

@@ -1,0 +1,49 @@
+import Glibc
+import Manifests
+import Model
+
+/// Reads the files of a Kubernetes node, which may be mounted below another directory.
+struct NodeFiles: Sendable {
+    /// The directory that stands for `/`, without a final slash; empty for this machine itself.
+    var root: String = ""
+    /// Reads a file by its path on this machine.
+    var read: @Sendable (String) throws(FileError) -> [UInt8] = { (path) throws(FileError) in
+        try InputFile.read(path, limit: 1 << 20)
+    }
+
+    /// The path on this machine of a path of the node.
+    func path(_ path: String) -> String { root + (path.hasPrefix("/") ? path : "/\(path)") }
+
+    /// The bytes of a file; nil if it does not exist.
+    ///
+    /// - Throws: `CommandFailure` if it cannot be read, so that missing rights never look like a missing file.
+    func bytes(_ file: String) throws(CommandFailure) -> [UInt8]? {
+        do {
+            return try read(file)
+        } catch {
+            if [ENOENT, ENOTDIR].contains(where: { error == FileError(file, errno: $0) }) { return nil }
+            let remedy = error == FileError(file, errno: EACCES) ? "; run the command as root, with sudo" : ""
+            throw CommandFailure("cannot read \(file.inert): \(error.reason)\(remedy)")
+        }
+    }
+
+    /// The first document of a YAML or JSON file; nil if the file does not exist.
+    func document(_ file: String) throws(CommandFailure) -> Value? {
+        guard let bytes = try bytes(file) else { return nil }
+        do {
+            return try YAML.documents(bytes).first ?? [:]
+        } catch {
+            throw CommandFailure("\(file.inert): \(error)")
+        }
+    }
+
+    /// The files `STEM.crt` and `STEM.key`; nil if one of them does not exist.
+    func keyPair(_ stem: String) throws(CommandFailure) -> InstalledEtcd.KeyPair? {
+        let pair = InstalledEtcd.KeyPair(certificate: "\(stem).crt", key: "\(stem).key")
+        guard try bytes(pair.certificate) != nil, try bytes(pair.key) != nil else { return nil }
+        return pair
+    }
+
+    /// The directory of a file.
+    static func directory(of file: String) -> String { String(file[..<(file.lastIndex(of: "/") ?? file.startIndex)]) }
+}

@@ -1,0 +1,88 @@
+import Model
+
+/// Finds the etcd of a server node of k3s or RKE2, which write the same files.
+struct RancherReader: Sendable {
+    /// `k3s` or `rke2`.
+    let program: String
+    let files: NodeFiles
+
+    /// Reads the configuration file that the distribution writes for etcd, or its settings of an external etcd.
+    ///
+    /// - Parameter manifest: The configuration file of etcd, or RKE2's static pod, to read instead.
+    /// - Returns: The etcd.
+    /// - Throws: `CommandFailure` if the node has no etcd, or if a file cannot be read.
+    func read(manifest: String?) throws(CommandFailure) -> InstalledEtcd {
+        if let manifest {
+            guard let etcd = try member(manifest) else {
+                throw CommandFailure("\"--manifest\": \(manifest.inert) does not exist")
+            }
+            return etcd
+        }
+        let file = files.path("/etc/rancher/\(program)/config.yaml")
+        let settings = try files.document(file) ?? [:]
+        let database = files.path("\(settings["data-dir"]?.string ?? "/var/lib/rancher/\(program)")/server/db")
+        if let etcd = try member("\(database)/etcd/config") { return etcd }
+        if let endpoint = settings["datastore-endpoint"]?.string, !endpoint.isEmpty {
+            return try external(endpoint, settings, in: file)
+        }
+        guard !hasFile("\(database)/state.db") else {
+            throw CommandFailure(
+                "\(program) stores its data in SQLite (\(database.inert)/state.db), not in etcd"
+                    + (program == "k3s" ? "; to move the data to etcd, restart k3s with --cluster-init" : ""))
+        }
+        throw CommandFailure(
+            "\(database.inert)/etcd/config does not exist; run the command on a server node of \(program) with etcd, "
+                + "or name the file with --manifest FILE")
+    }
+
+    /// Whether a file exists; it may be too large to read.
+    private func hasFile(_ file: String) -> Bool {
+        do {
+            return try files.bytes(file) != nil
+        } catch {
+            return true
+        }
+    }
+
+    private func member(_ given: String) throws(CommandFailure) -> InstalledEtcd? {
+        guard var document = try files.document(given) else { return nil }
+        var file = given
+        if let pod = StaticPod(document), let inside = pod.flags["config-file"] {
+            file = files.path(pod.nodePath(inside))
+            guard let configuration = try files.document(file) else {
+                throw CommandFailure("\(given.inert) names \(file.inert), which does not exist")
+            }
+            document = configuration
+        }
+        var flags: [String: String] = [:]
+        for part in [document, document["client-transport-security"]] {
+            for (name, value) in part?.members ?? [:] { flags[name] = value.string }
+        }
+        var etcd = InstalledEtcd(flags: flags, in: file, path: files.path)
+        guard !etcd.endpoints.isEmpty else {
+            throw CommandFailure("\(file.inert) is not a configuration file of etcd: it has no listen-client-urls")
+        }
+        guard let directory = etcd.authority.map(NodeFiles.directory) else { return etcd }
+        // The first is the certificate of kube-apiserver. The second is the member's own, and also valid for clients.
+        for stem in ["client", "server-client"] where etcd.client == nil {
+            etcd.client = try files.keyPair("\(directory)/\(stem)")
+        }
+        return etcd
+    }
+
+    private func external(_ endpoint: String, _ settings: Value, in file: String) throws(CommandFailure)
+        -> InstalledEtcd
+    {
+        // The address of an SQL database contains its password, so no message shows it.
+        guard endpoint.hasPrefix("https://") || endpoint.hasPrefix("http://") else {
+            throw CommandFailure("\(file.inert): datastore-endpoint names another database than etcd")
+        }
+        func path(_ name: String) -> String? { settings["datastore-\(name)file"]?.string.map(files.path) }
+        var etcd = InstalledEtcd(file: file, endpoints: InstalledEtcd.list(endpoint))
+        etcd.authority = path("ca")
+        if let certificate = path("cert"), let key = path("key") {
+            etcd.client = InstalledEtcd.KeyPair(certificate: certificate, key: key)
+        }
+        return etcd
+    }
+}

@@ -1,0 +1,57 @@
+import Model
+
+/// The container of etcd or kube-apiserver in the manifest of a static pod.
+struct StaticPod: Sendable {
+    /// The programs that name an etcd.
+    enum Program: String, Sendable, CaseIterable {
+        case etcd
+        case apiServer = "kube-apiserver"
+    }
+
+    /// The program that the container runs.
+    let program: Program
+    /// Its flags, without their dashes; for etcd also those that environment variables set.
+    private(set) var flags: [String: String] = [:]
+    /// The directories and files of the node in the container, the longest path first.
+    private let mounts: [(inside: String, outside: String)]
+
+    /// Reads a manifest; nil if it is not that of a pod with one of the programs.
+    init?(_ document: Value) {
+        let containers = document[path: "spec", "containers"]?.array ?? []
+        let found = containers.compactMap { container in
+            let command = container["command"]?.array?.first?.string?.split(separator: "/").last.map(String.init)
+            let names = [command, container["name"]?.string].compactMap(\.self)
+            return names.compactMap(Program.init(rawValue:)).first.map { (container, $0) }
+        }
+        guard document["kind"] == "Pod", let (container, program) = found.first else { return nil }
+        self.program = program
+        let volumes = document[path: "spec", "volumes"]?.array ?? []
+        mounts = (container["volumeMounts"]?.array ?? []).compactMap { mount -> (inside: String, outside: String)? in
+            let volume = volumes.first { $0["name"] == mount["name"] }
+            guard let inside = mount["mountPath"]?.string, let outside = volume?[path: "hostPath", "path"]?.string
+            else { return nil }
+            return (Self.plain(inside), Self.plain("\(outside)/\(mount["subPath"]?.string ?? "")"))
+        }.sorted { $0.inside.count > $1.inside.count }
+        for variable in container["env"]?.array ?? [] where program == .etcd {
+            guard let name = variable["name"]?.string, name.hasPrefix("ETCD_") else { continue }
+            flags[name.dropFirst(5).lowercased().replacing("_", with: "-")] = variable["value"]?.string
+        }
+        var words = ["command", "args"].flatMap { container[$0]?.array ?? [] }.compactMap(\.string)[...]
+        while let word = words.popFirst() {
+            guard word.hasPrefix("-") else { continue }
+            let parts = word.drop { $0 == "-" }.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+            let isSeparate = parts.count == 1 && words.first?.hasPrefix("-") == false
+            flags[String(parts[0])] = parts.count > 1 ? String(parts[1]) : isSeparate ? words.popFirst() : "true"
+        }
+    }
+
+    /// The path on the node of a path in the container.
+    func nodePath(_ path: String) -> String {
+        let path = Self.plain(path)
+        guard let mount = mounts.first(where: { "\(path)/".hasPrefix("\($0.inside)/") }) else { return path }
+        return mount.outside + path.dropFirst(mount.inside.count)
+    }
+
+    /// A path without repeated slashes and without a final one.
+    private static func plain(_ path: String) -> String { path.split(separator: "/").map { "/\($0)" }.joined() }
+}
