@@ -41,7 +41,7 @@ public struct ChangeLog: Sendable {
     /// The keys of all segments.
     ///
     /// Segments may be stored in different forms.
-    func objects() async throws -> [LogSegmentName: ObjectKey] {
+    package func objects() async throws -> [LogSegmentName: ObjectKey] {
         let (storage, place) = (storage, try place())
         let keys = try await BlockingTask.run { try await storage.list(below: place).map(\.key) }
         let named = keys.compactMap { key in
@@ -82,7 +82,7 @@ public struct ChangeLog: Sendable {
     /// Reads and verifies a segment.
     ///
     /// - Throws: `ArchiveError` with the code `contradiction` if it is damaged or belongs to another cluster.
-    func read(_ name: LogSegmentName, at key: ObjectKey) async throws -> LogSegment {
+    package func read(_ name: LogSegmentName, at key: ObjectKey) async throws -> LogSegment {
         let (storage, cluster, keys) = (storage, cluster, keys)
         return try await BlockingTask.run {
             let stored = try await storage.read(key).collect(upTo: Self.segmentLimit, of: key.description)

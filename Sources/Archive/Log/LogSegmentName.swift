@@ -48,7 +48,9 @@ public struct LogSegmentName: Sendable, Hashable, Comparable, CustomStringConver
     /// They may overlap.
     ///
     /// - Returns: nil if no segment contains one of the revisions between them.
-    static func chain(_ segments: [LogSegmentName], from start: Int64, through end: Int64) -> [LogSegmentName]? {
+    package static func chain(
+        _ segments: [LogSegmentName], from start: Int64, through end: Int64
+    ) -> [LogSegmentName]? {
         var chain: [LogSegmentName] = []
         var reached = start
         let sorted = segments.sorted()

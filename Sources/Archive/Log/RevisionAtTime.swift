@@ -1,25 +1,25 @@
-import Model
+package import Model
 
 /// Finds the revision of a cluster at a time.
 ///
 /// Only revisions order the changes. Their times come from the controller's clock, which may have been set back. Then
 /// one time can belong to two states, and only a person can decide between them.
-struct RevisionAtTime {
+package struct RevisionAtTime {
     /// Smaller setbacks are normal corrections of a clock.
     private static let tolerance = Duration.seconds(1)
 
     private let time: Timestamp
     /// The last revision before the first change that was received after the time.
-    private(set) var first: Int64
+    package private(set) var first: Int64
     /// The last revision that was received at or before the time.
-    private(set) var last: Int64
+    package private(set) var last: Int64
     /// The setback of the clock because of which `first` and `last` differ; nil if the revision is certain.
-    private(set) var setback: (from: Timestamp, to: Timestamp)?
+    package private(set) var setback: (from: Timestamp, to: Timestamp)?
     private var reached: Int64
     private var latest: Timestamp?
 
     /// Starts at a revision that existed at the time.
-    init(_ time: Timestamp, from base: Int64) {
+    package init(_ time: Timestamp, from base: Int64) {
         self.time = time
         first = base
         last = base
@@ -27,7 +27,7 @@ struct RevisionAtTime {
     }
 
     /// Adds a change; changes come in the order of their revisions, and repeated ones are ignored.
-    mutating func add(_ revision: Int64, at received: Timestamp) {
+    package mutating func add(_ revision: Int64, at received: Timestamp) {
         guard revision > reached else { return }
         reached = revision
         guard received <= time else {

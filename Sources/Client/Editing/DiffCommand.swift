@@ -112,3 +112,15 @@ enum DiffText {
         return record.yaml.split(separator: "\n").map(String.init)
     }
 }
+
+extension LineDifference.Line {
+    /// The line in colour.
+    func painted(_ paint: Paint) -> String {
+        switch self {
+        case .place: paint(.dim, text)
+        case .same: text
+        case .removed: paint(.red, text)
+        case .added: paint(.green, text)
+        }
+    }
+}

@@ -4,6 +4,10 @@ public struct ChangeQuery: Sendable, Equatable {
     public var keys: KeyQuery = KeyQuery()
     /// Whether the prefix is a whole key.
     public var isSingleKey: Bool = false
+    /// The namespace of Kubernetes whose objects are listed; nil for all keys.
+    public var kubernetesNamespace: String?
+    /// The kind or resource of the listed objects; nil for all keys.
+    public var kind: String?
     /// The state before the changes.
     public var since: PastPoint = PastPoint()
     /// The state after the changes.

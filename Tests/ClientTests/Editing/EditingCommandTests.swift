@@ -1,5 +1,6 @@
 @testable import Client
 import Glibc
+import Manifests
 import Model
 import TestSupport
 import Testing

@@ -1,15 +1,18 @@
 /// The difference of two texts in the format of `diff -u`.
-enum LineDifference {
+package enum LineDifference {
     /// A line of a difference.
-    enum Line: Equatable {
+    package enum Line: Equatable {
         /// The line numbers of the following lines in both texts: `@@ -1,7 +1,8 @@`.
         case place(String)
+        /// A line of both texts.
         case same(String)
+        /// A line of only the old text.
         case removed(String)
+        /// A line of only the new text.
         case added(String)
 
         /// The line as text, with its sign.
-        var text: String {
+        package var text: String {
             switch self {
             case .place(let text): text
             case .same(let text): " \(text)"
@@ -17,20 +20,10 @@ enum LineDifference {
             case .added(let text): "+\(text)"
             }
         }
-
-        /// The line in colour.
-        func painted(_ paint: Paint) -> String {
-            switch self {
-            case .place: paint(.dim, text)
-            case .same: text
-            case .removed: paint(.red, text)
-            case .added: paint(.green, text)
-            }
-        }
     }
 
     /// The changed lines with `context` unchanged lines around them; empty if the texts are equal.
-    static func unified(_ old: [String], _ new: [String], around context: Int = 3) -> [Line] {
+    package static func unified(_ old: [String], _ new: [String], around context: Int = 3) -> [Line] {
         let lines = all(old, new)
         let changed = lines.indices.filter { if case .same = lines[$0] { false } else { true } }
         guard !changed.isEmpty else { return [] }
@@ -66,8 +59,17 @@ enum LineDifference {
 
     /// Every line of both texts, by their longest common subsequence.
     ///
-    /// Records are short enough for this.
+    /// Its cost grows with the square of the changed lines. A very long changed part is therefore replaced as a whole.
     private static func all(_ old: [String], _ new: [String]) -> [Line] {
+        let head = zip(old, new).prefix { $0 == $1 }.count
+        let tail = zip(old.dropFirst(head).reversed(), new.dropFirst(head).reversed()).prefix { $0 == $1 }.count
+        let (before, after) = (Array(old[head..<old.count - tail]), Array(new[head..<new.count - tail]))
+        let middle: [Line] =
+            before.count + after.count > 3000 ? before.map(Line.removed) + after.map(Line.added) : merged(before, after)
+        return old.prefix(head).map(Line.same) + middle + old.suffix(tail).map(Line.same)
+    }
+
+    private static func merged(_ old: [String], _ new: [String]) -> [Line] {
         let difference = new.difference(from: old)
         var removals: Set<Int> = []
         var insertions: Set<Int> = []
