@@ -1,0 +1,65 @@
+import Glibc
+import Model
+import TestSupport
+import Testing
+
+@Suite(.timeLimit(.minutes(10)))
+struct ImportTests {
+    @Test(
+        "An import with etcdctl's variables leaves nothing when refused, continues after a failure, and keeps its cluster"
+    )
+    func repeated() async throws {
+        try await withRealEtcd { etcd in
+            for line in ["put a 1", "user add root:secret", "auth enable"] {
+                let result = try await ChildProcess.run(
+                    "\(etcd.version.directory ?? "")/etcdctl",
+                    ["--endpoints", etcd.endpoints[0]] + line.split(separator: " ").map(String.init))
+                try #require(result.status == 0, "\(result.errors)")
+            }
+            try await ControllerFixture.run { controller, _ in
+                func run(_ options: String..., user: String = "root:secret") async throws -> ChildProcess.Output {
+                    try await ChildProcess.run(
+                        ControllerFixture.executable, ["import", "shop", "--drill=false"] + options,
+                        environment: [
+                            "LODESTONE_KUBECONFIG": "\(controller.data)/kubeconfig", "ETCDCTL_USER": user,
+                            "ETCDCTL_ENDPOINTS": etcd.endpoints[0],
+                        ], timeout: .seconds(180))
+                }
+                let wrong = try await run(user: "root:wrong")
+                #expect(wrong.status != 0 && wrong.errors.contains("nothing was changed"), "\(wrong.errors)")
+                let invalid = try await run("--storage-path", "relative")
+                #expect(invalid.status == 1 && invalid.errors.contains("must be an absolute path"), "\(invalid.errors)")
+                let printed = try await run("--dry-run").output
+                #expect(try await controller.records(Secret.self).isEmpty)
+
+                try writeTextFile(controller.file("file"), "")
+                let failed = try await run("--storage-path", controller.file("file/backups"))
+                #expect(failed.status == 1 && failed.errors.contains("the first backup failed"), "\(failed.errors)")
+                #expect(failed.errors.contains("secret/shop-import and etcdcluster/shop exist;"))
+
+                let done = try await run("--storage-path", controller.file("backups"))
+                #expect(done.status == 0, "\(done.errors)")
+                #expect(done.output.contains("secret/shop-import unchanged\netcdcluster/shop configured\n"))
+                #expect(done.output.contains("with 1 keys: \(controller.file("backups"))"), "\(done.output)")
+                #expect(!(done.output + done.errors).contains("root:secret"))
+                let spec = try await controller.record(EtcdCluster.self, "shop")?.spec
+
+                try await withRealEtcd { other in
+                    let refused = try await run("--endpoints", other.endpoints[0], user: "")
+                    #expect(
+                        refused.status == 1 && refused.errors.contains("is for the etcd cluster"), "\(refused.errors)")
+                }
+                let again = try await run("-o", "json")
+                #expect(again.errors.contains("etcdcluster/shop unchanged"), "\(again.errors)")
+                #expect(try Value(json: again.output)["clusters"]?.array?.count == 1)
+                #expect(try await controller.record(EtcdCluster.self, "shop")?.spec == spec)
+
+                let applied = try await controller.apply(printed.replacing("shop", with: "copy"))
+                #expect(applied.status == 0, "\(applied.errors)")
+                try await controller.wait(for: EtcdCluster.self, "copy", until: "has a backup") {
+                    $0.status.backup?.lastSuccessTime != nil
+                }
+            }
+        }
+    }
+}
