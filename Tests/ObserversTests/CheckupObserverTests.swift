@@ -32,6 +32,7 @@ struct CheckupObserverTests {
             #expect(Set(unknown).isSubset(of: ["configuration", "backup", "host", "keyspace"]), "\(judgement.checks)")
             #expect(judgement.evidence.count == 3)
             #expect(judgement.evidence.allSatisfy { $0.figures["fsync"] != nil && $0.figures["openFiles"] != nil })
+            #expect(judgement.evidence.allSatisfy { $0.figures["quota"] == "2Gi" })
         }
     }
 

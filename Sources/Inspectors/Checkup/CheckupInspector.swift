@@ -215,6 +215,9 @@ extension CheckupEvidence {
                 figures["fsync"] = LatencyCheck.fsync.window(of: reading)?.p99?.secondsFigure
                 figures["commit"] = LatencyCheck.commit.window(of: reading)?.p99?.secondsFigure
                 figures["openFiles"] = reading[SkewCheck.files].map { String(Int64($0)) }
+                // A quota that is switched off is negative.
+                figures["quota"] = reading[QuotaCheck.quota].flatMap { Int64(exactly: $0) }
+                    .flatMap { $0 > 0 ? ByteCount($0).description : nil }
             }
             figures["certificateExpires"] = member.firstExpiry?.description
             let own = findings.first { $0.severity > .info && $0.members.contains(member.name) }
