@@ -18,14 +18,23 @@ static const unsigned char backups_js[] = {
 static const unsigned char changes_js[] = {
 #embed "pages/changes.js"
 };
+static const unsigned char checks_js[] = {
+#embed "pages/checks.js"
+};
 static const unsigned char cluster_js[] = {
 #embed "pages/cluster.js"
+};
+static const unsigned char events_js[] = {
+#embed "pages/events.js"
 };
 static const unsigned char feed_js[] = {
 #embed "pages/feed.js"
 };
 static const unsigned char fleet_js[] = {
 #embed "pages/fleet.js"
+};
+static const unsigned char form_js[] = {
+#embed "pages/form.js"
 };
 static const unsigned char h_js[] = {
 #embed "pages/h.js"
@@ -36,14 +45,23 @@ static const unsigned char icon_svg[] = {
 static const unsigned char index_html[] = {
 #embed "pages/index.html"
 };
+static const unsigned char keyrestore_js[] = {
+#embed "pages/keyrestore.js"
+};
 static const unsigned char keys_css[] = {
 #embed "pages/keys.css"
 };
 static const unsigned char keys_js[] = {
 #embed "pages/keys.js"
 };
+static const unsigned char keyspace_js[] = {
+#embed "pages/keyspace.js"
+};
 static const unsigned char keytext_js[] = {
 #embed "pages/keytext.js"
+};
+static const unsigned char keytree_js[] = {
+#embed "pages/keytree.js"
 };
 static const unsigned char keyvalue_js[] = {
 #embed "pages/keyvalue.js"
@@ -57,8 +75,14 @@ static const unsigned char lock_js[] = {
 static const unsigned char login_js[] = {
 #embed "pages/login.js"
 };
+static const unsigned char logs_js[] = {
+#embed "pages/logs.js"
+};
 static const unsigned char machines_js[] = {
 #embed "pages/machines.js"
+};
+static const unsigned char manifests_js[] = {
+#embed "pages/manifests.js"
 };
 static const unsigned char menu_js[] = {
 #embed "pages/menu.js"
@@ -66,11 +90,23 @@ static const unsigned char menu_js[] = {
 static const unsigned char migrations_js[] = {
 #embed "pages/migrations.js"
 };
+static const unsigned char newcluster_js[] = {
+#embed "pages/newcluster.js"
+};
 static const unsigned char pages_css[] = {
 #embed "pages/pages.css"
 };
 static const unsigned char parts_js[] = {
 #embed "pages/parts.js"
+};
+static const unsigned char past_js[] = {
+#embed "pages/past.js"
+};
+static const unsigned char period_js[] = {
+#embed "pages/period.js"
+};
+static const unsigned char places_js[] = {
+#embed "pages/places.js"
 };
 static const unsigned char propose_js[] = {
 #embed "pages/propose.js"
@@ -96,6 +132,9 @@ static const unsigned char verdicts_js[] = {
 static const unsigned char work_js[] = {
 #embed "pages/work.js"
 };
+static const unsigned char yaml_js[] = {
+#embed "pages/yaml.js"
+};
 
 static const struct lodestone_page pages[] = {
     {"actions.js", actions_js, sizeof actions_js},
@@ -103,24 +142,36 @@ static const struct lodestone_page pages[] = {
     {"app.js", app_js, sizeof app_js},
     {"backups.js", backups_js, sizeof backups_js},
     {"changes.js", changes_js, sizeof changes_js},
+    {"checks.js", checks_js, sizeof checks_js},
     {"cluster.js", cluster_js, sizeof cluster_js},
+    {"events.js", events_js, sizeof events_js},
     {"feed.js", feed_js, sizeof feed_js},
     {"fleet.js", fleet_js, sizeof fleet_js},
+    {"form.js", form_js, sizeof form_js},
     {"h.js", h_js, sizeof h_js},
     {"icon.svg", icon_svg, sizeof icon_svg},
     {"index.html", index_html, sizeof index_html},
+    {"keyrestore.js", keyrestore_js, sizeof keyrestore_js},
     {"keys.css", keys_css, sizeof keys_css},
     {"keys.js", keys_js, sizeof keys_js},
+    {"keyspace.js", keyspace_js, sizeof keyspace_js},
     {"keytext.js", keytext_js, sizeof keytext_js},
+    {"keytree.js", keytree_js, sizeof keytree_js},
     {"keyvalue.js", keyvalue_js, sizeof keyvalue_js},
     {"list.js", list_js, sizeof list_js},
     {"lock.js", lock_js, sizeof lock_js},
     {"login.js", login_js, sizeof login_js},
+    {"logs.js", logs_js, sizeof logs_js},
     {"machines.js", machines_js, sizeof machines_js},
+    {"manifests.js", manifests_js, sizeof manifests_js},
     {"menu.js", menu_js, sizeof menu_js},
     {"migrations.js", migrations_js, sizeof migrations_js},
+    {"newcluster.js", newcluster_js, sizeof newcluster_js},
     {"pages.css", pages_css, sizeof pages_css},
     {"parts.js", parts_js, sizeof parts_js},
+    {"past.js", past_js, sizeof past_js},
+    {"period.js", period_js, sizeof period_js},
+    {"places.js", places_js, sizeof places_js},
     {"propose.js", propose_js, sizeof propose_js},
     {"rail.js", rail_js, sizeof rail_js},
     {"recovery.js", recovery_js, sizeof recovery_js},
@@ -129,6 +180,7 @@ static const struct lodestone_page pages[] = {
     {"time.js", time_js, sizeof time_js},
     {"verdicts.js", verdicts_js, sizeof verdicts_js},
     {"work.js", work_js, sizeof work_js},
+    {"yaml.js", yaml_js, sizeof yaml_js},
 };
 
 const struct lodestone_page *lodestone_dashboard_page(size_t index) {

@@ -5,7 +5,7 @@ import Testing
 /// Changes from the dashboard: what a user can do, what the dialogs say, and how the work ends.
 extension DashboardTests {
     /// Chooses a button by the start of its text, in the open dialog if there is one.
-    private static func press(_ text: String, _ browser: Browser) async throws {
+    static func press(_ text: String, _ browser: Browser) async throws {
         let script = """
             const place = document.querySelector("dialog[open]") ?? document;
             const button = [...place.querySelectorAll("button")].find((one) =>

@@ -33,12 +33,11 @@ extension DashboardTests {
         #expect(try await fixture.succeed("value", "orders", "/app/\(hostile)", "-o", "raw") == "limits: 2")
 
         try await browser.run("location.hash = '#/clusters/default/orders/keys?prefix=/app/'")
-        try await browser.wait(for: hostile)
-        try await browser.run("document.querySelector('.keys li button').click()")
+        try await press(hostile, browser)
         try await browser.wait(for: "limits: 2")
         try await browser.run(
             "[...document.querySelectorAll('[role=tab]')].find((one) => one.innerText === 'Changes').click()")
-        try await browser.run("document.querySelector('.versions button').click()")
+        try await press("Revision", browser)
         try await browser.wait(for: "- limits: 1")
         #expect(try await browser.run("return window.hostile ?? 'unchanged'") == "unchanged")
 
@@ -89,5 +88,17 @@ extension DashboardTests {
             return [...document.querySelectorAll(".outline li button")].map(text);
             """)
         #expect(rows == ["/registry/leases/ 15/s 75 %", "(no prefix) 5/s 25 %"])
+        try await browser.run(
+            """
+            window.answers["/etcdinspections?"] = [{ spec: { type: "Checkup" }, status: { keyspace: {
+                time: new Date().toISOString(), largestKeys: [{ key: "/large", bytes: "3Mi", writes: 1 }],
+                mostWrittenKeys: [{ key: "/busy", bytes: "10", writes: 7000 }],
+                namespaceTotals: [{ name: "shop", keys: 600, bytes: "5Mi", listRequests: 2 }],
+            } } }];
+            [...document.querySelectorAll("button")].find((one) => one.innerText === "Read again").click();
+            """)
+        for text in ["3.0 MiB", "7,000×", "A list of everything takes 2 requests."] {
+            try await browser.wait(for: text)
+        }
     }
 }

@@ -49,7 +49,7 @@ extension DashboardTests {
             try await Browser.run { browser in
                 let checks: [(Browser) async throws -> Void] = [
                     Self.checkRules, Self.checkPlace, Self.checkUsers, Self.checkFailures, Self.checkSteps,
-                    Self.checkWrites, Self.checkRemedy,
+                    Self.checkWrites, Self.checkRemedy, Self.checkFigures,
                 ]
                 for check in checks {
                     try await browser.open("about:blank")
@@ -58,6 +58,8 @@ extension DashboardTests {
                     try await browser.run(Self.stage)
                     try await check(browser)
                     try await browser.run("localStorage.clear()")
+                    let errors = try await browser.log().filter { $0.contains("Uncaught") }
+                    #expect(errors.isEmpty, "\(errors)")
                 }
             }
         }
@@ -78,6 +80,59 @@ extension DashboardTests {
             return nodes.flat().filter((node) => node instanceof Node).map((node) => node.querySelector("code").textContent);
             """, browser)
         #expect(commands == ["ls 'a b'"])
+    }
+
+    /// An old check and a missing count are unknown, findings stand among the events, and long names stay distinct.
+    private static func checkFigures(_ browser: Browser) async throws {
+        try await browser.run(
+            """
+            const history = [{ verdict: "Healthy", since: "2026-12-18T12:00:00Z", message: "fine again" },
+                { verdict: "Degraded", since: "2026-12-18T10:00:00Z", message: "the disk is slow" }];
+            window.answers["/etcdinspections?"] = [{ metadata: { name: "c" }, spec: { type: "Checkup" }, status: {
+                history, checks: [{ name: "raft", verdict: "Healthy", message: "0 writes wait" }],
+                connections: [{ member: "c000-0", message: "its machine is silent" }],
+            } }];
+            window.answers["/events?"] = [{ reason: "Started", message: "event", lastTimestamp: "2026-12-18T11:00:00Z" }];
+            return visit("#/clusters/default/c000");
+            """)
+        try await browser.run(
+            """
+            report(1, 1, { inspections: [{ name: "c", type: "Checkup", verdict: "Unknown", stale: true }],
+                findings: [{ code: "Late", severity: "Warning", message: "open", since: "2026-12-18T13:00:00Z" }] });
+            """)
+        try await browser.wait(for: "0 writes wait")
+        let texts = try await browser.run(
+            """
+            const all = (selector) => [...document.querySelectorAll(selector)].map((one) => one.innerText);
+            return [all(".checks .state"), all("[aria-label=Connections] td"), all(".events .text")];
+            """)
+        #expect(
+            texts == [
+                ["Unknown"], ["unknown", "its machine is silent"], ["open", "fine again", "event", "the disk is slow"],
+            ])
+        let names = try await use(
+            "keytree.js",
+            """
+            const [a, b] = ["a", "b"].map((one) => `${"k".repeat(500)}${one}${"k".repeat(500)}`);
+            return [page.shorten(a, b) !== page.shorten(b, a), page.shorten(a, b).length < 300];
+            """, browser)
+        #expect(names == [true, true])
+        let document = try await use(
+            "yaml.js", #"return page.yaml({ a: ["no", "1e3", "x: y", { b: {}, c: [1, null] }], "": "two\nlines" })"#,
+            browser)
+        #expect(
+            document == #"""
+                a:
+                  - "no"
+                  - "1e3"
+                  - "x: y"
+                  - b: {}
+                    c:
+                      - 1
+                      - null
+                "": "two\nlines"
+
+                """#)
     }
 
     private static func checkRules(_ browser: Browser) async throws {

@@ -1,7 +1,7 @@
 // What a user can do with a cluster: the same records, fields and annotations as the commands of `lodestone` write.
 import { recordPath, records } from "./api.js";
 import { now, span, stamp } from "./time.js";
-import { bytes, count, num, size } from "./parts.js";
+import { bytes, count, num, quoted, size } from "./parts.js";
 import { choice, entry, propose } from "./propose.js";
 
 const merge = "application/merge-patch+json", operations = "application/json-patch+json";
@@ -16,9 +16,6 @@ export const setSpec = (plural, record, fields) => ({
   method: "PATCH", path: recordPath(plural, record.metadata.namespace, record.metadata.name), type: operations,
   body: [{ op: "test", path: "/metadata/generation", value: record.metadata.generation }, ...Object.entries(fields).map(([name, value]) => ({ op: "add", path: `/spec/${name}`, value }))],
 });
-
-/** A text as one argument for a shell. */
-const quoted = (text) => (/^[\w./:,=@%+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
 const verbs = { "backup drill": "Trial restore", backup: "Back up", inspect: "Inspect", restart: "Restart", "move-leader": "Move the leader", defrag: "Defragment", compact: "Compact", "alarm disarm": "Disarm alarms", scale: "Scale", upgrade: "Upgrade" };
 

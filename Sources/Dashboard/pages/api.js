@@ -1,4 +1,5 @@
 // Requests to the controller, with the session of this browser.
+/* global TextDecoderStream */
 
 /** Works behind a proxy that adds a path, too. */
 const root = new URL("../", document.baseURI);
@@ -6,11 +7,16 @@ const place = "lodestone-session";
 
 /** An answer with an error; the message is the controller's. */
 export class Refusal extends Error {
-  constructor(status, message) {
+  constructor(status, message, causes = []) {
     super(message);
     this.status = status;
+    /** The problems of single fields: {field, message}. */
+    this.causes = causes;
   }
 }
+
+/** The sentence for a failed request. */
+export const problemOf = (error) => (error.status || error instanceof RangeError ? error.message : "The controller does not answer.");
 
 export const session = {
   /** One half of the session's secret; the other half is a cookie that scripts cannot read. */
@@ -41,7 +47,7 @@ export async function send(method, path, body, signal, type = "application/json"
   const response = await fetch(new URL(path, root), { method, headers, signal, cache: "no-store", body: body && JSON.stringify(body) });
   if (response.ok) return response;
   const status = await response.json().catch(() => ({}));
-  throw new Refusal(response.status, status.message ?? `The controller responded with status ${response.status}.`);
+  throw new Refusal(response.status, status.message ?? `The controller responded with status ${response.status}.`, status.details?.causes);
 }
 
 /** Sends a request and returns the document of the answer. */
@@ -65,7 +71,7 @@ export async function askAll(paths, former) {
       return [name, (path && (await ask("GET", path)).items) ?? []];
     } catch (error) {
       if (error.status === 403) return [name, []];
-      problem = error.status ? error.message : "The controller does not answer.";
+      problem = problemOf(error);
       return [name, former[name]];
     }
   };
@@ -93,4 +99,22 @@ export const recordPath = (plural, namespace, name) => ["apis/lodestone.dev/v1al
 export function records(plural, namespace, selection = {}) {
   const group = plural === "events" ? "api/v1" : "apis/lodestone.dev/v1alpha1";
   return `${group}/namespaces/${encodeURIComponent(namespace)}/${plural}?${new URLSearchParams(selection)}`;
+}
+
+/** The lines of a response that is a stream. */
+export async function* lines(body) {
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  // The first line of a large fleet comes in hundreds of pieces, which are joined once.
+  let pieces = [];
+  for (;;) {
+    const { value, done } = await reader.read();
+    if (done) return;
+    const [end, ...more] = value.split("\n");
+    pieces.push(end);
+    for (const start of more) {
+      const line = pieces.join("");
+      pieces = [start];
+      if (line) yield line;
+    }
+  }
 }

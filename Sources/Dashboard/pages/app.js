@@ -1,6 +1,6 @@
 // The frame around the pages: navigation, the state of the connection, and the session.
 import { h, fill, part } from "./h.js";
-import { ask, session } from "./api.js";
+import { ask, problemOf, session } from "./api.js";
 import { feed, follow, listen } from "./feed.js";
 import { clock } from "./time.js";
 import { backups } from "./backups.js";
@@ -10,6 +10,9 @@ import { machines } from "./machines.js";
 import { forgetRights } from "./rights.js";
 import { fleet } from "./fleet.js";
 import { keysPage } from "./keys.js";
+import { logsPage } from "./logs.js";
+import { newClusterPage } from "./newcluster.js";
+import { periodPage } from "./period.js";
 import { login } from "./login.js";
 import { migrationList, migrationPage } from "./migrations.js";
 
@@ -17,8 +20,11 @@ const routes = [
   [/^\/?$/, (query) => fleet(query)],
   [/^\/backups$/, (query) => backups(query)],
   [/^\/clusters\/([^/]+)\/([^/]+)$/, (_, namespace, name) => clusterPage(namespace, name)],
+  [/^\/(import|create)$/, (_, verb) => newClusterPage(verb === "import")],
   [/^\/machines$/, () => machines()],
   [/^\/clusters\/([^/]+)\/([^/]+)\/keys$/, (query, namespace, name) => keysPage(query, namespace, name)],
+  [/^\/clusters\/([^/]+)\/([^/]+)\/changes$/, (query, namespace, name) => periodPage(query, namespace, name)],
+  [/^\/clusters\/([^/]+)\/([^/]+)\/logs$/, (query, namespace, name) => logsPage(query, namespace, name)],
   [/^\/migrations$/, () => migrationList()],
   [/^\/migrations\/([^/]+)\/([^/]+)$/, (_, namespace, name) => migrationPage(namespace, name)],
 ];
@@ -44,6 +50,7 @@ function switchTheme() {
 }
 
 function show(next) {
+  page?.close?.();
   page = next;
   document.body.classList.toggle("open", Boolean(session.key));
   fill(main, page.node);
@@ -59,7 +66,7 @@ function go() {
   if (!session.key) return show(login("", enter));
   if (!user) greet();
   for (const link of links) {
-    const isHere = link.hash === "#/" ? /^(\/?|\/clusters.*)$/.test(path) : path.startsWith(link.hash.slice(1));
+    const isHere = link.hash === "#/" ? /^(\/?|\/clusters.*|\/import|\/create)$/.test(path) : path.startsWith(link.hash.slice(1));
     isHere ? link.setAttribute("aria-current", "page") : link.removeAttribute("aria-current");
   }
   for (const [pattern, make] of routes) {
@@ -76,7 +83,7 @@ async function redeem(code) {
   try {
     await session.begin({ code });
   } catch (error) {
-    problem = error.status ? error.message : "The controller does not answer.";
+    problem = problemOf(error);
   }
   problem ? show(login(problem, enter)) : enter();
 }
@@ -145,7 +152,8 @@ addEventListener("keydown", (event) => {
     event.preventDefault();
     document.querySelector("input[type=search]")?.focus();
   }
-  if (event.key === "Escape") isTyping ? event.target.blur() : location.hash.length > 2 && (location.hash = isList(location.hash) ? "#/" : lastList);
+  // Escape does not leave a form, whose entries would be lost.
+  if (event.key === "Escape") isTyping ? event.target.blur() : !page?.isForm && location.hash.length > 2 && (location.hash = isList(location.hash) ? "#/" : lastList);
   if (["j", "k", "ArrowDown", "ArrowUp"].includes(event.key) && [document.body, main].includes(event.target)) main.querySelector(".list")?.move(event);
 });
 // The address of a link within the page would name another page.

@@ -1,13 +1,16 @@
 import { h, fill } from "./h.js";
 import { num } from "./parts.js";
+import { stamp } from "./time.js";
 
 /** Values with more lines are shown without a comparison. */
 const mostLines = 3000;
 
-/** The versions of a key; each shows on request what it changed. */
-export function changes(content, read) {
+/** The versions of a key; each shows on request what it changed, and the button that `restorer(revision)` returns. */
+export function changes(content, read, restorer = () => null) {
   const versions = content.history ?? [];
-  const list = h("ol.versions", versions.map(({ version, modRevision }, i) => {
+  const list = h("ol.versions", versions.map(({ version, modRevision, time, deleted }, i) => {
+    const when = time && `, ${stamp(time)}`;
+    if (deleted) return h("li", h("span.plain", `Revision ${num(modRevision)}`), h("span.aside", h("span.critical", "deleted"), when));
     // Just before the write and just before the next one: the revisions of old writes may be compacted, although their values are stored.
     const detail = h("div"), revisions = [version > 1 ? modRevision - 1 : null, i ? versions[i - 1].modRevision - 1 : content.revision];
     const button = h("button.quiet", { type: "button", "aria-expanded": "false", onclick: async () => {
@@ -15,9 +18,10 @@ export function changes(content, read) {
       button.setAttribute("aria-expanded", String(!isOpen));
       if (isOpen) return fill(detail);
       const found = await Promise.all(revisions.map((revision) => revision && read({ revision }))).catch((error) => error);
-      fill(detail, found.status === 410 && version > 1 ? h("p.aside", "The version before it is no longer stored.") : found instanceof Error ? h("p.problem", found.message) : difference(...found));
+      fill(detail, found.status === 410 && version > 1 ? h("p.aside", "The version before it is no longer stored.") : found instanceof Error ? h("p.problem", found.message) : difference(...found),
+        h("p.acts", (i > 0 || content.source) && restorer(revisions[1])));
     } }, `Revision ${num(modRevision)}`);
-    return h("li", button, h("span.aside", version === 1 ? "created" : `write ${num(version)}`), detail);
+    return h("li", button, h("span.aside", version === 1 ? "created" : `write ${num(version)}`, when), detail);
   }));
   return [list, content.historyEnd && h("p.aside", `${content.historyEnd[0].toUpperCase()}${content.historyEnd.slice(1)}.`)];
 }
@@ -28,8 +32,11 @@ function difference(before, after) {
   if (before?.next || after.next || Math.max(old.length, now.length) > mostLines) return h("p.aside", "The value is too long to be compared here.");
   const lines = compare(old, now);
   if (!lines.some(([sign]) => sign !== " ")) return h("p.aside", after.masked ? "Only masked values changed." : "The value did not change.");
-  return h("pre.difference", { tabindex: 0 }, lines.map(([sign, line]) => h("span", { class: { "+": "added", "-": "removed" }[sign] ?? "" }, `${sign} ${line}\n`)));
+  return diffLines(lines.map(([sign, line]) => `${sign} ${line}`));
 }
+
+/** Lines that begin with "+", "-" or another sign. */
+export const diffLines = (lines) => h("pre.difference", { tabindex: 0 }, lines.map((line) => h("span", { class: { "+": "added", "-": "removed" }[line[0]] ?? "" }, `${line}\n`)));
 
 /** The changed lines with two lines around them, by the longest common subsequence. */
 export function compare(old, now) {

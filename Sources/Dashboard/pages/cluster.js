@@ -4,6 +4,9 @@ import { feed } from "./feed.js";
 import { age, clock, now, stamp } from "./time.js";
 import { actions, changeOf, silencesOf } from "./actions.js";
 import { badge, bytes, command, count, gauge, mark, meaning, num, oldRecords, remedy, size, stateOf, words } from "./parts.js";
+import { checkList, connectionList, quotaOf, quotaUse } from "./checks.js";
+import { eventList, happenings } from "./events.js";
+import { heading, pageLinks, scopeOf } from "./places.js";
 import { changeButtons } from "./menu.js";
 import { act } from "./propose.js";
 import { recovery } from "./recovery.js";
@@ -11,14 +14,13 @@ import { inspectionList } from "./verdicts.js";
 import { loadRights, missingRight } from "./rights.js";
 import { workList, workOn } from "./work.js";
 
-/** One cluster in depth: findings with remedies, members, recovery, inspections, facts and events. */
+/** One cluster in depth: findings with remedies, members, recovery, quota, inspections, checks, facts and events. */
 export function clusterPage(namespace, name) {
   const more = { backups: [], inspections: [], events: [], notifiers: [], versions: [], cluster: null };
   ask("GET", "etcd-versions").then(({ versions }) => { more.versions = [...new Set(versions)]; }, () => {});
-  const scope = namespace === "default" ? "" : ` -n ${namespace}`;
-  const head = part("div.title", (cluster, state) => [badge(state), h("h1", h("a.ns", { href: "#/" }, `${namespace}/`), name),
-      h("span.aside", `${cluster.provider}, etcd ${cluster.version || "unknown"}, ${words(cluster.phase)}`), cluster.observedTime && h("span.aside", "checked ", age(cluster.observedTime, { suffix: " ago", limit: state === "Hibernated" ? 0 : 120e3 })),
-      h("a", { href: `#/clusters/${encodeURIComponent(namespace)}/${encodeURIComponent(name)}/keys` }, "Keys")]);
+  const scope = scopeOf(namespace);
+  const head = part("div.title", (cluster, state) => [badge(state), heading(namespace, name),
+      h("span.aside", `${cluster.provider}, etcd ${cluster.version || "unknown"}, ${words(cluster.phase)}`), cluster.observedTime && h("span.aside", "checked ", age(cluster.observedTime, { suffix: " ago", limit: state === "Hibernated" ? 0 : 120e3 }))]);
   const article = (finding, offers) => h("article", { class: finding.severity.toLowerCase() },
     h("h2", mark(finding.severity === "Critical" ? "Critical" : finding.severity === "Info" ? "OK" : "Attention"), h("span", finding.message)),
     finding.remedy && h("p", h("b", "Remedy: "), remedy(finding.steps, (step) => button(step, offers, finding.code))),
@@ -37,10 +39,11 @@ export function clusterPage(namespace, name) {
     return offer && act("Run…", offer[1], () => start(change.label, change.preset));
   };
   const jobs = workList();
-  const members = part("section.members", memberTable), window = recovery(), checks = part("section", inspectionList);
-  const old = oldRecords(), facts = part("section", factList), events = part("section", eventList);
-  const body = h("div.split", h("div.column", old, findings, jobs, members, window, checks), h("aside.rail", { "aria-label": "Facts and events" }, facts, events));
-  const empty = h("p.empty"), node = h("div.page.one", h("div.head", head, acts), empty, body);
+  const members = part("section.members", memberTable), window = recovery(), verdicts = part("section", inspectionList);
+  const space = part("section", quotaUse), checks = part("section", checkList), connections = part("section", connectionList);
+  const old = oldRecords(), facts = part("section", factList), events = eventList();
+  const body = h("div.split", h("div.column", old, findings, jobs, members, window, space, verdicts, checks, connections), h("aside.rail", { "aria-label": "Facts and events" }, facts, events));
+  const empty = h("p.empty"), node = h("div.page.one", h("div.head", head, acts), pageLinks(namespace, name, ""), empty, body);
   let gist = "", due = 0, readAt = 0, isLoading = false, isBusy = false;
   const offered = () => actions({ ...more, report: feed.clusters.get(`${namespace}/${name}`), record: more.cluster, scope, done: () => load(gist) });
 
@@ -56,12 +59,17 @@ export function clusterPage(namespace, name) {
     const work = workOn(more.cluster, more.backups, more.inspections);
     jobs.show(work);
     findings.show(cluster.findings, offers);
-    members.show(cluster, comparison(more.inspections), feed.isSilent);
+    const checkup = more.inspections.find((one) => one.spec.type === "Checkup"), quota = quotaOf(cluster, checkup?.status);
+    const isCurrent = !feed.isSilent && !checkup?.spec.suspend && cluster.inspections?.some((one) => one.type === "Checkup" && !one.stale);
+    members.show(cluster, comparison(more.inspections), quota, feed.isSilent);
+    space.show({ phase, members: cluster.members?.map(({ name, dbSize, dbSizeInUse }) => ({ name, dbSize, dbSizeInUse })) }, quota, feed.isSilent);
+    checks.show(checkup?.status, isCurrent);
+    connections.show(checkup?.status?.connections, checkup?.status?.lastRunTime, isCurrent);
     window.show(cluster, more.backups, more.cluster, missingRight(namespace, "create", "etcdclusters"));
-    checks.show(cluster.inspections ?? [], more.inspections.map(({ metadata, status }) => [metadata.name, status?.history ?? []]), feed.isSilent);
-    facts.show(cluster, more.cluster, scope, silencesOf(cluster, more.notifiers));
-    events.show(more.events);
-    const next = JSON.stringify([cluster.state, cluster.members?.map((member) => member.restarts), cluster.phase, cluster.backup?.name, cluster.backup?.running, cluster.inspections?.map((one) => [one.verdict, one.type === "Consistency" && one.time])]);
+    verdicts.show(cluster.inspections ?? [], more.inspections.map(({ metadata, status }) => [metadata.name, status?.history ?? []]), feed.isSilent);
+    facts.show(cluster, more.cluster, quota, scope, silencesOf(cluster, more.notifiers));
+    events.show(happenings(more.events, cluster.findings ?? [], more.inspections.map(({ spec, status }) => ({ type: spec.type, history: status?.history }))));
+    const next = JSON.stringify([cluster.state, cluster.members?.map((member) => member.restarts), cluster.phase, cluster.backup?.name, cluster.backup?.running, cluster.inspections?.map((one) => [one.verdict, one.type !== "Health" && one.time])]);
     isBusy = more.cluster && work.some((one) => !one.end);
     if (next !== gist || Date.now() > due) load(next);
     else if (isBusy) follow();
@@ -120,7 +128,7 @@ export function memberState(phase, clusterPhase) {
   return phase === "Running" ? "OK" : "Critical";
 }
 
-function memberTable(cluster, compared, isSilent) {
+function memberTable(cluster, compared, quota, isSilent) {
   const all = cluster.members ?? [];
   if (!all.length) return [h("h2", "Members"), h("p.aside", "No member is known yet.")];
   const check = cluster.inspections?.find((one) => one.type === "Consistency");
@@ -132,8 +140,8 @@ function memberTable(cluster, compared, isSilent) {
       : h("span.hash", { class: kind, title: `HashKV ${hash} at revision ${num(comparedRevision)}, ${comparedAt ? stamp(comparedAt) : ""}` }, sign, " ", hash);
     return h("tr", h("th", { scope: "row" }, member.name, h("small", member.endpoint?.replace(/^https?:\/\//, ""))), h("td", member.role === "Leader" ? h("b", "Leader") : member.role),
       h("td", { title: member.message }, h("span.state", { class: state === "OK" ? "" : state.toLowerCase() }, mark(state), isCurrent ? words(member.phase) : "Unknown")),
-      h("td", member.version), h("td", gauge(size(member.dbSize), size(cluster.quota))), h("td.n", bytes(size(member.dbSizeInUse))), h("td.n", num(member.revision)),
-      h("td.n", member.lag == null ? "–" : num(member.lag)), h("td", data), h("td.n", num(member.restarts ?? 0)));
+      h("td", member.version), h("td", gauge(size(member.dbSize), quota)), h("td.n", bytes(size(member.dbSizeInUse))), h("td.n", num(member.revision)),
+      h("td.n", member.lag == null ? "–" : num(member.lag)), h("td", data), h("td.n", cluster.provider === "Local" ? num(member.restarts ?? 0) : "–"));
   };
   const titles = [["Member"], ["Role"], ["Phase"], ["Version"], ["Database"], ["In use", "n"], ["Revision", "n"], ["Lag", "n", "Raft entries behind the most advanced member"], ["Same data", "", "HashKV of each member at one revision"], ["Restarts", "n"]];
   return [h("h2", "Members"), h("div.scroll", { tabindex: 0, role: "region", "aria-label": "Members" }, h("table",
@@ -141,22 +149,16 @@ function memberTable(cluster, compared, isSilent) {
   check && h("p.verdict", mark(isSilent ? "Unknown" : meaning(check.verdict)), check.message, " ", check.time && h("span.aside", age(check.time, { suffix: " ago" })))];
 }
 
-function factList(cluster, record, scope, silences) {
+function factList(cluster, record, quota, scope, silences) {
   const { spec = {}, status = {} } = record ?? {};
   const backup = spec.backup, place = backup?.storage;
   const rows = [
     ["Provider", cluster.provider], ["etcd", cluster.version], ["Cluster ID", status.clusterID], ["Leader", cluster.leader], ["Revision", num(cluster.revision)],
-    ["Quota", cluster.quota && bytes(size(cluster.quota))],
+    ["Quota", quota && bytes(quota)],
     ["Backups", record && (backup ? [backup.interval ? `every ${backup.interval}` : backup.schedule, backup.log && `, change log every ${backup.log.interval ?? "5s"}`] : "not scheduled")],
     ["Stored in", place && (place.path ?? [place.s3?.bucket, place.s3?.prefix].filter(Boolean).join("/"))], ["Encrypted", backup && (backup.encryption ? "yes" : "no")],
     ["Paused", cluster.paused && "yes: the controller makes no changes"],
     ["Silenced", silences.length > 0 && silences.map(({ notifier, until, reason }) => h("div", notifier, until && ` until ${stamp(until)}`, reason && `: ${reason}`))],
   ];
   return [h("h2", "Facts"), h("dl", rows.filter(([, value]) => value).flatMap(([title, value]) => [h("dt", title), h("dd", value)])), command(`lodestone describe ec ${cluster.name}${scope}`)];
-}
-
-function eventList(events) {
-  const sorted = [...events].sort((a, b) => (a.lastTimestamp < b.lastTimestamp ? 1 : -1)).slice(0, 12);
-  return sorted.length > 0 && [h("h2", "Events"), h("ol.events", sorted.map((event) => h("li", { class: event.type === "Warning" ? "warning" : "" },
-    age(event.lastTimestamp), h("b", words(event.reason), event.count > 1 && h("span.aside", ` × ${event.count}`)), h("span.text", event.message.replaceAll("`", "")))))];
 }

@@ -1,5 +1,5 @@
 // The report of the fleet, kept current by one stream while the page is visible.
-import { send, session } from "./api.js";
+import { lines, problemOf, send, session } from "./api.js";
 import { setClock } from "./time.js";
 
 /** After this time without a line the page no longer claims to know the state; the controller sends one each second. */
@@ -72,27 +72,10 @@ async function run(signal, part) {
     } catch (error) {
       if (signal.aborted) return;
       if (error.status === 401) return end(error.message);
-      feed.problem = error.status ? error.message : "The controller does not answer.";
+      feed.problem = problemOf(error);
       listener();
     }
     await new Promise((done) => setTimeout(done, pause));
-  }
-}
-
-async function* lines(body) {
-  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
-  // The first line of a large fleet comes in hundreds of pieces, which are joined once.
-  let pieces = [];
-  for (;;) {
-    const { value, done } = await reader.read();
-    if (done) return;
-    const [end, ...more] = value.split("\n");
-    pieces.push(end);
-    for (const start of more) {
-      const line = pieces.join("");
-      pieces = [start];
-      if (line) yield line;
-    }
   }
 }
 

@@ -24,7 +24,7 @@ export function fleet(query) {
   const own = part("section.own", (findings) => findings?.length > 0 && [h("h2", "Controller"), h("ul", findings.map((finding) => h("li", { title: finding.remedy }, mark(finding.severity === "Critical" ? "Critical" : "Attention"), finding.message)))]);
   const why = causes((code) => { view.cause = view.cause === code ? "" : code; change(); });
   const [busy, map] = [work(), fleetMap()];
-  const node = h("div.page.fleet", h("div.head", summary, rows.again, search), h("div.split", rows, h("aside.rail", { "aria-label": "Causes and work in progress" }, own, why, busy, map)));
+  const node = h("div.page.fleet", h("div.head", summary, rows.again, h("div.acts", h("a.button", { href: "#/import" }, "Import…"), h("a.button", { href: "#/create" }, "Create…")), search), h("div.split", rows, h("aside.rail", { "aria-label": "Causes and work in progress" }, own, why, busy, map)));
 
   function change() {
     const next = new URLSearchParams([...[...view.states].map((name) => ["state", name]), ...(view.cause ? [["cause", view.cause]] : []), ...(view.text ? [["q", view.text]] : [])]);
@@ -47,7 +47,7 @@ export function fleet(query) {
   return { title: "Fleet", node, update, follows: { detail: "brief" } };
 }
 
-const hint = (clusters) => (!feed.report ? feed.problem || "Loading" : clusters.length ? "No cluster matches the filter." : ["No cluster exists yet. To create one, run ", h("code", "lodestone apply -f FILE"), "."]);
+const hint = (clusters) => (!feed.report ? feed.problem || "Loading" : clusters.length ? "No cluster matches the filter." : ["No cluster exists yet. ", h("a", { href: "#/import" }, "Import the etcd that you have"), ", or ", h("a", { href: "#/create" }, "create a cluster"), "."]);
 
 /** Whether a cluster matches the filter; every word must occur in its row. */
 export function isWanted(cluster, { states: wanted = new Set(), cause = "", text = "" }) {

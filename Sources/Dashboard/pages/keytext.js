@@ -1,4 +1,5 @@
 // Keys of etcd are bytes. This is how people read and write them, and how requests contain them.
+import { h } from "./h.js";
 
 const unprintable = /[\p{C}\p{Zl}\p{Zp}]/u;
 
@@ -10,6 +11,9 @@ export function keyText(bytes) {
   } catch { /* Other bytes than text are written one by one. */ }
   return [...bytes].map((byte) => (byte >= 0x20 && byte < 0x7f && byte !== 0x5c ? String.fromCharCode(byte) : `\\x${byte.toString(16).padStart(2, "0")}`)).join("");
 }
+
+/** The whole name of a key, which continues on the next line after a slash if it must. */
+export const keyName = (text) => h("span.name", text.split(/(?<=\/)/).map((part, i) => [i > 0 && h("wbr"), part]));
 
 /** The bytes of a text in which \xNN is one byte. */
 export function keyBytes(text) {

@@ -25,6 +25,9 @@ export const words = (name) => (name ?? "Unknown").replace(/([a-z])([A-Z])/g, (_
 /** "1 cluster", "2 clusters" */
 export const count = (number, noun) => `${num(number)} ${noun}${number === 1 ? "" : "s"}`;
 
+/** A text as one argument for a shell. */
+export const quoted = (text) => (/^[\w./:,=@%+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
+
 /** The states, worst first. */
 export const states = ["Critical", "Unknown", "Attention", "OK", "Hibernated"];
 
@@ -72,6 +75,11 @@ export function gauge(used, quota) {
     s("svg", { width: 34, height: 6, "aria-hidden": "true" }, s("rect.all", { width: 34, height: 6 }), s("rect.used", { width: Math.max(1, Math.min(34, share * 34)), height: 6 })),
     h("span", bytes(used)));
 }
+
+/** A table that scrolls sideways. Titles are [text, class]; the first cell of a row is its heading. */
+export const table = (label, titles, rows) => h("div.scroll", { tabindex: 0, role: "region", "aria-label": label }, h("table",
+  h("thead", h("tr", titles.map(([title, kind]) => h("th", { scope: "col", class: kind }, title)))),
+  h("tbody", rows.map((cells) => h("tr", cells.map((cell, i) => (i ? h("td", { class: titles[i][1] }, cell) : h("th", { scope: "row" }, cell))))))));
 
 /** Copies a text; where the browser does not allow that, it selects the text, so that it can be copied by hand. */
 async function copy(text, node, button) {

@@ -1,6 +1,6 @@
 // Every change begins with a dialog: what it does, with figures, and what the controller says to it.
 import { h, fill } from "./h.js";
-import { change } from "./api.js";
+import { change, problemOf } from "./api.js";
 import { isLocked, unlock } from "./lock.js";
 import { command } from "./parts.js";
 
@@ -23,28 +23,36 @@ function explain(button, text) {
  * title, action: the texts of heading and button; facts(values): what will happen, with figures; inputs: fields by
  * title; name: what the user must type before a change that stops or removes something; steps(values): the requests,
  * of which the first is tried before; text(values): the same as a command; obstacle(values): why the values cannot be
- * chosen; preset: values of fields; done(record): called after the change.
+ * chosen; preset: values of fields; titles(values): other titles of fields, "" hides one; done(record): called after
+ * the change. The name can be a function of the values.
+ *
+ * A change that is no record has no steps. Its tryOut(values) returns {content, isPossible, plan}, and its
+ * perform(values, plan) carries out that plan.
  */
-export function propose({ title, action, facts, inputs = {}, name = "", steps, text, obstacle = () => "", preset = {}, done = () => {} }) {
+export function propose({ title, action, facts, inputs = {}, name = "", steps, text, obstacle = () => "", preset = {}, titles = () => ({}), done = () => {}, tryOut = trial(steps), perform = writing(steps) }) {
   for (const [key, field] of Object.entries(inputs)) if (preset[key]) field.value = preset[key];
   const values = () => Object.fromEntries(Object.entries(inputs).map(([key, field]) => [key, field.value]));
   const list = h("ul.facts"), answer = h("div.answer", { "aria-live": "polite" }), same = h("div");
-  const typed = h("input", { autocomplete: "off", spellcheck: "false", "aria-label": `Type ${name} to confirm`, oninput: show });
-  const submit = h("button", { type: "submit", class: name ? "danger" : "primary" });
+  const typed = h("input", { autocomplete: "off", spellcheck: "false", oninput: show }), question = h("span"), confirmation = h("label", question, typed);
+  const submit = h("button", { type: "submit" }), word = () => (typeof name === "function" ? name(values()) : name);
   const box = h("dialog.propose", { "aria-label": title, onclose: () => box.remove() }, h("form", { onsubmit: carryOut }, h("h2", title), list,
-    Object.entries(inputs).map(([key, field]) => h("label", h("span", field.dataset.title ?? key), field)), answer,
-    name && h("label", h("span", "To confirm, type ", h("b", name)), typed), text && h("details", h("summary", "The same as a command"), same),
+    Object.values(inputs).map((field) => h("label", h("span"), field)), answer,
+    name && confirmation, text && h("details", h("summary", "The same as a command"), same),
     h("div.buttons", h("button", { type: "button", onclick: () => box.close() }, "Cancel"), submit)));
-  let isPossible = false, isBusy = false, turn = 0;
+  let isPossible = false, isBusy = false, turn = 0, plan = null;
 
   function show() {
     fill(submit, isLocked() ? "Unlock changes" : action);
-    submit.disabled = isBusy || (!isLocked() && (!isPossible || (name && typed.value !== name)));
+    submit.className = word() ? "danger" : "primary";
+    submit.disabled = isBusy || (!isLocked() && (!isPossible || (word() && typed.value !== word())));
   }
 
   /** Asks the controller what the change would do; nothing is changed. */
   async function examine() {
     const mine = turn += 1, chosen = values();
+    for (const [key, field] of Object.entries(inputs)) field.parentElement.hidden = !fill(field.previousSibling, titles(chosen)[key] ?? field.dataset.title ?? key).textContent;
+    confirmation.hidden = !word();
+    fill(question, "To confirm, type ", h("b", word()));
     fill(list, !obstacle(chosen) && facts(chosen).filter(Boolean).map((fact) => h("li", fact)));
     if (text) fill(same, command(text(chosen)));
     isPossible = false;
@@ -52,17 +60,17 @@ export function propose({ title, action, facts, inputs = {}, name = "", steps, t
     show();
     if (obstacle(chosen)) return;
     try {
-      const { warnings } = await change(steps(chosen)[0], true);
+      const result = await tryOut(chosen);
       if (mine !== turn) return;
-      isPossible = true;
-      fill(answer, warnings.length > 0 && h("ul", warnings.map((one) => h("li", one.replace(/^(plan|now): /, "")))));
+      ({ isPossible, plan } = result);
+      fill(answer, result.content);
     } catch (error) {
       if (mine === turn) refuse(error);
     }
     show();
   }
 
-  const refuse = (error) => fill(answer, h("p.problem", { role: "alert" }, error.status ? error.message : "The controller does not answer."));
+  const refuse = (error) => fill(answer, h("p.problem", { role: "alert" }, problemOf(error)));
 
   async function carryOut(event) {
     event.preventDefault();
@@ -73,12 +81,13 @@ export function propose({ title, action, facts, inputs = {}, name = "", steps, t
     isBusy = true;
     show();
     try {
-      let record = null;
-      for (const step of steps(values())) record = (await change(step, false)).record;
+      const record = await perform(values(), plan);
       box.close();
       done(record);
     } catch (error) {
-      refuse(error);
+      // The user must see the plan that holds now.
+      if (plan) await examine();
+      plan && isPossible ? answer.prepend(h("p.problem", { role: "alert" }, problemOf(error))) : refuse(error);
     }
     isBusy = false;
     show();
@@ -91,6 +100,17 @@ export function propose({ title, action, facts, inputs = {}, name = "", steps, t
   box.showModal();
   examine();
 }
+
+const trial = (steps) => async (values) => {
+  const { warnings } = await change(steps(values)[0], true);
+  return { isPossible: true, content: warnings.length > 0 && h("ul", warnings.map((one) => h("li", one.replace(/^(plan|now): /, "")))) };
+};
+
+const writing = (steps) => async (values) => {
+  let record = null;
+  for (const step of steps(values)) record = (await change(step, false)).record;
+  return record;
+};
 
 /** A field with a choice: options are texts, or [value, text]. */
 export const choice = (title, options, value) => {

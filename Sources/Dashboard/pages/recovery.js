@@ -2,6 +2,9 @@
 import { h, s, fill, part } from "./h.js";
 import { age, clock, now, readTime, stamp } from "./time.js";
 import { restore } from "./actions.js";
+import { restoreKeys, restoreObstacle } from "./keyrestore.js";
+import { instant, written } from "./past.js";
+import { addressOf, scopeOf } from "./places.js";
 import { act } from "./propose.js";
 import { bytes, command, count, drawing, mark, num, size, ticks } from "./parts.js";
 
@@ -34,18 +37,22 @@ export function lossRank(cluster) {
   return cluster.state === "Hibernated" || (logged && !isLogBehind(cluster)) ? 1e14 : Date.parse(recoverableTo);
 }
 
-/** The timeline of a cluster: choose a point in time, and get the command that restores it. */
+/** The timeline of a cluster: choose a point in time, then read its keys, or restore some or all of them. */
 export function recovery() {
   let cluster = null, record = null, obstacle = "", good = [], chosen = null, proved = "", refused = "";
   let first = 0, last = 0, any = Infinity, end = 0;
-  const sentence = h("p"), answer = part("output", (lead, text) => [lead && h("b", lead), text]), how = part("div.acts", (text, isKnown, missing) => text && [command(text), isKnown && act("Restore…", missing, () => how.open())]);
+  const sentence = h("p"), answer = part("output", (lead, text) => [lead && h("b", lead), text]), how = part("div.acts", (text, isKnown, missing) => text && [command(text), isKnown && act("Restore into a new cluster…", missing, () => how.open())]);
   const field = h("input", { id: "moment", size: 20, spellcheck: "false", autocomplete: "off", "aria-label": "Point in time to restore, in UTC, such as 2026-12-18 14:49:29", onchange: read });
   const picture = drawing(70, "", draw);
   for (const [name, value] of Object.entries({ role: "slider", tabindex: 0, "aria-label": "Point in time to restore" })) picture.setAttribute(name, value);
   picture.addEventListener("keydown", move);
   answer.setAttribute("for", "moment");
   const choice = h("div.moment", field, h("span.aside", "UTC"), answer);
-  const box = h("section.recovery", h("h2", "Recovery"), sentence, picture, choice, how);
+  const some = part("div.acts.some", (point, missing) => point && [
+    h("a.button", { href: addressOf(cluster.namespace, cluster.name, "keys", point) }, "Show the keys"),
+    point.atTime && h("a.button", { href: addressOf(cluster.namespace, cluster.name, "changes", { since: point.atTime }) }, "Show the changes since"),
+    act("Restore keys…", missing, () => restoreKeys({ namespace: cluster.namespace, name: cluster.name, point }))]);
+  const box = h("section.recovery", h("h2", "Recovery"), sentence, picture, choice, some, how);
 
   function draw(across) {
     const width = Math.max(end - first, 1000), x = (time) => 1 + ((time - first) / width) * (across - 2);
@@ -92,7 +99,8 @@ export function recovery() {
     if (!refused && document.activeElement !== field) field.value = written(time);
     const say = (lead, text) => (refused ? answer.show("", refused) : answer.show(lead, text));
     const target = `lodestone restore ${cluster.name}-restored${scope(cluster)}`;
-    const point = `${new Date(time).toISOString().slice(0, 19)}Z`;
+    const point = instant(time), isLogged = any < last && time >= any;
+    some.show(isLogged ? { atTime: instant(Math.min(time, last)) } : before && { backup: before.name }, restoreObstacle(cluster.namespace, cluster.name));
     for (const [name, value] of Object.entries({ valuemin: first / 1000, valuemax: end / 1000, valuenow: time / 1000, valuetext: stamp(time) })) picture.setAttribute(`aria-${name}`, typeof value === "number" ? Math.round(value) : value);
     if (time > last) {
       say("Not stored yet.", ` The latest point in time is ${clock(last)}.`);
@@ -117,6 +125,7 @@ export function recovery() {
     const { recoverableFrom, recoverableTo, loggedFrom, logged } = cluster.backup ?? {};
     for (const node of [picture, choice]) node.hidden = !recoverableTo;
     if (!recoverableTo) {
+      some.show(null);
       fill(sentence, mark("Unknown"), " No backup exists, so nothing can be restored.");
       how.show(`lodestone backup ${cluster.name}${scope(cluster)}`, false);
       return;
@@ -136,9 +145,7 @@ export function recovery() {
   return box;
 }
 
-/** "2026-12-18 14:49:29" */
-const written = (time) => new Date(time).toISOString().slice(0, 19).replace("T", " ");
-const scope = (cluster) => (cluster.namespace === "default" ? "" : ` -n ${cluster.namespace}`);
+const scope = (cluster) => scopeOf(cluster.namespace);
 const isInDoubt = (backup) => backup.status.conditions?.some((condition) => condition.type === "Consistent" && condition.status === "False");
 
 function tested(drill) {

@@ -10,14 +10,13 @@ export const forgetRights = () => { known = new Map(); };
 /** Loads the rights in a namespace, at most once a minute; "" is for records without a namespace. */
 export async function loadRights(namespace) {
   const found = known.get(namespace);
-  if (found && Date.now() - found.time < patience) return;
-  known.set(namespace, { time: Date.now(), rules: found?.rules });
-  try {
-    const review = await ask("POST", "apis/authorization.k8s.io/v1/selfsubjectrulesreviews", { spec: { namespace } });
-    known.set(namespace, { time: Date.now(), rules: review.status.resourceRules });
-  } catch {
-    known.set(namespace, { time: 0, rules: found?.rules }); // The controller decides about each change in any case.
-  }
+  if (found && Date.now() - found.time < patience) return found.loading;
+  const entry = { time: Date.now(), rules: found?.rules };
+  known.set(namespace, entry);
+  entry.loading = ask("POST", "apis/authorization.k8s.io/v1/selfsubjectrulesreviews", { spec: { namespace } })
+    .then((review) => { entry.rules = review.status.resourceRules; })
+    .catch(() => { entry.time = 0; }); // The controller decides about each change in any case.
+  return entry.loading;
 }
 
 /** Names the right that the user lacks for a change; empty if there is none, or if the rights are not known. */
