@@ -52,6 +52,7 @@ extension ControllerService {
         } value: { query throws(KeyReadingError) in
             try await current.keys.value(query)
         }
+        options.keys.changes = { query throws(KeyReadingError) in try await current.keys.past.changes(query) }
         options.hosts = HostAdmission(machines)
         options.admission = Self.admission(RecordAdmission(store: store) { current.services.installedEtcd })
         options.admission.reach = { [reach = current.services.reach] new, old, kind, isStatus, mayWrite in

@@ -4,7 +4,7 @@ import Transport
 
 /// One request in the audit log: the user, the action, the address and the result.
 ///
-/// An entry never contains a body, a secret, or query values other than selectors and the key of a read value, because
+/// An entry never contains a body, a secret, or query values other than selectors and what names a read value, because
 /// readers of the log may have no other rights.
 struct AuditEntry: Sendable {
     /// The largest length of a client's text; longer texts are cut, so that a client cannot fill the log.
@@ -38,9 +38,18 @@ struct AuditEntry: Sendable {
         path = request.rawPath
         selectors = request.query.filter { ["labelSelector", "fieldSelector"].contains($0.name) }
             .map { ($0.name, $0.value) }
-        if request.path.last == "value", let key = request.query("key").flatMap(EtcdKey.init(encoded:)) {
-            selectors.append(("key", key.description))
+        guard request.path.last == "value" || request.path.last == "changes" else { return }
+        let isList = request.path.last == "changes"
+        for name in isList ? ["key", "prefix", "after"] : ["key"] {
+            if let key = request.query(name).flatMap(EtcdKey.init(encoded:)) {
+                selectors.append((name, key.description))
+            }
         }
+        let states =
+            isList
+            ? ["since", "sinceRevision", "until", "untilRevision", "kubernetesNamespace", "kind"]
+            : ["atTime", "atRevision", "backup"]
+        selectors += (states + ["incarnation"]).compactMap { name in request.query(name).map { (name, $0) } }
     }
 
     /// Creates the entry of a request that was refused before it was read.

@@ -68,7 +68,7 @@ struct SchemaPaths {
         if kind == EtcdCluster.kind {
             paths += [
                 ("\(collection)/{name}/log", log), ("\(collection)/{name}/keys", keys),
-                ("\(collection)/{name}/value", value),
+                ("\(collection)/{name}/value", value), ("\(collection)/{name}/changes", changes),
             ]
         }
         if Scale.isOffered(by: kind) {
@@ -101,7 +101,8 @@ struct SchemaPaths {
                 Self.inQuery(
                     "limit", "The largest number of keys.",
                     ["type": "integer", "minimum": 1, "maximum": .integer(Int64(KeyEndpoint.mostKeys))]),
-            ], answer: SchemaWriter.openAPI(KeyPage.schema))
+                Self.inQuery("delimiter", "The byte that ends the name of a directory, in base64url."),
+            ] + Self.pastPoint, answer: SchemaWriter.openAPI(KeyPage.schema))
         return ["get": read, "parameters": .array(itemScope)]
     }
 
@@ -120,8 +121,42 @@ struct SchemaPaths {
                 Self.inQuery(
                     "reveal", "Whether to show the values of Secrets. It needs the right reveal.",
                     ["type": "boolean"]),
-            ], answer: SchemaWriter.openAPI(KeyContent.schema))
+                Self.inQuery("log", "Whether the history continues in the change log.", ["type": "boolean"]),
+            ] + Self.pastPoint, answer: SchemaWriter.openAPI(KeyContent.schema))
         return ["get": read, "parameters": .array(itemScope)]
+    }
+
+    private var changes: Value {
+        let number: Value = ["type": "integer", "minimum": 1]
+        let read = operation(
+            "get", "Reads a page of the keys that changed between two states, from the change log.", of: "changes",
+            parameters: [
+                Self.inQuery("since", "The time of the state before the changes."),
+                Self.inQuery("sinceRevision", "The revision of the state before the changes.", number),
+                Self.inQuery("until", "The time of the state after the changes; the end of the log if not given."),
+                Self.inQuery("untilRevision", "The revision of the state after the changes.", number),
+                Self.inQuery("incarnation", "The incarnation of the cluster; the present one if not given."),
+                Self.inQuery("prefix", "The beginning of the keys, in base64url."),
+                Self.inQuery("key", "The only key, in base64url."),
+                Self.inQuery("kubernetesNamespace", "The namespace of the listed objects of Kubernetes."),
+                Self.inQuery("kind", "The kind of the listed objects of Kubernetes."),
+                Self.inQuery("after", "The last key of the previous page, in base64url."),
+                Self.inQuery("limit", "The largest number of keys.", number),
+                Self.inQuery(
+                    "diff", "Whether to compare the values. It needs the right to read them.", ["type": "boolean"]),
+                Self.inQuery(
+                    "reveal", "Whether to show the values of Secrets. It needs the right reveal.", ["type": "boolean"]),
+            ], answer: SchemaWriter.openAPI(ChangePage.schema))
+        return ["get": read, "parameters": .array(itemScope)]
+    }
+
+    private static var pastPoint: [Value] {
+        [
+            inQuery("atTime", "The time of the state to read from backups and the change log."),
+            inQuery("atRevision", "The revision of such a state.", ["type": "integer", "minimum": 1]),
+            inQuery("backup", "The backup with the state, or from which the change log leads to it."),
+            inQuery("incarnation", "The incarnation of the cluster; the present one if not given."),
+        ]
     }
 
     private static var revision: Value {

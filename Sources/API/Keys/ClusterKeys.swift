@@ -1,9 +1,13 @@
 public import Model
 
-/// Reads the keys of clusters for `.../etcdclusters/NAME/keys` and `.../value`.
+/// Reads the keys of clusters for `.../etcdclusters/NAME/keys`, `.../value` and `.../changes`.
 public struct ClusterKeys: Sendable {
     let page: @Sendable (KeyQuery) async throws(KeyReadingError) -> KeyPage
     let value: @Sendable (KeyQuery) async throws(KeyReadingError) -> StoredKey
+    /// Reads a page of the keys that changed between two states.
+    public var changes: @Sendable (ChangeQuery) async throws(KeyReadingError) -> StoredChanges = {
+        query throws(KeyReadingError) in throw ClusterKeys.unknown(query.keys)
+    }
 
     /// Creates a source from two functions.
     ///

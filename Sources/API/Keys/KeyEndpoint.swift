@@ -34,6 +34,10 @@ struct KeyEndpoint: Sendable {
         var query = try Self.query(request, cluster, in: namespace)
         query.prefix = try Self.key("prefix", in: request) ?? []
         query.after = try Self.key("after", in: request)
+        if let delimiter = try Self.key("delimiter", in: request) {
+            guard delimiter.count == 1 else { throw APIStatus(.badRequest, "delimiter: give one byte in base64url") }
+            query.delimiter = delimiter.first
+        }
         query.limit = Int(try Self.number("limit", in: 1...Int64(Self.mostKeys), request) ?? 100)
         return Self.response(try await Self.answering(query, keys.page).encoded)
     }
@@ -52,6 +56,7 @@ struct KeyEndpoint: Sendable {
         query.prefix = key
         query.limit = Int(try Self.number("history", in: 0...Int64(Self.mostVersions), request) ?? 0)
         query.findsDeleted = request.isOn("deleted")
+        query.readsLog = request.isOn("log")
         let stored = try await Self.answering(query, keys.value)
         let decoded = StoredValue(stored.value, of: key)
         var content = KeyContent()
@@ -62,6 +67,7 @@ struct KeyEndpoint: Sendable {
         content.history = stored.history
         content.historyEnd = stored.historyEnd
         content.deleteRevision = stored.deleteRevision
+        content.source = stored.source
         let isRevealed = request.isOn("reveal")
         content.isMasked = decoded.isSecret && !isRevealed
         content.format = try Self.format(request) ?? (decoded.document == nil ? .raw : .yaml)
@@ -73,7 +79,7 @@ struct KeyEndpoint: Sendable {
     }
 
     /// Values and names must stay in no cache.
-    private static func response(_ document: Value) -> HTTPServerResponse {
+    static func response(_ document: Value) -> HTTPServerResponse {
         HTTPServerResponse(
             status: 200,
             headers: [
@@ -90,10 +96,14 @@ struct KeyEndpoint: Sendable {
         var query = KeyQuery()
         (query.namespace, query.cluster) = (namespace, cluster)
         query.revision = try number("revision", in: 1...Int64.max, request)
+        query.past = try PastParameters.point(in: request)
+        guard query.revision == nil || query.past == nil else {
+            throw APIStatus(.badRequest, "revision: it reads the cluster; use atRevision to read backups")
+        }
         return query
     }
 
-    private static func key(_ name: String, in request: HTTPServerRequest) throws(APIStatus) -> [UInt8]? {
+    static func key(_ name: String, in request: HTTPServerRequest) throws(APIStatus) -> [UInt8]? {
         guard let text = request.query(name), !text.isEmpty else { return nil }
         guard let key = EtcdKey(encoded: text) else {
             throw APIStatus(.badRequest, "\(name): \"\(text)\" is not base64url")
@@ -123,7 +133,7 @@ struct KeyEndpoint: Sendable {
 
     // MARK: Errors
 
-    private static func answering<Answer>(
+    static func answering<Answer>(
         _ query: KeyQuery, _ read: (KeyQuery) async throws(KeyReadingError) -> Answer
     ) async throws(APIStatus) -> Answer {
         do throws(KeyReadingError) {

@@ -31,7 +31,8 @@ enum PastParameters {
         return point
     }
 
-    private static func text(_ name: String, in request: HTTPServerRequest) -> String? {
+    /// A parameter; nil if it is missing or empty.
+    static func text(_ name: String, in request: HTTPServerRequest) -> String? {
         request.query(name).flatMap { $0.isEmpty ? nil : $0 }
     }
 }

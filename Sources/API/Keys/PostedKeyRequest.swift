@@ -12,7 +12,7 @@ enum PostedKeyRequest {
     static func resolving(_ request: HTTPServerRequest, kinds: KindIndex) -> HTTPServerRequest {
         guard request.method == "POST", request.body.count <= limit else { return request }
         switch try? Route(path: request.path, kinds: kinds) {
-        case .keys?, .value?: break
+        case .keys?, .value?, .changes?: break
         default: return request
         }
         guard let members = (try? Value(json: request.body))?.members else { return request }

@@ -51,11 +51,15 @@ struct StoredValue {
     func content(as format: KeyFormat, isRevealed: Bool) throws(APIStatus) -> [UInt8]? {
         let isMasked = isSecret && !isRevealed
         guard format != .raw else { return isMasked ? nil : bytes }
-        guard let document else {
+        guard let shown = shownDocument(isRevealed: isRevealed) else {
             throw APIStatus(.badRequest, "format: the value is \(type) and has no fields; use raw")
         }
-        let shown = isMasked ? Self.masked(document) : document
         return Array((format == .yaml ? shown.yaml : shown.prettyJSON + "\n").utf8)
+    }
+
+    /// The document, masked if it is a Secret; nil if the value is no document.
+    func shownDocument(isRevealed: Bool) -> Value? {
+        isSecret && !isRevealed ? document.map { Self.masked($0) } : document
     }
 
     // MARK: Masking

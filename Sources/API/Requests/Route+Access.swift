@@ -59,6 +59,7 @@ extension Route {
             .holders(of: AccessAttributes(.create, EtcdCluster.kind, namespace: namespace, name: name))
         case .log(let name, let namespace): .holders(of: MemberLogs.action(on: name, in: namespace))
         case .keys(let name, let namespace): .holders(of: KeyEndpoint.listing(name, in: namespace))
+        case .changes(let name, let namespace): .holders(of: ChangeEndpoint.action(of: request, name, in: namespace))
         case .value(let name, let namespace):
             .holders(of: KeyEndpoint.reading(name, in: namespace, isRevealed: request.isOn("reveal")))
         // They contain the values of a cluster of any namespace.

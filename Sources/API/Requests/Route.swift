@@ -56,6 +56,8 @@ enum Route {
     case log(cluster: String, namespace: String)
     /// The keys of a cluster (`.../etcdclusters/NAME/keys`).
     case keys(cluster: String, namespace: String)
+    /// The keys of a cluster that changed between two states (`.../etcdclusters/NAME/changes`).
+    case changes(cluster: String, namespace: String)
     /// The value of a key (`.../etcdclusters/NAME/value`).
     case value(cluster: String, namespace: String)
     /// Records.
@@ -162,6 +164,7 @@ enum Route {
             case "snapshot": return .snapshot(cluster: name, namespace: namespace)
             case "log": return .log(cluster: name, namespace: namespace)
             case "keys": return .keys(cluster: name, namespace: namespace)
+            case "changes": return .changes(cluster: name, namespace: namespace)
             case "value": return .value(cluster: name, namespace: namespace)
             default: break
             }

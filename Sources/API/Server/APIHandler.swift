@@ -203,6 +203,10 @@ package struct APIHandler: Sendable {
             return access.guarded(response, MemberLogs.action(on: name, in: namespace), for: requester)
         case .keys(let name, let namespace):
             return try await KeyEndpoint(access: access, keys: keys).keys(request, name, in: namespace)
+        case .changes(let name, let namespace):
+            guard let requester else { throw .unknownPath }
+            let changes = ChangeEndpoint(access: access, keys: keys)
+            return try await changes.respond(request, name, in: namespace, of: requester)
         case .value(let name, let namespace):
             guard let requester else { throw .unknownPath }
             return try await KeyEndpoint(access: access, keys: keys).value(request, name, in: namespace, of: requester)
@@ -227,7 +231,7 @@ package struct APIHandler: Sendable {
         switch route {
         case .records, .review, .snapshot, .recordedChanges, .log, .keys, .value, .hosts, .controllers, .dashboard,
             .session,
-            .sessionCode, .report:
+            .sessionCode, .changes, .report:
             throw .methodNotAllowed
         case .liveness: return .text("ok")
         case .readiness: return await readinessAnswer(isDetailed: requester != nil)

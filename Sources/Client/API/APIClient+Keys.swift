@@ -9,16 +9,17 @@ extension APIClient {
     ///   - after: The last key of the previous page.
     ///   - revision: The revision to read; nil for the latest.
     ///   - limit: The largest number of keys.
+    ///   - past: The state to read from backups instead of `revision`.
     /// - Returns: The keys without their values.
     /// - Throws: `APIError`.
     func keys(
-        of cluster: RecordQuery, prefix: EtcdKey, after: EtcdKey?, revision: Int64?, limit: Int
+        of cluster: RecordQuery, prefix: EtcdKey, after: EtcdKey?, revision: Int64?, limit: Int, past: PastPoint? = nil
     ) async throws -> KeyPage {
         let parameters: [(String, String?)] = [
             ("prefix", prefix.text), ("after", after?.text), ("revision", revision.map { "\($0)" }),
             ("limit", "\(limit)"),
         ]
-        return try await decoded(KeyPage.self, at: cluster.path + "/keys", parameters)
+        return try await decoded(KeyPage.self, at: cluster.path + "/keys", parameters + (past?.parameters ?? []))
     }
 
     /// Reads the value of a key, or a part of it.
@@ -31,18 +32,37 @@ extension APIClient {
     ///   - revision: The revision to read; nil for the latest.
     ///   - history: The largest number of earlier versions to list; with any, a deleted key is found too.
     ///   - isRevealed: Whether to show the values of Secrets.
+    ///   - past: The state to read from backups instead of `revision`.
     /// - Returns: The part, with the key's revisions.
     /// - Throws: `APIError`.
     func value(
         of key: EtcdKey, in cluster: RecordQuery, as format: KeyFormat?, from offset: Int = 0, revision: Int64?,
-        history: Int = 0, isRevealed: Bool
+        history: Int = 0, isRevealed: Bool, past: PastPoint? = nil
     ) async throws -> KeyContent {
         let parameters: [(String, String?)] = [
             ("key", key.text), ("format", format?.rawValue), ("offset", offset > 0 ? "\(offset)" : nil),
             ("revision", revision.map { "\($0)" }), ("history", history > 0 ? "\(history)" : nil),
             ("deleted", history > 0 ? "true" : nil), ("reveal", isRevealed ? "true" : nil),
+            ("log", history > 0 ? "true" : nil),
         ]
-        return try await decoded(KeyContent.self, at: cluster.path + "/value", parameters)
+        return try await decoded(KeyContent.self, at: cluster.path + "/value", parameters + (past?.parameters ?? []))
+    }
+
+    /// Reads a page of the keys that changed between two states of a cluster.
+    ///
+    /// - Throws: `APIError`.
+    func changes(of cluster: RecordQuery, _ query: ChangeQuery, isRevealed: Bool) async throws -> ChangePage {
+        var parameters: [(String, String?)] = [
+            ("prefix", EtcdKey(query.keys.prefix).text), ("after", query.keys.after.map { EtcdKey($0).text }),
+            ("limit", "\(query.keys.limit)"), ("kubernetesNamespace", query.kubernetesNamespace), ("kind", query.kind),
+            ("incarnation", query.since.incarnation), ("diff", query.readsValues ? "true" : nil),
+            ("reveal", isRevealed ? "true" : nil),
+        ]
+        for (name, point) in [("since", query.since), ("until", query.until)] {
+            parameters.append((name, point.time?.text(fractionDigits: 3)))
+            parameters.append((name + "Revision", point.revision.map { "\($0)" }))
+        }
+        return try await decoded(ChangePage.self, at: cluster.path + "/changes", parameters)
     }
 
     private func decoded<Answer: Structure>(

@@ -18,6 +18,13 @@ struct PastOptions {
             "Incarnation whose backups are read; the present one if not given"),
     ]
 
+    /// Why `--revision` cannot be given beside these options.
+    static let revisionComplaint: String =
+        "\"--revision\" reads the cluster, and cannot be used with \"--at-time\", \"--at-revision\" or \"--from-backup\""
+    /// An earlier controller ignores the parameters, and its answer would be the present state.
+    static let unsupported: CommandFailure = CommandFailure(
+        "the controller cannot read the past; compare the versions with \"lodestone version\"")
+
     /// Why the options do not fit together; nil if they do.
     var complaint: String? {
         if let revision, revision < 1 { return "--at-revision: \(revision) is not a revision" }
@@ -68,7 +75,23 @@ extension PastPoint {
 
 extension PastSource {
     /// The state for people, such as "revision 41 (2026-11-21T14:00:00Z), from the backup orders-1".
-    var sentence: String {
-        "revision \(revision)" + (time.map { " (\($0))" } ?? "") + (backup.isEmpty ? "" : ", from the backup \(backup)")
+    var sentence: String { moment + (backup.isEmpty ? "" : ", from the backup \(backup)") }
+
+    /// The revision with its time.
+    var moment: String { "revision \(revision)" + (time.map { " (\($0.wholeSeconds))" } ?? "") }
+
+    /// Says on standard error which state is shown.
+    func announce(on console: Console) throws {
+        try console.note("the state at \(sentence)")
+        if !warning.isEmpty { try console.note("warning: \(warning)") }
+    }
+}
+
+extension ConnectionOptions {
+    /// The options for requests that wait while the controller fetches a backup, unless the user has set a time limit.
+    var forBackups: ConnectionOptions {
+        var options = self
+        if requestTimeout == ConnectionOptions().requestTimeout { options.requestTimeout = .seconds(900) }
+        return options
     }
 }

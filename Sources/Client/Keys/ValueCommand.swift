@@ -28,6 +28,7 @@ struct ValueCommand: Command {
     var revision: Int?
     var showsHistory = false
     var isRevealed = false
+    var past: PastOptions = PastOptions()
     var connection = ConnectionOptions()
 
     static let name = "value"
@@ -35,6 +36,10 @@ struct ValueCommand: Command {
     static let discussion = """
         Objects that Kubernetes stores are decoded. Without --output, documents are YAML, text is shown as it is, and
         other values are in hexadecimal.
+
+        --at-time, --at-revision and --from-backup show a value of the past. The controller reads it from the backups and
+        the change log, also after a compaction and while the cluster is down. --history continues there too, past
+        deletions; with one of these options it lists the versions up to that point.
 
         The values of Kubernetes' Secrets are masked. --reveal shows them, and needs the right "reveal" on
         etcdclusters/values. All other values need "get" on etcdclusters/values, which the role viewer does not have. The
@@ -50,29 +55,35 @@ struct ValueCommand: Command {
             CommandOption("revision", \.revision, placeholder: "NUMBER", "Revision to read; the latest if not given"),
             CommandOption("history", \.showsHistory, "List the stored versions of the key, also of a deleted one"),
             CommandOption("reveal", \.isRevealed, "Show the values of Kubernetes' Secrets"),
-        ] + ConnectionOptions.options.map { $0.within(\.connection) }
+        ] + PastOptions.options.map { $0.within(\.past) } + ConnectionOptions.options.map { $0.within(\.connection) }
     static let examples = [
         CommandExample("lodestone value orders /registry/pods/default/web-0", "Show a Pod as YAML."),
         CommandExample("lodestone value orders /app/limits --history", "List the revisions at which a key changed."),
         CommandExample(
             "lodestone value orders /app/limits --revision 4120 -o raw", "Print an earlier value, unchanged."),
+        CommandExample("lodestone value orders /app/limits --at-time 2h", "Show the value of two hours ago."),
     ]
     static let exitCodes = [ExitCode.unreachable]
 
     func complaint() -> String? {
         if let revision, revision < 1 { return "--revision: \(revision) is not a revision" }
         if showsHistory, output != nil { return "--history lists revisions and has no other output format" }
-        return nil
+        if revision != nil, past.point != nil { return PastOptions.revisionComplaint }
+        return past.complaint
     }
 
     func run(in session: Session) async throws -> ExitCode {
-        let connection = try await connection.connect(in: session)
+        let point = past.point
+        let connection = try await (point == nil && !showsHistory ? connection : connection.forBackups).connect(
+            in: session)
         let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
         let key = EtcdKey(argument: key)
         var part = try await connection.client.value(
             of: key, in: query, as: output?.format, revision: revision.map { Int64($0) },
-            history: showsHistory ? 50 : 0, isRevealed: isRevealed)
+            history: showsHistory ? 50 : 0, isRevealed: isRevealed, past: point)
+        if point != nil, part.source == nil { throw PastOptions.unsupported }
         if showsHistory { return try showHistory(part, session.console) }
+        try part.source?.announce(on: session.console)
         guard !part.isMasked || part.text != nil || part.bytes != nil else {
             throw CommandFailure("the value of \(key.argument) is masked because it is a Secret; show it with --reveal")
         }
@@ -92,7 +103,8 @@ struct ValueCommand: Command {
             }
             guard let next = part.next else { break }
             part = try await connection.client.value(
-                of: key, in: query, as: part.format, from: next, revision: part.revision, isRevealed: isRevealed)
+                of: key, in: query, as: part.format, from: next, revision: point == nil ? part.revision : nil,
+                isRevealed: isRevealed, past: part.source?.point)
         }
         // On a terminal the prompt begins on its own line.
         if session.console.isTerminal, !isHex, let last = part.content.last, last != UInt8(ascii: "\n") {
@@ -104,11 +116,20 @@ struct ValueCommand: Command {
     }
 
     private func showHistory(_ content: KeyContent, _ console: Console) throws -> ExitCode {
-        var table = TextTable(["VERSION", "REVISION"], rightAligned: [0, 1])
-        if let deleted = content.deleteRevision { table.add([.init("deleted"), .init("\(deleted)")]) }
-        for version in content.history { table.add([.init("\(version.version)"), .init("\(version.modRevision)")]) }
+        var versions = content.history
+        if let deleted = content.deleteRevision, versions.first?.modRevision != deleted {
+            versions.insert(KeyVersion(version: 0, modRevision: deleted), at: 0)
+        }
+        let hasTimes = versions.contains { $0.time != nil }
+        var table = TextTable(["VERSION", "REVISION"] + (hasTimes ? ["TIME"] : []), rightAligned: [0, 1])
+        for version in versions {
+            let time = hasTimes ? [version.time.map { "\($0.wholeSeconds)" } ?? ""] : []
+            let number = version.version == 0 ? "deleted" : "\(version.version)"
+            table.add(([number, "\(version.modRevision)"] + time).map { .init($0) })
+        }
         for line in table.lines(console.paint) { try console.print(line) }
         if !content.historyEnd.isEmpty { try console.note(content.historyEnd) }
+        if let warning = content.source?.warning, !warning.isEmpty { try console.note("warning: \(warning)") }
         return .success
     }
 }

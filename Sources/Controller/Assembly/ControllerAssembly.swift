@@ -329,7 +329,16 @@ public struct ControllerAssembly: Sendable {
 
     /// Creates a reader of keys, which remembers where the keys of each cluster lie.
     package func makeKeyBrowser() -> KeyBrowser {
-        KeyBrowser(store: store, finder: members) { [access] in try await access.target(for: $0) }
+        let past = PastKeys.Access { [access, archives, reach] storage, cluster, backup in
+            if let backup { try await reach.require(backup) } else { try await reach.require(cluster) }
+            let secrets = backup.map { access.secrets(of: $0) } ?? access.secrets(of: cluster)
+            return try await archives.storage(archives.resolved(storage), with: secrets)
+        } keyring: { [store] in
+            try await BackupKeys(store: store).keyring($0, in: $1)
+        }
+        return KeyBrowser(store: store, finder: members, archives: past, scratch: archives.scratchDirectory) {
+            [access] in try await access.target(for: $0)
+        }
     }
 
     /// Creates a reader of logs, which counts its clients.

@@ -1,6 +1,7 @@
 import Etcd
 public import Model
 package import Observers
+import Past
 import Plans
 package import Store
 import Synchronization
@@ -14,6 +15,9 @@ public final class KeyBrowser: Sendable {
     /// The longest time for one answer.
     private static let deadline = Duration.seconds(5)
 
+    /// The reader of backups and change logs.
+    public let past: PastKeys
+
     private let store: RecordStore
     private let finder: MemberFinder
     private let target: @Sendable (EtcdCluster) async throws -> ClusterTarget
@@ -21,14 +25,45 @@ public final class KeyBrowser: Sendable {
     private let places = Mutex<[String: KeyPlaces]>([:])
 
     package init(
-        store: RecordStore, finder: MemberFinder,
+        store: RecordStore, finder: MemberFinder, archives: PastKeys.Access, scratch: String,
         target: @escaping @Sendable (EtcdCluster) async throws -> ClusterTarget
     ) {
         (self.store, self.finder, self.target) = (store, finder, target)
+        past = PastKeys(store: store, access: archives, scratch: scratch) { cluster in
+            // The past is readable without the cluster.
+            guard let target = try? await target(cluster) else { return nil }
+            let members = await finder.members(of: target, named: cluster.displayName, timeout: .seconds(1)).members
+            return await Self.revision(of: cluster, members.filter { !$0.isLearner }.compactMap(\.client))
+        }
     }
 
-    /// Reads a page of keys.
+    /// The latest revision of a cluster, from the first member of this cluster that answers.
+    private static func revision(of cluster: EtcdCluster, _ clients: [EtcdClient]) async -> Int64? {
+        let (request, id) = (RangeRequest(.key([0]), content: .countOnly), cluster.status.clusterID)
+        return await withTaskGroup(of: Int64?.self) { group in
+            for client in clients {
+                group.addTask {
+                    let header = try? await client.range(request, timeout: .seconds(1)).header
+                    return header.flatMap { String($0.clusterID, radix: 16) == id ? $0.revision : nil }
+                }
+            }
+            defer { group.cancelAll() }
+            // A lower revision than was seen before belongs to data that was replaced.
+            for await case let revision? in group where revision >= cluster.history?.highestRevision ?? 0 {
+                return revision
+            }
+            return nil
+        }
+    }
+
+    /// Reads a page of keys, from the cluster or from its past.
     public func page(_ query: KeyQuery) async throws(KeyReadingError) -> KeyPage {
+        if let point = query.past { return try await past.page(query, at: point) }
+        guard query.delimiter != nil else { return try await livePage(query) }
+        return try await KeyDirectories.page(query, read: livePage)
+    }
+
+    private func livePage(_ query: KeyQuery) async throws(KeyReadingError) -> KeyPage {
         try await reading(query) { cluster, members in
             let name = "\(query.namespace)/\(query.cluster)"
             let known = self.places.withLock { $0[name] } ?? KeyPlaces()
@@ -67,6 +102,19 @@ public final class KeyBrowser: Sendable {
 
     /// Reads a key with its value, and with up to `limit` earlier versions.
     public func value(_ query: KeyQuery) async throws(KeyReadingError) -> StoredKey {
+        if let point = query.past { return try await past.value(query, at: point) }
+        guard query.readsLog, query.limit > 0 else { return try await liveValue(query) }
+        let live: Result<StoredKey, KeyReadingError>
+        do throws(KeyReadingError) {
+            live = .success(try await liveValue(query))
+        } catch {
+            guard query.findsDeleted, [.notFound, .compacted, .unavailable].contains(error.reason) else { throw error }
+            live = .failure(error)
+        }
+        return try await past.history(query, continuing: live)
+    }
+
+    private func liveValue(_ query: KeyQuery) async throws(KeyReadingError) -> StoredKey {
         try await reading(query) { _, members in
             let reader = KeyPageReader(members)
             var revision = if let revision = query.revision { revision } else { try await reader.latestRevision() }
@@ -217,18 +265,6 @@ public final class KeyBrowser: Sendable {
     }
 }
 
-extension KeyEntry {
-    /// Takes the key and its revisions from an answer of etcd.
-    init(_ found: KeyValue) {
-        self.init()
-        key = EtcdKey(found.key)
-        version = found.version
-        createRevision = found.createRevision
-        modRevision = found.modRevision
-        lease = found.lease == 0 ? "" : String(UInt64(bitPattern: found.lease), radix: 16)
-    }
-}
-
 extension KeyReadingError {
     /// Describes an error for the person who reads keys.
     init(_ error: any Error, _ query: KeyQuery) {
@@ -236,7 +272,10 @@ extension KeyReadingError {
         case let error as KeyReadingError: self = error
         case let error as EtcdError where error.code == .compacted:
             let first = error.compactRevision.map { "; the oldest available one is \($0)" } ?? ""
-            self.init(.compacted, "revision \(query.revision.map { "\($0) " } ?? "")was compacted\(first)")
+            self.init(
+                .compacted,
+                "revision \(query.revision.map { "\($0) " } ?? "")was compacted\(first); --at-revision reads backups and the change log"
+            )
         case let error as EtcdError where error.code == .futureRevision:
             self.init(.invalid, "revision: EtcdCluster \"\(query.cluster)\" has not reached this revision yet")
         default: self.init(.unavailable, "EtcdCluster \"\(query.cluster)\": \(error)")

@@ -1,0 +1,87 @@
+import Archive
+import Model
+
+/// The backups and the segments of one incarnation; it decides which of them give a state, and reads nothing.
+struct PastCatalog: Sendable {
+    /// The backups, oldest first.
+    let backups: [BackupManifest]
+    /// The segments, in order.
+    let segments: [LogSegmentName]
+
+    init(backups: [BackupManifest], segments: some Sequence<LogSegmentName>) {
+        self.backups = backups.sorted { $0.isEarlier(than: $1) }
+        self.segments = segments.sorted()
+    }
+
+    /// The highest stored revision.
+    var end: Int64 { (backups.map(\.content.revision) + segments.map(\.through)).max() ?? 0 }
+
+    /// The revision up to which two histories share the storage, because the data was replaced by an older state.
+    var usedTwice: Int64 { backups.map { max($0.replaced?.log ?? 0, $0.replaced?.backups ?? 0) }.max() ?? 0 }
+
+    /// The last revision that the log gives from a backup.
+    ///
+    /// After a replacement of the data, the log has the former history up to some revision, and then the new one.
+    func reach(behind backup: BackupManifest) -> Int64 {
+        let own = backup.content.revision
+        guard backup.replaced?.log == nil else { return own }
+        let former = backups.filter { backup.isEarlier(than: $0) }.compactMap { $0.replaced?.log }.min()
+        return max(own, min(LogSegmentName.reach(segments, from: own), former ?? .max))
+    }
+
+    /// The revisions that a backup and the log after it give; a backup also has the versions that were not compacted.
+    func revisions(from backup: BackupManifest) -> ClosedRange<Int64> {
+        let own = backup.content.revision
+        return min(
+            backup.replaced == nil ? max(backup.content.compactRevision ?? 1, 1) : own, own)...reach(behind: backup)
+    }
+
+    /// The segments that lead from one revision to another; nil if there is a gap.
+    func chain(from start: Int64, through end: Int64) -> [LogSegmentName]? {
+        LogSegmentName.chain(segments, from: start, through: end)
+    }
+
+    /// The backup from which a revision is read; nil if none gives it.
+    ///
+    /// A backup from an accused member is the last choice, because replaying changes does not correct its data.
+    func base(forRevision revision: Int64) -> BackupManifest? {
+        let earlier = backups.filter { $0.content.revision <= revision }.reversed()
+        let ordered = earlier + backups.filter { $0.content.revision > revision }
+        return (ordered.filter(\.doubt.isEmpty) + ordered).first { revisions(from: $0).contains(revision) }
+    }
+
+    /// The backup from which a time is read, or the latest state; nil if all backups are newer.
+    func base(forTime time: Timestamp?) -> BackupManifest? {
+        let earlier = backups.prefix { backup in time.map { backup.finished <= $0 } ?? true }
+        guard let newest = earlier.last else { return nil }
+        guard !newest.doubt.isEmpty, newest.replaced == nil, let sound = earlier.last(where: \.doubt.isEmpty),
+            reach(behind: sound) >= newest.content.revision
+        else { return newest }
+        return sound
+    }
+
+    /// The first revision of the log after a gap that follows a revision; nil if no segment follows.
+    func resumption(after revision: Int64) -> Int64? { segments.first { $0.after > revision }.map { $0.after + 1 } }
+
+    /// The stored revisions for people, such as "revisions 5 to 90, 120".
+    var coverage: String {
+        var merged: [ClosedRange<Int64>] = []
+        for range in backups.map(revisions(from:)).sorted(by: { $0.lowerBound < $1.lowerBound }) {
+            if let last = merged.last, range.lowerBound - 1 <= last.upperBound {
+                merged[merged.count - 1] = last.lowerBound...max(last.upperBound, range.upperBound)
+            } else {
+                merged.append(range)
+            }
+        }
+        return Self.text(of: merged)
+    }
+
+    /// Some ranges of revisions for people; only the last five are named.
+    static func text(of ranges: [ClosedRange<Int64>]) -> String {
+        let parts = ranges.suffix(5).map { range in
+            range.lowerBound == range.upperBound ? "\(range.lowerBound)" : "\(range.lowerBound) to \(range.upperBound)"
+        }
+        let isOne = ranges.count == 1 && ranges[0].lowerBound == ranges[0].upperBound
+        return (isOne ? "revision " : "revisions ") + (ranges.count > 5 ? "..., " : "") + parts.joined(separator: ", ")
+    }
+}

@@ -1,0 +1,78 @@
+import Etcd
+import Glibc
+import Model
+
+/// A write or a deletion, from a backup or from the log; its bytes are valid only during the call that receives it.
+struct PastEvent {
+    let key: UnsafeRawBufferPointer
+    let value: UnsafeRawBufferPointer
+    let revision: Int64
+    /// The number of writes since the creation of the key; 0 for a deletion.
+    let version: Int64
+    let createRevision: Int64
+    let lease: Int64
+    /// When the controller received it; nil in a backup.
+    let time: Timestamp?
+
+    var isDeletion: Bool { version == 0 }
+
+    /// Whether the event concerns this key.
+    func isOf(_ wanted: [UInt8]) -> Bool { key.count == wanted.count && key.begins(with: wanted) }
+
+    /// A copy of the write; nil for a deletion.
+    var write: KeyValue? { isDeletion ? nil : copy(value: Array(value)) }
+
+    /// A copy of the write with another value.
+    func copy(value: [UInt8]) -> KeyValue {
+        KeyValue(
+            key: Array(key), value: value, createRevision: createRevision, modRevision: revision, version: version,
+            lease: lease)
+    }
+}
+
+extension PastEvent {
+    init(_ record: DatabaseRecord) {
+        let content = record.content
+        self.init(
+            key: content.key, value: content.value, revision: record.revision.main,
+            version: record.isTombstone ? 0 : content.version, createRevision: content.createRevision,
+            lease: content.lease, time: nil)
+    }
+
+    /// Calls `body` with the events of one revision of the log.
+    static func forEach(in change: RevisionChange, at time: Timestamp, _ body: (PastEvent) -> Void) {
+        for event in change.events {
+            let pair = event.keyValue
+            pair.key.withUnsafeBytes { key in
+                pair.value.withUnsafeBytes { value in
+                    body(
+                        PastEvent(
+                            key: key, value: value, revision: change.revision,
+                            version: event.kind == .put ? pair.version : 0, createRevision: pair.createRevision,
+                            lease: pair.lease, time: time))
+                }
+            }
+        }
+    }
+}
+
+extension UnsafeRawBufferPointer {
+    /// Whether these bytes begin with others.
+    func begins(with prefix: [UInt8]) -> Bool { count >= prefix.count && order(ofFirst: prefix.count, prefix) == 0 }
+
+    /// Whether these bytes come before a key in etcd's order.
+    func isBefore(_ key: [UInt8]) -> Bool {
+        let order = order(ofFirst: Swift.min(count, key.count), key)
+        return order < 0 || order == 0 && count < key.count
+    }
+
+    private func order(ofFirst length: Int, _ other: [UInt8]) -> Int32 {
+        guard length > 0, let baseAddress else { return 0 }
+        return memcmp(baseAddress, other, length)
+    }
+}
+
+extension [UInt8] {
+    /// Whether this key comes before another in etcd's order.
+    func isBefore(_ key: [UInt8]) -> Bool { withUnsafeBytes { $0.isBefore(key) } }
+}

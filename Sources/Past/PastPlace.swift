@@ -1,0 +1,32 @@
+package import Archive
+import Model
+
+/// Where the past of one incarnation of a cluster is stored, and what the controller knows about it.
+package struct PastPlace: Sendable {
+    /// The incarnation.
+    package let cluster: ClusterIncarnation
+    /// The storage with its backups and its change log.
+    package let storage: any BackupStorage
+    /// The keys of the change log, and of backups without keys of their own.
+    package let keys: BackupKeyring?
+    /// Reads the keys that the record of a backup names, by the stored name of the backup.
+    package var keysOfBackup: @Sendable (String) async throws -> BackupKeyring? = { _ in nil }
+    /// The names of the records of backups, by their stored names.
+    package var recordNames: [String: String] = [:]
+    /// The last progress that the recorder has reported.
+    package var known: ChangeLogRecorder.Progress?
+    /// How long the recorder needs to store a change; zero if no changes are recorded.
+    package var patience: Duration = .zero
+    /// Asks the cluster for its revision; nil if it does not answer or has another history.
+    package var presentRevision: @Sendable () async -> Int64? = { nil }
+
+    /// Creates the place of a cluster that does not answer.
+    package init(_ cluster: ClusterIncarnation, in storage: any BackupStorage, keys: BackupKeyring?) {
+        (self.cluster, self.storage, self.keys) = (cluster, storage, keys)
+    }
+
+    var log: ChangeLog { ChangeLog(of: cluster, in: storage, keys: keys) }
+
+    /// The name of a backup for people: that of its record, if it has one.
+    func name(of backup: BackupManifest) -> String { recordNames[backup.name] ?? backup.name }
+}

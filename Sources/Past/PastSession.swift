@@ -1,0 +1,168 @@
+import Archive
+import Etcd
+import Model
+import Threads
+
+/// What is kept of one incarnation between requests, so that further pages and values are quick.
+struct PastMemory: Sendable {
+    var catalog: PastCatalog = PastCatalog(backups: [], segments: [])
+    var objects: [LogSegmentName: ObjectKey] = [:]
+    /// When the storage was listed; nil if it was not.
+    var listed: ContinuousClock.Instant?
+    /// The backups that the listing could not use.
+    var unreadable: [ArchiveError] = []
+    var backup: OpenBackup?
+    /// The times of the segments that were read; a segment never changes.
+    var times: [LogSegmentName: SegmentTimes] = [:]
+    var keys: KeyIndex<PastListing.Item>?
+    var changes: KeyIndex<PastChanges.Item>?
+    /// The last key that was read, because a long value is sent in parts.
+    var value: (subject: [String], write: KeyValue)?
+}
+
+/// When the changes of a segment were received.
+struct SegmentTimes: Sendable {
+    let earliest: Timestamp
+    let latest: Timestamp
+    /// The time up to which no later change had happened.
+    let covered: Timestamp
+
+    init(_ segment: LogSegment) {
+        let times = segment.entries.lazy.map(\.time)
+        (earliest, latest, covered) = (times.min() ?? segment.time, times.max() ?? segment.time, segment.time)
+    }
+}
+
+/// A state of a cluster: a backup, and the segments that lead from it to a revision.
+struct PastState: Sendable {
+    let backup: BackupManifest
+    let segments: [LogSegmentName]
+    var source: PastSource
+
+    var revision: Int64 { source.revision }
+    /// What distinguishes this state from others of the incarnation.
+    var subject: [String] { [backup.stored.sha256, "\(revision)"] }
+}
+
+/// The access of one request to the storage; it blocks its thread.
+final class PastSession {
+    let place: PastPlace
+    var memory: PastMemory
+    /// What the cluster has answered during this request.
+    private(set) var present: ChangeLogRecorder.Progress?
+    private let scratch: PastReader.Scratch
+    private var opening: (backup: BackupManifest, task: Task<OpenBackup, any Error>)?
+    private(set) var isListed: Bool = false
+    private var isAsked: Bool = false
+
+    var catalog: PastCatalog { memory.catalog }
+
+    init(_ place: PastPlace, _ memory: PastMemory, scratch: PastReader.Scratch) {
+        (self.place, self.memory, self.scratch) = (place, memory, scratch)
+    }
+
+    // MARK: Listing
+
+    /// Lists the storage, once in a request.
+    func list() async throws {
+        guard !isListed else { return }
+        let listing = try await BackupArchive(storage: place.storage).backups(of: place.cluster)
+        memory.unreadable = listing.unreadable
+        try await listLog(beside: listing.backups)
+        (isListed, memory.listed) = (true, .now)
+    }
+
+    private func listLog(beside backups: [BackupManifest]) async throws {
+        let objects = try await place.log.objects()
+        (memory.objects, memory.catalog) = (objects, PastCatalog(backups: backups, segments: objects.keys))
+        memory.times = memory.times.filter { objects[$0.key] != nil }
+    }
+
+    /// Waits until the log has the changes that the cluster has now, if the cluster answers and is recorded.
+    func catchUp() async throws {
+        guard !isAsked else { return }
+        isAsked = true
+        let time = Timestamp.now
+        guard let revision = await place.presentRevision() else { return }
+        present = ChangeLogRecorder.Progress(revision: revision, time: time)
+        let deadline = ContinuousClock.now + place.patience
+        while catalog.end < revision, ContinuousClock.now < deadline {
+            try await Task.sleep(for: .milliseconds(500))
+            try await listLog(beside: catalog.backups)
+        }
+    }
+
+    // MARK: Reading
+
+    /// Reads segments in the given order.
+    func queue(_ names: some Sequence<LogSegmentName>) -> SegmentQueue {
+        SegmentQueue(names, of: place.log, objects: memory.objects)
+    }
+
+    /// Begins to open a backup while the log is read.
+    func prepare(_ backup: BackupManifest) async {
+        guard memory.backup?.manifest != backup, opening?.backup != backup else { return }
+        await finish()
+        // One copy at a time is on the disk.
+        memory.backup = nil
+        let task = Task { [place, scratch] in
+            let keys = backup.stored.encryption == nil ? nil : try await place.keysOfBackup(backup.name) ?? place.keys
+            return try await BlockingTask.run {
+                try await OpenBackup(
+                    backup, in: place.storage, keys: keys, scratch: scratch.directory, requireRoom: scratch.requireRoom)
+            }
+        }
+        opening = (backup, task)
+    }
+
+    /// The database of a backup.
+    func open(_ backup: BackupManifest) async throws -> OpenBackup {
+        await prepare(backup)
+        if let task = opening?.task {
+            opening = nil
+            memory.backup = try await withTaskCancellationHandler {
+                try await task.value
+            } onCancel: {
+                task.cancel()
+            }
+        }
+        guard let open = memory.backup else { throw CancellationError() }
+        return open
+    }
+
+    /// Ends the opening of a backup that was not needed.
+    func finish() async {
+        guard let task = opening?.task else { return }
+        opening = nil
+        task.cancel()
+        // A backup that was not needed cannot make a request fail.
+        memory.backup = try? await task.value
+    }
+
+    /// Calls `body` with the events that lead to a state, in the order of their revisions.
+    func replay(
+        _ state: PastState, notes: ([LogSegment.LeaseNote]) -> Void = { _ in }, _ body: (PastEvent) -> Void
+    ) async throws {
+        try await open(state.backup).forEachRecord { record in
+            if record.revision.main <= state.revision { body(PastEvent(record)) }
+        }
+        try await replay(
+            state.segments, after: state.backup.content.revision, through: state.revision, notes: notes, body)
+    }
+
+    /// Calls `body` with the events of some revisions of the log, each once, although segments can overlap.
+    func replay(
+        _ segments: [LogSegmentName], after start: Int64, through end: Int64,
+        notes: ([LogSegment.LeaseNote]) -> Void = { _ in }, _ body: (PastEvent) -> Void
+    ) async throws {
+        let queue = queue(segments)
+        var reached = start
+        while let segment = try await queue.next() {
+            for entry in segment.entries where entry.change.revision > reached && entry.change.revision <= end {
+                PastEvent.forEach(in: entry.change, at: entry.time, body)
+            }
+            reached = max(reached, segment.name.through)
+            notes(segment.leases)
+        }
+    }
+}

@@ -1,0 +1,54 @@
+import Archive
+import Etcd
+import Model
+
+/// Reads one key of a state: from the log if the key changed after the backup, else from the backup.
+struct PastValue {
+    let session: PastSession
+    /// How long a history is searched.
+    let patience: Duration
+
+    /// A key with its value, and with its history if the query asks for it.
+    func value(_ query: KeyQuery, at point: PastPoint) async throws -> StoredKey {
+        let key = query.prefix
+        var without: Set<LogSegmentName> = []
+        var finder = StateFinder(session: session)
+        finder.opensBackup = session.memory.value?.write.key != key
+        finder.observe = { segment in
+            let hasKey = segment.entries.contains { $0.change.events.contains { $0.keyValue.key == key } }
+            if !hasKey { without.insert(segment.name) }
+        }
+        let state = try await finder.state(at: point)
+        var answer = StoredKey()
+        (answer.revision, answer.source) = (state.revision, state.source)
+        let write = try await write(of: key, in: state, skipping: without)
+        var history = PastHistory(of: key, limit: query.limit, in: session, patience: patience)
+        if let write {
+            (answer.entry, answer.value) = (KeyEntry(write), write.value)
+            guard query.limit > 0 else { return answer }
+            answer.history = [KeyVersion(version: write.version, modRevision: write.modRevision)]
+        } else if !query.findsDeleted {
+            throw KeyReadingError(
+                .notFound,
+                "the key \(EtcdKey(key)) does not exist at revision \(state.revision); --history finds a deleted key")
+        }
+        return try await history.completing(answer, through: state.revision)
+    }
+
+    private func write(
+        of key: [UInt8], in state: PastState, skipping without: Set<LogSegmentName>
+    ) async throws -> KeyValue? {
+        if let last = session.memory.value, last.subject == state.subject, last.write.key == key { return last.write }
+        var (found, isFound): (KeyValue?, Bool) = (nil, false)
+        func note(_ event: PastEvent) {
+            if event.revision <= state.revision, event.isOf(key) { (found, isFound) = (event.write, true) }
+        }
+        let queue = session.queue(state.segments.reversed().filter { !without.contains($0) })
+        while !isFound, let segment = try await queue.next() {
+            for entry in segment.entries { PastEvent.forEach(in: entry.change, at: entry.time, note) }
+        }
+        if !isFound { try await session.open(state.backup).forEachRecord { note(PastEvent($0)) } }
+        session.memory.value = found.map { (state.subject, $0) }
+        return found
+    }
+}

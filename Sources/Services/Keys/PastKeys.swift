@@ -1,0 +1,198 @@
+package import Archive
+package import Etcd
+import Kubernetes
+public import Model
+import Nodes
+package import Past
+import Plans
+import Store
+
+/// Reads the past of clusters for people: finds the storage and the keys in the records, and asks `PastReader`.
+///
+/// The cluster need not answer. Callers check the rights.
+public final class PastKeys: Sendable {
+    /// How the controller reaches what a record names.
+    package struct Access: Sendable {
+        /// Opens a storage for a cluster, or for a backup if one is given, after checking the reach of this record.
+        package let storage: @Sendable (BackupStorageSpec, EtcdCluster, EtcdBackup?) async throws -> any BackupStorage
+        /// Reads the keys of a Secret in a namespace.
+        package let keyring: @Sendable (BackupEncryption?, String) async throws -> BackupKeyring?
+
+        /// Creates the access.
+        package init(
+            storage:
+                @escaping @Sendable (BackupStorageSpec, EtcdCluster, EtcdBackup?) async throws -> any BackupStorage,
+            keyring: @escaping @Sendable (BackupEncryption?, String) async throws -> BackupKeyring?
+        ) {
+            (self.storage, self.keyring) = (storage, keyring)
+        }
+    }
+
+    private let store: RecordStore
+    private let access: Access
+    private let reader: PastReader
+    private let revision: @Sendable (EtcdCluster) async -> Int64?
+
+    /// Creates the service; `revision` asks a cluster for its present revision.
+    init(
+        store: RecordStore, access: Access, scratch: String, revision: @escaping @Sendable (EtcdCluster) async -> Int64?
+    ) {
+        (self.store, self.access, self.revision) = (store, access, revision)
+        reader = PastReader(scratch: PastReader.Scratch(in: scratch) { try Self.requireRoom(for: $0, in: scratch) })
+    }
+
+    /// Reads a page of the keys that changed between two points.
+    public func changes(_ query: ChangeQuery) async throws(KeyReadingError) -> StoredChanges {
+        var selection = KubernetesSelection()
+        selection.namespaces = query.kubernetesNamespace.map { [$0] } ?? []
+        selection.kinds = query.kind.map { [$0] } ?? []
+        let isWanted: @Sendable ([UInt8]) -> Bool = { [selection] in selection.contains($0) }
+        do {
+            let place = try await place(of: query.keys.cluster, in: query.keys.namespace, at: query.since)
+            return try await reader.changes(query, in: place, where: selection.isGiven ? isWanted : nil)
+        } catch {
+            throw Self.failure(error, of: query.keys.cluster)
+        }
+    }
+
+    /// Reads all wanted keys of some ranges at a point, unless they have more than `limit` bytes with their values.
+    package func content(
+        of ranges: [KeyRange], cluster: String, in namespace: String, at point: PastPoint, limit: Int = 64 << 20,
+        where isWanted: @escaping @Sendable ([UInt8]) -> Bool = { _ in true }
+    ) async throws(KeyReadingError) -> PastContent {
+        do {
+            let place = try await place(of: cluster, in: namespace, at: point)
+            return try await reader.content(of: ranges, at: point, in: place, limit: limit, where: isWanted)
+        } catch {
+            throw Self.failure(error, of: cluster)
+        }
+    }
+
+    func page(_ query: KeyQuery, at point: PastPoint) async throws(KeyReadingError) -> KeyPage {
+        do {
+            let place = try await place(of: query.cluster, in: query.namespace, at: point)
+            return try await reader.page(query, at: point, in: place)
+        } catch {
+            throw Self.failure(error, of: query.cluster)
+        }
+    }
+
+    func value(_ query: KeyQuery, at point: PastPoint) async throws(KeyReadingError) -> StoredKey {
+        do {
+            let place = try await place(of: query.cluster, in: query.namespace, at: point)
+            return try await reader.value(query, at: point, in: place)
+        } catch {
+            throw Self.failure(error, of: query.cluster)
+        }
+    }
+
+    /// Continues the answer of the cluster in the log; without backups, it stays as it is.
+    func history(
+        _ query: KeyQuery, continuing live: Result<StoredKey, KeyReadingError>
+    ) async throws(KeyReadingError) -> StoredKey {
+        var failure: KeyReadingError?
+        do {
+            if let place = try await findPlace(of: query.cluster, in: query.namespace, at: PastPoint()) {
+                var answer = try await reader.history(query, continuing: try? live.get(), in: place)
+                if case .failure(let error) = live, error.reason == .unavailable {
+                    answer.source?.warning = "the latest changes may be missing: \(error.message)"
+                }
+                return answer
+            }
+        } catch {
+            failure = Self.failure(error, of: query.cluster)
+        }
+        switch (live, failure) {
+        case (.success(var answer), let failure?):
+            let reason = "the change log cannot be read: \(failure.message)"
+            answer.historyEnd += (answer.historyEnd.isEmpty ? "" : "; ") + reason
+            return answer
+        case (.failure(let error), let failure?) where error.reason == .unavailable:
+            throw KeyReadingError(.unavailable, "\(error.message); \(failure.message)")
+        case (.failure, let failure?): throw failure
+        case (_, nil): return try live.get()
+        }
+    }
+
+    // MARK: Records
+
+    /// The storage, the incarnation and the keys in which a point of a cluster is looked for.
+    ///
+    /// - Throws: `KeyReadingError`, and the errors of the store and of the access.
+    package func place(of cluster: String, in namespace: String, at point: PastPoint) async throws -> PastPlace {
+        if let place = try await findPlace(of: cluster, in: namespace, at: point) { return place }
+        throw KeyReadingError(
+            .notFound, "EtcdCluster \"\(cluster)\" has no backups, so its past is not stored; set spec.backup")
+    }
+
+    private func findPlace(of name: String, in namespace: String, at point: PastPoint) async throws -> PastPlace? {
+        // The right to read this cluster must not give the backups of another one.
+        let backups = try await store.list(EtcdBackup.self, in: namespace).filter { $0.spec.clusterRef.name == name }
+        let named = backups.first { $0.metadata.name == point.backup }
+        if let named, named.status.phase != .succeeded {
+            let reason = named.status.message.isEmpty ? "" : ": \(named.status.message)"
+            throw KeyReadingError(
+                .notFound, "EtcdBackup \"\(named.metadata.name)\" is \(named.status.phase.rawValue)\(reason)")
+        }
+        // The record of a backup is enough to read it after its cluster was deleted.
+        let record = try await store.find(EtcdCluster.self, named: name, in: namespace)
+        guard let cluster = record ?? named.map({ _ in EtcdCluster() }) else {
+            throw KeyReadingError(.notFound, "\(EtcdCluster.kind.qualifiedPlural) \"\(name)\" not found")
+        }
+        let good = backups.filter { $0.status.phase == .succeeded }.sorted { $0.storedName > $1.storedName }
+        let policy = cluster.spec.backup
+        let owner = named ?? (policy == nil ? good.first : nil)
+        let incarnation = named?.status.incarnation ?? point.incarnation ?? cluster.acceptedIncarnation
+        guard let spec = owner?.status.storage ?? policy?.storage, !incarnation.isEmpty else { return nil }
+        let encryption =
+            policy?.encryption ?? named?.status.encryption ?? good.lazy.compactMap(\.status.encryption).first
+        // A backup that names other keys, or none, is readable without these.
+        let isNeeded = policy?.encryption != nil && named == nil
+        let keys =
+            isNeeded
+            ? try await access.keyring(encryption, namespace) : try? await access.keyring(encryption, namespace)
+        var place = PastPlace(
+            ClusterIncarnation(namespace: namespace, name: name, incarnation: incarnation),
+            in: try await access.storage(spec, cluster, owner), keys: keys)
+        for backup in good { place.recordNames[backup.storedName] = backup.metadata.name }
+        place.keysOfBackup = { [access] stored in
+            try await access.keyring(good.first { $0.storedName == stored }?.status.encryption, namespace)
+        }
+        guard record != nil, incarnation == cluster.acceptedIncarnation else { return place }
+        if let log = cluster.status.backup?.log, log.incarnation == incarnation, let last = log.revision,
+            let time = log.time
+        {
+            place.known = ChangeLogRecorder.Progress(revision: last, time: time)
+        }
+        guard incarnation == cluster.backupIncarnation else { return place }
+        place.presentRevision = { [revision] in await revision(cluster) }
+        if let interval = policy?.log?.interval, policy?.suspend == false {
+            place.patience = min(interval + .seconds(5), .seconds(15))
+        }
+        return place
+    }
+
+    /// Members and the store can be on the same disk, so a copy never takes its last space.
+    private static func requireRoom(for size: Int, in directory: String) throws {
+        let space = try FileSystemSpace.at(directory)
+        let needed = size + min(space.total / 20, 1 << 30)
+        guard space.available < needed else { return }
+        throw KeyReadingError(
+            .unavailable,
+            "reading the backup needs \(ByteCount(Int64(needed)).rounded) of free space in \(directory), which has "
+                + "\(ByteCount(Int64(space.available)).rounded); free space there")
+    }
+
+    private static func failure(_ error: any Error, of cluster: String) -> KeyReadingError {
+        let name = "EtcdCluster \"\(cluster)\""
+        switch error {
+        case let error as KeyReadingError:
+            let isNamed = error.message.contains("\"\(cluster)\"")
+            return isNamed ? error : KeyReadingError(error.reason, "\(name): \(error.message)")
+        case let error as ArchiveError:
+            let reason: KeyReadingError.Reason = error.code == .invalidName ? .invalid : .unavailable
+            return KeyReadingError(reason, "\(name): \(error.subject): \(error.detail); \(error.remedy)")
+        default: return KeyReadingError(.unavailable, "\(name): \(error)")
+        }
+    }
+}
