@@ -113,3 +113,24 @@ public final class BoundedChannel<Element: Sendable>: Sendable {
         }
     }
 }
+
+extension BoundedChannel {
+    /// Runs a producer on a thread of its own, and gives its elements to `consume` in the calling task.
+    public static func connect(
+        _ produce: @escaping @Sendable ((Element) async throws -> Void) async throws -> Void,
+        to consume: (Element) async throws -> Void
+    ) async throws {
+        let channel = BoundedChannel(capacity: 16)
+        try await withThrowingTaskGroup { group in
+            group.addTask {
+                do {
+                    try await BlockingTask.run { try await produce { try await channel.send($0) } }
+                    channel.finish()
+                } catch {
+                    channel.fail(error)
+                }
+            }
+            while let element = try await channel.next() { try await consume(element) }
+        }
+    }
+}

@@ -41,6 +41,9 @@ extension ControllerService {
             if let refusal = await current.refusal(of: basis.election) { return .failed(refusal) }
             return await current.uploads.take(piece.bytes, at: piece.offset, for: piece.name, in: piece.namespace)
         }
+        options.states = ClusterStates { (query, isPlanOnly) throws(KeyReadingError) in
+            try await current.services.states.open(query, isPlanOnly: isPlanOnly)
+        }
         if let election = basis.election {
             let spools = MigrationSpools(in: basis.spoolDirectory)
             // A leader is writing its changes, and only a leader asks.

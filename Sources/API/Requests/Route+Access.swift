@@ -57,6 +57,7 @@ extension Route {
         // Who may create a cluster may also send the data for it.
         case .snapshot(let name, let namespace):
             .holders(of: AccessAttributes(.create, EtcdCluster.kind, namespace: namespace, name: name))
+        case .state(let name, let namespace): .holders(of: ClusterStates.action(of: request, on: name, in: namespace))
         case .log(let name, let namespace): .holders(of: MemberLogs.action(on: name, in: namespace))
         case .keys(let name, let namespace): .holders(of: KeyEndpoint.listing(name, in: namespace))
         case .changes(let name, let namespace): .holders(of: ChangeEndpoint.action(of: request, name, in: namespace))

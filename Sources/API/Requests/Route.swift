@@ -52,6 +52,8 @@ enum Route {
     case review(Review)
     /// The snapshot that a client sends for a new cluster (`.../etcdclusters/NAME/snapshot`).
     case snapshot(cluster: String, namespace: String)
+    /// The whole data of a cluster at a point in time (`.../etcdclusters/NAME/state`).
+    case state(cluster: String, namespace: String)
     /// The logs of a cluster's members (`.../etcdclusters/NAME/log`).
     case log(cluster: String, namespace: String)
     /// The keys of a cluster (`.../etcdclusters/NAME/keys`).
@@ -162,6 +164,7 @@ enum Route {
         if kind.kind == EtcdCluster.kind, rest.count == 1, let name, let namespace {
             switch rest.first {
             case "snapshot": return .snapshot(cluster: name, namespace: namespace)
+            case "state": return .state(cluster: name, namespace: namespace)
             case "log": return .log(cluster: name, namespace: namespace)
             case "keys": return .keys(cluster: name, namespace: namespace)
             case "changes": return .changes(cluster: name, namespace: namespace)

@@ -24,6 +24,7 @@ package struct APIHandler: Sendable {
     private let etcdVersions: @Sendable () async -> [String]
     private let deletedClusters: @Sendable (String?) async -> [DeletedCluster]
     private let snapshots: SnapshotReceiver
+    private let states: ClusterStates
     private let recordedChanges: RecordedChanges
     private let logs: MemberLogs
     private let keys: ClusterKeys
@@ -51,6 +52,7 @@ package struct APIHandler: Sendable {
         etcdVersions = options.etcdVersions
         deletedClusters = options.deletedClusters
         snapshots = options.snapshots
+        states = options.states
         recordedChanges = options.recordedChanges
         logs = options.logs
         keys = options.keys
@@ -190,6 +192,11 @@ package struct APIHandler: Sendable {
             return try await answer(request, target, of: requester)
         case .snapshot(let name, let namespace):
             return try await snapshots.respond(request, name, in: namespace)
+        case .state(let name, let namespace):
+            guard let requester else { throw .unknownPath }
+            try access.require(KeyEndpoint.reading(name, in: namespace), of: requester)
+            let response = try await states.respond(request, name, in: namespace)
+            return access.guarded(response, ClusterStates.action(of: request, on: name, in: namespace), for: requester)
         case .recordedChanges:
             guard let requester else { throw .unknownPath }
             // As for a single value, the right to reveal only adds to the right to read.
@@ -233,6 +240,7 @@ package struct APIHandler: Sendable {
             .session,
             .sessionCode, .changes, .report:
             throw .methodNotAllowed
+        case .state: throw .methodNotAllowed
         case .liveness: return .text("ok")
         case .readiness: return await readinessAnswer(isDetailed: requester != nil)
         case .metrics:

@@ -37,6 +37,8 @@ public final class APIServer: Sendable {
         public var deletedClusters: @Sendable (String?) async -> [DeletedCluster] = { _ in [] }
         /// Receives the snapshots that clients send for new clusters.
         public var snapshots = SnapshotReceiver.nothing
+        /// Sends the data of clusters from their backups.
+        public var states: ClusterStates = .nothing
         /// Gives the leading controller the changes that this one has recorded for migrations.
         public var recordedChanges: RecordedChanges = .nothing
         /// Reads the logs of members.

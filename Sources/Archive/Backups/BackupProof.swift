@@ -2,6 +2,7 @@ import Crypto
 import Etcd
 import Glibc
 import Model
+import Threads
 
 /// Verifies that the stored bytes of a backup match its manifest.
 struct BackupProof {
@@ -56,32 +57,10 @@ struct BackupProof {
     ///
     /// The plain bytes are verified only after this function returns.
     private func unpack(into output: @escaping (UnsafeRawBufferPointer) throws -> Void) async throws {
-        let key = try id.key(of: manifest.stored.name)
-        let limit = Int(manifest.file.size)
-        var plain = SnapshotDigest()
-        let reader = try FormReader(
-            FormReader.Expectation(manifest.stored, at: key.description), keys: keys, subject: id.description
-        ) { bytes in
-            // A damaged or malicious object could otherwise fill the disk.
-            guard plain.byteCount + bytes.count <= limit else {
-                throw ArchiveError(
-                    .contradiction, id.description, "the data is longer than the \(limit) bytes in the manifest")
-            }
-            plain.update(bytes)
-            try output(bytes)
-        }
-        for try await piece in try await storage.read(key) {
-            try piece.withUnsafeBytes { try reader.write($0) }
-            try Task.checkCancellation()
-        }
-        try reader.finish()
-        try comparison.compareFile(
-            size: plain.byteCount, sha256: Hex.encode(plain.whole), trailer: plain.trailer)
-        do throws(ArchiveError) {
-            try plain.prove(id.description)
-        } catch {
-            throw ArchiveError(.contradiction, id.description, "the file is not a complete snapshot: \(error.detail)")
-        }
+        let content = StoredContent(manifest, in: storage, keys: keys)
+        let receiver = try ContentReceiver(manifest, output: output)
+        try await BoundedChannel<[UInt8]>.connect(content.send) { try receiver.write($0) }
+        try receiver.finish()
     }
 
     private func prove(_ path: String, isTrailerProven: Bool) throws {

@@ -77,7 +77,7 @@ final class FormReader {
     ///
     /// - Throws: the errors of `output`. `finish()` reports damaged bytes.
     func write(_ bytes: UnsafeRawBufferPointer) throws {
-        digest.update(bytes)
+        if expected.sha256 != nil { digest.update(bytes) }
         byteCount += bytes.count
         guard failure == nil else { return }
         try noting { try opener.map { try $0.write(bytes) } ?? unpack(bytes) }

@@ -12,7 +12,7 @@ public struct ChangeLog: Sendable {
     /// The size limit of a segment in bytes.
     ///
     /// A reader rejects larger ones, and writers stay far below it.
-    private static let segmentLimit = 256 << 20
+    static let segmentLimit = 256 << 20
 
     /// The incarnation of the cluster.
     public let cluster: ClusterIncarnation
@@ -83,11 +83,8 @@ public struct ChangeLog: Sendable {
     ///
     /// - Throws: `ArchiveError` with the code `contradiction` if it is damaged or belongs to another cluster.
     package func read(_ name: LogSegmentName, at key: ObjectKey) async throws -> LogSegment {
-        let (storage, cluster, keys) = (storage, cluster, keys)
-        return try await BlockingTask.run {
-            let stored = try await storage.read(key).collect(upTo: Self.segmentLimit, of: key.description)
-            let plain = try LogSegment.plain(stored, of: key, keys: keys, limit: Self.segmentLimit)
-            let segment = try LogSegment(bytes: plain, as: name)
+        try await BlockingTask.run {
+            let segment = try LogSegment(bytes: try await plainBytes(at: key), as: name)
             guard segment.incarnation == cluster.incarnation else {
                 throw ArchiveError(
                     .contradiction, "segment \(name) of the change log",
@@ -95,6 +92,12 @@ public struct ChangeLog: Sendable {
             }
             return segment
         }
+    }
+
+    /// The bytes of a segment, decrypted and decompressed; `LogSegment` verifies them.
+    func plainBytes(at key: ObjectKey) async throws -> [UInt8] {
+        let stored = try await storage.read(key).collect(upTo: Self.segmentLimit, of: key.description)
+        return try LogSegment.plain(stored, of: key, keys: keys, limit: Self.segmentLimit)
     }
 
     /// The last write in the part of the log that ends with a revision; nil if its last segments contain none.

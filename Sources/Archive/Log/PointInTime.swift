@@ -84,7 +84,8 @@ extension ChangeLog {
         return end
     }
 
-    private func revision(
+    /// The revision of a point in time, from the segments after the revision of a backup.
+    func revision(
         at point: PointInTime, _ base: Int64, _ objects: [LogSegmentName: ObjectKey],
         knownThrough known: ChangeLogRecorder.Progress?
     ) async throws -> Int64 {

@@ -18,6 +18,7 @@ public struct Program: Sendable {
         DefragCommand.self, CompactCommand.self, AlarmListCommand.self, AlarmDisarmCommand.self,
         BackupCommand.self, BackupPruneCommand.self, BackupVerifyCommand.self,
         BackupDrillCommand.self, BackupKeyCommand.self, RestoreCommand.self, RecoverCommand.self,
+        RestoreMemberCommand.self,
         UndeleteCommand.self, AcceptCommand.self,
         ImportCommand.self, AdoptCommand.self,
         MigrateCommand.self, MigrateWatchCommand.self, MigrateApproveCommand.self, MigrateCancelCommand.self,
@@ -71,6 +72,13 @@ public struct Program: Sendable {
             if let option = leading.unknown { throw unknown(option: option) }
             return try showFamily(words, isHelp: ["--help", "-h"].contains(words.dropFirst().first), in: session)
         }
+        // "restore NAME" is older than its subcommands, so a line that fits only it names a cluster such as "member".
+        if command.name.hasPrefix("\(RestoreCommand.name) "),
+            !accepts(command, leading.words + words.dropFirst(2), in: session),
+            accepts(RestoreCommand.self, leading.words + words.dropFirst(), in: session)
+        {
+            return try await run(RestoreCommand.self, leading.words + words.dropFirst(), in: session)
+        }
         let rest = words.dropFirst(command.name.split(separator: " ").count)
         return try await run(command, leading.words + rest, in: session)
     }
@@ -116,6 +124,15 @@ public struct Program: Sendable {
     private func command(called words: ArraySlice<String>) -> (any Command.Type)? {
         commands.filter { words.starts(with: $0.name.split(separator: " ").map(String.init)) }
             .max { $0.name.count < $1.name.count }
+    }
+
+    private func accepts<Root: Command>(_ command: Root.Type, _ arguments: [String], in session: Session) -> Bool {
+        do {
+            _ = try CommandParser<Root>.parse(arguments, environment: session.environment)
+            return true
+        } catch {
+            return false
+        }
     }
 
     private func run<Root: Command>(

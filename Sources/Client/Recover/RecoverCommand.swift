@@ -5,6 +5,8 @@ struct RecoverCommand: Command {
     var cluster = ""
     var source: String?
     var revisionBump: Int?
+    var past: PastOptions = PastOptions()
+    var dataDirectory: String = "/var/lib/etcd"
     var isApproved = false
     var isDryRun = false
     var timeout = Duration.seconds(1800)
@@ -26,6 +28,11 @@ struct RecoverCommand: Command {
 
         The members that still run are stopped while their data is compared. The request is refused while a quorum
         serves, or can serve again without any loss.
+
+        The controller does not run the members of an Imported cluster. For such a cluster, the command prints a
+        "lodestone restore member" for each member's machine, and waits. When the restored cluster answers, the record
+        accepts it, and the command waits for its members, its first backup and its change log. You can also run the
+        command after you have restored and started the members.
         """
     static let operands: [Operand<RecoverCommand>] = [
         Operand("CLUSTER", \.cluster, completing: .records(EtcdCluster.kind), "Name of the EtcdCluster")
@@ -38,20 +45,28 @@ struct RecoverCommand: Command {
             CommandOption(
                 "revision-bump", \.revisionBump, placeholder: "NUMBER",
                 "Add this number to the revision instead of \(RevisionRaise.usual); 0 keeps the revision"),
+            CommandOption(
+                "data-dir", \.dataDirectory, placeholder: "DIRECTORY",
+                "For an Imported cluster: data directory of its members, for the printed commands"),
             CommandOption("yes", short: "y", \.isApproved, "Do not ask"),
             CommandOption("dry-run", \.isDryRun, "Show the choices, but do not create the cluster again"),
             CommandOption("timeout", \.timeout, "Maximum time to wait"),
             CommandOption("output", short: "o", \.output, "Format of the choices"),
-        ] + ConnectionOptions.options.map { $0.within(\.connection) }
+        ] + PastOptions.options.filter { $0.name != "from-backup" }.map { $0.within(\.past) }
+        + ConnectionOptions.options.map { $0.within(\.connection) }
     static let examples = [
         CommandExample(
             "lodestone recover orders --dry-run", "Show what is left of a cluster and what each choice loses."),
         CommandExample(
             "lodestone recover orders --from orders-2 --yes", "Use the data of one member without a question."),
+        CommandExample(
+            "lodestone recover prod --at-time 2026-11-21T14:00:00Z",
+            "Print the steps that set an Imported cluster back to a time, and confirm the result."),
     ]
     static let exitCodes = [ExitCode.unreachable, .timedOut]
 
     func complaint() -> String? {
+        if past.time != nil || past.revision != nil, let complaint = past.complaint { return complaint }
         let isValid = (0...1_000_000_000_000).contains(revisionBump ?? 0)
         return isValid ? nil : "\"--revision-bump\" must be from 0 to 1000000000000"
     }
@@ -60,6 +75,15 @@ struct RecoverCommand: Command {
         // If only the first choices are read, the cluster is created again nevertheless.
         let session = session.forSeveralChanges
         let connection = try await connection.connect(in: session)
+        let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
+        if try EtcdCluster(answer: try await connection.client.get(query)).spec.provider == .imported {
+            return try await ImportedRecovery(command: self, connection: connection, session: session).run()
+        }
+        guard past.point == nil, past.incarnation == nil else {
+            throw CommandFailure(
+                "etcdcluster/\(cluster) is Local and is recovered with the least loss; for an earlier state, see "
+                    + "\"lodestone restore --help\"")
+        }
         let request = RecoveryRequest(
             cluster: cluster, connection: connection, session: session, limit: timeout,
             revisionBump: revisionBump.map { Int64($0) })

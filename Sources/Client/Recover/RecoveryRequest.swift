@@ -31,7 +31,7 @@ struct RecoveryRequest {
         let (id, request) = (wish.id, wish.request)
         let asked = try await connection.client.change(query) { (record: inout EtcdCluster) in
             guard record.spec.provider == .local else {
-                throw CommandFailure("etcdcluster/\(cluster) is Imported; restore a backup where its members run")
+                throw CommandFailure("etcdcluster/\(cluster) is Imported; restore it with \"lodestone recover\"")
             }
             record.metadata.annotations[EtcdCluster.operationKey] = request
         }

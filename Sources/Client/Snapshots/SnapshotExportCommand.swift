@@ -1,26 +1,32 @@
 import Archive
+import Etcd
 import Model
+import Transport
 
 /// `lodestone snapshot export`: writes the plain snapshot from any stored form.
 struct SnapshotExportCommand: Command {
     var file = ""
     var target = ""
-    var reading = SnapshotOptions()
+    var source: StateOptions = StateOptions()
 
     static let name = "snapshot export"
-    static let summary = "Write the plain snapshot from a compressed or encrypted file"
+    static let summary = "Write the plain snapshot of a backup, a point in time, or a compressed file"
     static let discussion = """
         The result is a file that "etcdctl snapshot restore" and "etcdutl snapshot restore" accept. The command reads
         stored objects of Lodestone's backups and the files of other tools: plain, gzip, zstd and zip. It verifies the
         checksum of the snapshot, and never replaces an existing file.
 
+        FILE can also be the location that "lodestone backup" prints, a directory above it, or ec/NAME for a cluster of
+        the controller. A backup's location gives that backup; the others give the latest state. --at-time and
+        --at-revision replay the change log up to that point. The revision is not raised.
+
         The database of a member (member/snap/db) has no checksum. Its data is copied into a new snapshot.
         """
     static let operands: [Operand<SnapshotExportCommand>] = [
-        Operand("FILE", \.file, "Snapshot, or stored object of a backup"),
+        Operand("FILE", \.file, "Snapshot, location of backups, or ec/NAME"),
         Operand("TARGET", \.target, "Path of the new file"),
     ]
-    static let options = SnapshotOptions.options.map { $0.within(\SnapshotExportCommand.reading) }
+    static let options = StateOptions.options.map { $0.within(\SnapshotExportCommand.source) }
     static let examples = [
         CommandExample(
             "lodestone snapshot export --key-file keys.yaml b1/snapshot.db.zst.sealed snapshot.db",
@@ -28,23 +34,56 @@ struct SnapshotExportCommand: Command {
         CommandExample(
             "lodestone snapshot export etcd-snapshot-node1-1700000000.zip snapshot.db",
             "Unpack a snapshot of k3s."),
+        CommandExample(
+            "lodestone snapshot export /var/backups/etcd/default/orders snapshot.db --at-time 2026-11-21T14:00:00Z",
+            "Write the state at a point in time, without a controller."),
+        CommandExample(
+            "lodestone snapshot export ec/orders snapshot.db", "Get the latest state through the controller."),
     ]
-    static let exitCodes = [ExitCode.findings]
+    static let exitCodes = [ExitCode.findings, .unreachable]
+
+    func complaint() -> String? { source.complaint }
 
     func run(in session: Session) async throws -> ExitCode {
+        let engine = HTTPEngine()
+        defer { engine.shutdown() }
         do {
-            let snapshot = try await reading.open(file, in: session)
-            let plain = try await PlainSnapshot(snapshot, scratch: session.path(reading.scratch))
-            try await plain.write(to: session.path(target))
-            try session.console.print(
-                "\(target) is written: \(ByteCount(Int64(plain.byteCount)).rounded), SHA-256 \(plain.sha256)")
-            if plain.isOfMember {
-                try session.console.note(
-                    "\(file) is the database of a member, without a checksum; damage in it can stay undetected")
+            let words = file.split(separator: "/").map(String.init)
+            let isRecord = words.count == 2 && RegisteredKind.named(words[0])?.kind == EtcdCluster.kind
+            if isRecord, !InputFile.exists(session.path(file)) {
+                let connection = try await source.connection.connect(in: session)
+                try await write(source.feed(of: words[1], connection), session)
+            } else if source.namesFile(file, in: session) {
+                try await unpack(session)
+            } else {
+                try await write(try await source.feed(at: file, cluster: nil, engine, in: session), session)
             }
             return .success
         } catch  where SnapshotOptions.isDamage(error) {
             throw CommandFailure("\(error)", code: .findings)
+        }
+    }
+
+    private func write(_ feed: @escaping StatePart.Feed, _ session: Session) async throws {
+        guard !InputFile.exists(session.path(target)) else {
+            throw CommandFailure("\(target) exists already; name a new file")
+        }
+        let state = try await StateFile.export(feed, to: session.path(target))
+        try session.console.print(
+            "\(target) is written: \(ByteCount(Int64(state.summary.byteCount)).rounded), revision \(state.plan.revision), "
+                + "\(state.summary.liveKeys) keys, from the backup \(state.plan.backup.name)")
+        if let warning = state.plan.warning { try session.warnOnce(warning) }
+    }
+
+    private func unpack(_ session: Session) async throws {
+        let snapshot = try await source.reading.open(file, in: session)
+        let plain = try await PlainSnapshot(snapshot, scratch: session.path(source.reading.scratch))
+        try await plain.write(to: session.path(target))
+        try session.console.print(
+            "\(target) is written: \(ByteCount(Int64(plain.byteCount)).rounded), SHA-256 \(plain.sha256)")
+        if plain.isOfMember {
+            try session.console.note(
+                "\(file) is the database of a member, without a checksum; damage in it can stay undetected")
         }
     }
 }

@@ -31,7 +31,8 @@ struct SnapshotOptions: Sendable {
             session.path(file), keys: try keys(in: session), scratch: session.path(scratch))
     }
 
-    private func keys(in session: Session) throws -> BackupKeyring? {
+    /// The keys in the file of `--key-file`; nil without that option.
+    func keys(in session: Session) throws -> BackupKeyring? {
         guard let keyFile else { return nil }
         let manifests = try ManifestReader.read(try ManifestFiles.read([keyFile], recursive: false, in: session))
         guard let manifest = manifests.first, manifests.count == 1, manifest.kind.kind == Secret.kind else {

@@ -234,6 +234,9 @@ public struct ControllerAssembly: Sendable {
 
     var drills: DrillExecutor { DrillExecutor(store: store, hosts: local.hosts, turns: drillTurns, events: events) }
 
+    /// The sender of clusters' data to the machines of their members.
+    package var states: StateSender { StateSender(store: store, access: access, reach: reach, archives: archives) }
+
     private var restoreSources: RestoreSources {
         RestoreSources(store: store, access: access, reach: reach, archives: archives, events: events)
     }

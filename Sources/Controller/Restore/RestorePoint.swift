@@ -12,23 +12,9 @@ extension ClusterRestore {
 
     /// The newest backup from which the change log reaches the wanted point in time; nil if the record names no such
     /// point.
-    ///
-    /// A backup from an accused member is the last choice, because replaying changes does not correct its data.
     func base(among backups: [BackupManifest], _ place: String) throws(RestoreFailure) -> BackupManifest? {
         guard revision != nil || time != nil else { return nil }
-        // If the data was replaced by an older state, revisions were used twice, and the log behind the first backups
-        // after that has the former ones.
-        let ordered =
-            if revision == nil {
-                backups.sorted { $0.isEarlier(than: $1) }
-            } else {
-                backups.filter { $0.content.revision == revision || $0.replaced?.log == nil }
-                    .sorted { ($0.content.revision, $0.finished) < ($1.content.revision, $1.finished) }
-            }
-        let earlier = ordered.prefix {
-            complaint(of: $0.name, revision: $0.content.revision, time: $0.finished) == nil
-        }.reversed()
-        guard let newest = earlier.first else {
+        guard let base = BackupChoice.base(revision: revision, time: time, among: backups) else {
             let oldest = backups.min { $0.content.revision < $1.content.revision }
             let wanted = point.map { "\($0)" } ?? ""
             let known =
@@ -39,7 +25,7 @@ extension ClusterRestore {
                 "NotRecoverable", "\(place) has no backup from before \(wanted)\(known); choose a later point in time",
                 .over)
         }
-        return earlier.first { $0.doubt.isEmpty } ?? newest
+        return base
     }
 
     /// Why the wanted point in time cannot be reached from a backup; nil if it can.

@@ -14,14 +14,6 @@ struct RestoreSource {
     /// The keys of the backup, if it is encrypted.
     var encryption: BackupEncryption?
 
-    /// The newest backup without doubt that is older than a doubtful one; nil if that one is not doubtful.
-    static func soundBackup(before backup: BackupManifest, in backups: [BackupManifest]) -> BackupManifest? {
-        guard !backup.doubt.isEmpty else { return nil }
-        return backups.filter {
-            $0.doubt.isEmpty && $0.id.cluster == backup.id.cluster && $0.content.revision <= backup.content.revision
-        }.max { $0.content.revision < $1.content.revision }
-    }
-
     /// Chooses the backup among those of a cluster, which are listed newest first.
     static func choose(
         from listing: BackupListing, _ wish: ClusterRestore, _ place: String
@@ -97,7 +89,7 @@ struct RestoreSources: Sendable {
             }
         let place = "\(archive.location), cluster \(namespace)/\(owner.name)"
         var manifest = try RestoreSource.choose(from: listing, wish, place)
-        if wish.latest, let sound = RestoreSource.soundBackup(before: manifest, in: listing.backups) {
+        if wish.latest, let sound = BackupChoice.soundBackup(before: manifest, in: listing.backups) {
             let log = ChangeLog(
                 of: manifest.id.cluster,
                 in: try await archives.storage(storage, with: access.secrets(of: cluster)))

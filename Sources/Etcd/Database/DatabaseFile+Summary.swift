@@ -194,7 +194,7 @@ extension DatabaseFile {
     /// The top-level buckets.
     ///
     /// etcd creates `key` and `meta` together with the database.
-    private func etcdBuckets(_ tree: inout BucketTree) throws(DatabaseError) -> [String: BucketRoot] {
+    func etcdBuckets(_ tree: inout BucketTree) throws(DatabaseError) -> [String: BucketRoot] {
         let buckets = try tree.buckets(in: .tree(meta.root))
         for name in ["key", "meta"] where buckets[name] == nil {
             throw DatabaseError(

@@ -9,6 +9,8 @@ struct LogRecord {
     static let entry: UInt64 = 2
     /// The term, the vote and the committed index of the member.
     static let state: UInt64 = 3
+    /// The checksum of all earlier files.
+    static let start: UInt64 = 4
     /// The index and the term of a snapshot.
     static let snapshot: UInt64 = 5
 
@@ -36,6 +38,19 @@ struct LogRecord {
             if !body(record) { return offset }
         }
         return offset
+    }
+
+    /// The bytes of a record in a file; `sum` is the checksum of all earlier contents, and gets this one.
+    static func frame(_ type: UInt64, _ content: [UInt8], _ sum: inout CRC32C) -> [UInt8] {
+        content.withUnsafeBytes { sum.update($0) }
+        var record = ProtobufWriter()  // `walpb.Record`
+        record.uint64(1, type)
+        record.uint64(2, UInt64(sum.value), isRequired: true)
+        record.bytes(3, content)
+        let padding = (8 - record.count % 8) % 8
+        let length = UInt64(record.count) | (padding == 0 ? 0 : UInt64(0x80 | padding) << 56)
+        return withUnsafeBytes(of: length.littleEndian) { Array($0) } + record.bytes
+            + [UInt8](repeating: 0, count: padding)
     }
 
     private init(_ bytes: UnsafeRawBufferPointer) throws(ProtobufError) {

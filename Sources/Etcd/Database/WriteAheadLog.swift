@@ -49,16 +49,7 @@ public struct WriteAheadLog: Sendable, Equatable {
         state.uint64(2, vote, isRequired: true)
         state.uint64(3, index, isRequired: true)
         var sum = CRC32C(continuing: checksum)
-        state.bytes.withUnsafeBytes { sum.update($0) }
-        var record = ProtobufWriter()  // `walpb.Record`
-        record.uint64(1, LogRecord.state)
-        record.uint64(2, UInt64(sum.value), isRequired: true)
-        record.bytes(3, state.bytes)
-        let padding = (8 - record.count % 8) % 8
-        let length = UInt64(record.count) | (padding == 0 ? 0 : UInt64(0x80 | padding) << 56)
-        let frame =
-            withUnsafeBytes(of: length.littleEndian) { Array($0) } + record.bytes
-            + [UInt8](repeating: 0, count: padding)
+        let frame = LogRecord.frame(LogRecord.state, state.bytes, &sum)
         let descriptor = open(path, O_WRONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw .unreadable(path: path, doing: "opening the file", errno: errno) }
         defer { close(descriptor) }

@@ -122,11 +122,7 @@ struct DatabaseReplayTests {
             let output = try PageOutput(path: "\(directory)/db")
             var bucket = BucketWriter(output)
             for (key, value) in entries { try bucket.add(key, value) }
-            let root = try bucket.finish()
-            var list = BucketWriter(output)
-            let pointer = withUnsafeBytes(of: root.littleEndian) { Array($0) } + [UInt8](repeating: 0, count: 8)
-            try list.add(Array("things".utf8), pointer, isBucket: true)
-            _ = try output.finish(root: try list.finish())
+            _ = try output.finish(buckets: ["things": .tree(try bucket.finish())], isSnapshot: true)
             let file = try DatabaseFile(path: "\(directory)/db")
             var tree = BucketTree(reader: file.makeReader())
             let buckets = try tree.buckets(in: .tree(file.meta.root))

@@ -13,6 +13,23 @@ struct BucketWriter {
         self.output = output
     }
 
+    /// Continues a verified tree of the same file: only the pages on the way to its last key are written again.
+    init(_ output: PageOutput, continuing root: UInt64, of reader: PageReader) throws(DatabaseError) {
+        self.output = output
+        var page = try reader.page(root)
+        let fault = { (detail: String) in reader.damage(root, detail) }
+        while page.header.kind == .branch {
+            var branch = PageNode(isLeaf: false)
+            try page.forEachEntry(fault: fault) { (entry) throws(DatabaseError) in
+                branch.add(Array(entry.key), child: entry.element.child)
+            }
+            guard !branch.elements.isEmpty else { throw fault("a page of the tree is empty") }
+            page = try reader.page(branch.removeLastChild().page)
+            branches.insert(branch, at: 0)
+        }
+        try page.forEachEntry(fault: fault) { (entry) throws(DatabaseError) in try add(entry.key, entry.value) }
+    }
+
     /// Adds an entry.
     ///
     /// Its key must come after all earlier keys.
@@ -70,7 +87,12 @@ struct BucketWriter {
 
     private mutating func add(_ key: [UInt8], _ page: UInt64, level: Int) throws(DatabaseError) {
         if level == branches.count { branches.append(PageNode(isLeaf: false)) }
-        if !branches[level].hasRoom(for: key.count, pageSize: output.pageSize) { try flushBranch(level) }
+        if !branches[level].hasRoom(for: key.count, pageSize: output.pageSize), branches[level].elements.count > 2 {
+            // bbolt panics when it merges a page that has no sibling, so the next branch begins with two children.
+            let moved = branches[level].removeLastChild()
+            try flushBranch(level)
+            branches[level].add(moved.key, child: moved.page)
+        }
         branches[level].add(key, child: page)
     }
 }

@@ -33,7 +33,7 @@ public struct DatabaseReplay {
     private let base: DatabaseFile
     private let output: PageOutput
     private var keys: BucketWriter
-    private var roots: [(name: String, page: UInt64)] = []
+    private var roots: [String: BucketRoot] = [:]
     private var leases = LeaseBook()
     private var tombstone = ProtobufWriter()
 
@@ -56,6 +56,27 @@ public struct DatabaseReplay {
         reached = 0
         try copySystemBuckets()
         try copyRecords()
+    }
+
+    /// Continues the file of `base` itself, which is at `path`, up to a revision that is not below its own.
+    ///
+    /// This saves the copy of all records. If the replay fails, the file is deleted.
+    ///
+    /// - Throws: `DatabaseError`.
+    package init(appendingTo base: DatabaseFile, path: String, through revision: Int64) throws(DatabaseError) {
+        self.base = base
+        self.revision = revision
+        bump = 0
+        output = try PageOutput(appendingTo: base, at: path)
+        keys = BucketWriter(output)
+        reached = 0
+        try copySystemBuckets()
+        guard case .tree(let root) = try BucketList(of: base).roots["key"] else {
+            try copyRecords()
+            return
+        }
+        try copyRecords(isWritten: true)
+        keys = try BucketWriter(output, continuing: root, of: base.makeReader())
     }
 
     /// Adds the changes of the next revision.
@@ -83,14 +104,16 @@ public struct DatabaseReplay {
     /// The file always contains the leases that keys use at the revision. `leases` adds and removes other leases, and
     /// contains the times to live that are missing in the snapshot.
     ///
-    /// - Returns: the SHA-256 of the whole file.
-    public consuming func finish(leases known: ReplayedLeases = ReplayedLeases()) throws(DatabaseError) -> [UInt8] {
+    /// - Returns: the SHA-256 of the whole file; nothing without `isSnapshot`, because a member's file has none.
+    public consuming func finish(
+        leases known: ReplayedLeases = ReplayedLeases(), isSnapshot: Bool
+    ) throws(DatabaseError) -> [UInt8] {
         guard reached == revision else {
             throw DatabaseError(
                 .revisionInFuture, path: base.path,
                 "revision \(revision) is not available: the snapshot and the log end at \(reached)")
         }
-        roots.append(("key", try keys.finish()))
+        roots["key"] = .tree(try keys.finish())
         var bucket = BucketWriter(output)
         for (id, seconds) in leases.alive(by: known) {
             var message = ProtobufWriter()
@@ -98,12 +121,13 @@ public struct DatabaseReplay {
             message.int64(2, seconds)
             try bucket.add(bigEndian(id), message.bytes)
         }
-        roots.append(("lease", try bucket.finish()))
-        var root = BucketWriter(output)
-        for (name, page) in roots.sorted(by: { Array($0.name.utf8).lexicographicallyPrecedes(Array($1.name.utf8)) }) {
-            try root.add(Array(name.utf8), littleEndian(page) + littleEndian(0), isBucket: true)
-        }
-        return try output.finish(root: try root.finish())
+        roots["lease"] = .tree(try bucket.finish())
+        return try output.finish(buckets: roots, isSnapshot: isSnapshot)
+    }
+
+    /// Finishes the file as a snapshot, and returns the SHA-256 of the whole file.
+    public consuming func finish(leases known: ReplayedLeases = ReplayedLeases()) throws(DatabaseError) -> [UInt8] {
+        try finish(leases: known, isSnapshot: true)
     }
 
     private mutating func record(_ event: WatchEvent) -> [UInt8] {
@@ -123,7 +147,7 @@ public struct DatabaseReplay {
     private mutating func copySystemBuckets() throws(DatabaseError) {
         let book = leases
         var read = book
-        var copied: [(name: String, page: UInt64)] = []
+        var copied: [String: BucketRoot] = [:]
         let output = output
         let path = base.path
         try base.forEachSystemBucket { (name, walk) throws(DatabaseError) in
@@ -142,7 +166,7 @@ public struct DatabaseReplay {
                 } else {
                     try walk { (entry) throws(DatabaseError) in try bucket.add(entry.key, entry.value) }
                 }
-                copied.append((name, try bucket.finish()))
+                copied[name] = .tree(try bucket.finish())
             }
         }
         leases = read
@@ -161,7 +185,7 @@ public struct DatabaseReplay {
         _ walk: (_ body: (Page.Entry) throws(DatabaseError) -> Void) throws(DatabaseError) -> Void
     ) throws(DatabaseError) -> [(key: [UInt8], value: [UInt8])] {
         let compacted = RecordRevision(main: revision + bump, sub: 0).bytes
-        let names = ["finishedCompactRev", "scheduledCompactRev"].map { Array($0.utf8) }
+        let names = SystemContent.compactionKeys
         var entries = names.map { (key: $0, value: compacted) }
         try walk { (entry) throws(DatabaseError) in
             let key = Array(entry.key)
@@ -170,20 +194,17 @@ public struct DatabaseReplay {
         return entries.sorted { $0.key.lexicographicallyPrecedes($1.key) }
     }
 
-    private mutating func copyRecords() throws(DatabaseError) {
+    /// Reads the leases of all records, and writes the records unless they are in the file already.
+    private mutating func copyRecords(isWritten: Bool = false) throws(DatabaseError) {
         var (bucket, book, last) = (keys, leases, reached)
         let limit = revision
         try base.forEachRawRecord { (name, value, record) throws(DatabaseError) in
             guard record.revision.main <= limit else { return }
-            try bucket.add(name, value)
+            if !isWritten { try bucket.add(name, value) }
             last = max(last, record.revision.main)
             book.note(record.content.key, lease: record.isTombstone ? 0 : record.content.lease)
         }
         (keys, leases, reached) = (bucket, book, last)
-    }
-
-    private func littleEndian(_ number: UInt64) -> [UInt8] {
-        withUnsafeBytes(of: number.littleEndian) { Array($0) }
     }
 
     private func bigEndian(_ number: Int64) -> [UInt8] {

@@ -29,6 +29,18 @@ final class PageOutput {
         buffer.reserveCapacity(Self.flushSize + 16 * pageSize)
     }
 
+    /// Continues after the last page of a database, which is at `path`.
+    ///
+    /// Pages that the new root does not reach become free. No process may use the file, because a crash damages it.
+    init(appendingTo base: DatabaseFile, at path: String) throws(DatabaseError) {
+        descriptor = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW)
+        self.path = path
+        pageSize = base.pageSize
+        next = base.meta.pageCount
+        offset = Int(next) * pageSize
+        guard descriptor >= 0 else { throw .unreadable(path: path, doing: "opening the file", errno: errno) }
+    }
+
     deinit {
         guard descriptor >= 0 else { return }
         if !isFinished { removeFile() }
@@ -66,17 +78,36 @@ final class PageOutput {
         return id
     }
 
-    /// Writes both meta pages and the SHA-256 at the end, as in a snapshot.
+    /// Writes the list of buckets and both meta pages; a snapshot also gets the SHA-256 at its end.
     ///
-    /// - Returns: the SHA-256 of the whole file, including the trailer.
-    func finish(root: UInt64) throws(DatabaseError) -> [UInt8] {
+    /// - Returns: the SHA-256 of the whole file, including the trailer; nothing if it is no snapshot.
+    func finish(buckets: [String: BucketRoot], isSnapshot: Bool) throws(DatabaseError) -> [UInt8] {
+        var list = BucketWriter(self)
+        for (name, root) in buckets.sorted(by: { $0.key.utf8.lexicographicallyPrecedes($1.key.utf8) }) {
+            let (page, content): (UInt64, [UInt8]) =
+                switch root {
+                case .tree(let page): (page, [])
+                case .inline(_, let bytes): (0, bytes)
+                }
+            // The root page is followed by a sequence number, which etcd does not use.
+            let head = withUnsafeBytes(of: page.littleEndian) { Array($0) } + [UInt8](repeating: 0, count: 8)
+            try list.add(Array(name.utf8), head + content, isBucket: true)
+        }
+        let root = try list.finish()
         try flush()
+        guard ftruncate(descriptor, off_t(offset)) == 0 else {
+            throw .unreadable(path: path, doing: "setting the size", errno: errno)
+        }
         var metas: [UInt8] = []
         for number in 0..<UInt64(2) {
             let page = DatabaseMeta.page(number, pageSize: pageSize, root: root, pageCount: next)
             metas += page + [UInt8](repeating: 0, count: pageSize - page.count)
         }
         try write(metas, at: 0)
+        guard isSnapshot else {
+            isFinished = true
+            return []
+        }
         var digest = SHA256()
         let part = UnsafeMutableRawBufferPointer.allocate(byteCount: Self.flushSize, alignment: 16)
         defer { part.deallocate() }
@@ -170,6 +201,13 @@ struct PageNode {
     mutating func add(_ key: [UInt8], child: UInt64) {
         elements.append(Element(keySize: key.count, child: child))
         data.append(contentsOf: key)
+    }
+
+    /// Removes the last child of a branch.
+    mutating func removeLastChild() -> (key: [UInt8], page: UInt64) {
+        let last = elements.removeLast()
+        defer { data.removeLast(last.keySize) }
+        return (Array(data.suffix(last.keySize)), last.child)
     }
 
     mutating func removeAll() {

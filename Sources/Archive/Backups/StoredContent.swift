@@ -1,0 +1,81 @@
+import Crypto
+import Model
+
+/// Reads the stored object of a backup, compares it with the manifest and decrypts it; it stays compressed.
+///
+/// `ContentReceiver` does the rest, on another thread or on another machine.
+struct StoredContent: Sendable {
+    private let manifest: BackupManifest
+    private let storage: any BackupStorage
+    private let keys: BackupKeyring?
+
+    /// How many bytes are handed over together, so that the threads seldom wait for each other.
+    private static let batchSize: Int = 256 << 10
+
+    init(_ manifest: BackupManifest, in storage: any BackupStorage, keys: BackupKeyring?) {
+        (self.manifest, self.storage, self.keys) = (manifest, storage, keys)
+    }
+
+    /// Passes on the content, which is verified only after this function returns.
+    @Sendable func send(to take: ([UInt8]) async throws -> Void) async throws {
+        let key = try manifest.id.key(of: manifest.stored.name)
+        var expected = FormReader.Expectation(manifest.stored, at: key.description)
+        expected.compression = BackupCompression.none
+        // The receiver computes this digest of a plain object.
+        if manifest.stored.isPlain { (expected.sha256, expected.size) = (nil, nil) }
+        var batch: [UInt8] = []
+        let reader = try FormReader(expected, keys: keys, subject: manifest.id.description) { bytes in
+            if batch.isEmpty { batch.reserveCapacity(Self.batchSize + bytes.count) }
+            batch.append(contentsOf: bytes)
+        }
+        for try await piece in try await storage.read(key) {
+            try piece.withUnsafeBytes { try reader.write($0) }
+            try Task.checkCancellation()
+            guard batch.count >= Self.batchSize else { continue }
+            try await take(batch)
+            batch = []
+        }
+        try reader.finish()
+        if !batch.isEmpty { try await take(batch) }
+    }
+}
+
+/// Decompresses the content of a backup, and compares the plain file with the manifest and with its own SHA-256.
+///
+/// One task at a time may use it.
+final class ContentReceiver {
+    private let manifest: BackupManifest
+    private var plain: SnapshotDigest = SnapshotDigest()
+    private var reader: FormReader?
+
+    /// Creates a receiver; the bytes that `output` gets are verified only after `finish`.
+    init(_ manifest: BackupManifest, output: @escaping (UnsafeRawBufferPointer) throws -> Void) throws(ArchiveError) {
+        self.manifest = manifest
+        var expected = FormReader.Expectation(head: [], nil)
+        expected.compression = manifest.stored.compression
+        let (limit, subject) = (Int(manifest.file.size), manifest.id.description)
+        reader = try FormReader(expected, keys: nil, subject: subject) { [unowned self] bytes in
+            // A damaged or malicious object could otherwise fill the disk.
+            guard plain.byteCount + bytes.count <= limit else {
+                throw ArchiveError(
+                    .contradiction, subject, "the data is longer than the \(limit) bytes in the manifest")
+            }
+            plain.update(bytes)
+            try output(bytes)
+        }
+    }
+
+    func write(_ bytes: [UInt8]) throws { try bytes.withUnsafeBytes { try reader?.write($0) } }
+
+    func finish() throws {
+        try reader?.finish()
+        let subject = manifest.id.description
+        try ManifestComparison(manifest, subject: subject).compareFile(
+            size: plain.byteCount, sha256: Hex.encode(plain.whole), trailer: plain.trailer)
+        do throws(ArchiveError) {
+            try plain.prove(subject)
+        } catch {
+            throw ArchiveError(.contradiction, subject, "the file is not a complete snapshot: \(error.detail)")
+        }
+    }
+}

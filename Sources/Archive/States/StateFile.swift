@@ -1,0 +1,162 @@
+package import Etcd
+import Glibc
+import Model
+import System
+import Threads
+
+/// A verified database file with a state of a cluster.
+///
+/// The backup is decompressed, hashed and written while it arrives, and the change log is appended to the same file.
+package struct StateFile: Sendable {
+    /// The backup and the revision.
+    package let plan: StatePlan
+    /// The figures, read from the file.
+    package let summary: DatabaseSummary
+
+    /// Writes a new file, which only this user can read; it is not flushed to disk.
+    ///
+    /// - Parameters:
+    ///   - feed: The parts of the state.
+    ///   - path: The path, in an existing directory. After an error there is no file.
+    ///   - isSnapshot: Whether the file must end with its SHA-256.
+    ///   - progress: Gets the number of written bytes of the backup, and their total.
+    /// - Returns: The plan and the figures.
+    /// - Throws: `ArchiveError`; the errors of `feed`.
+    package static func write(
+        _ feed: @escaping StatePart.Feed, to path: String, isSnapshot: Bool,
+        progress: @escaping @Sendable (Int, Int) -> Void = { _, _ in }
+    ) async throws -> StateFile {
+        try await BlockingTask.run {
+            let writer = try Writer(path: path, isSnapshot: isSnapshot, progress: progress)
+            do {
+                try await BoundedChannel<StatePart>.connect(feed) { try writer.take($0) }
+                return try writer.result()
+            } catch {
+                writer.discard()
+                guard let error = error as? DatabaseError else { throw error }
+                if error.code == .cancelled { throw CancellationError() }
+                if case .unreadable = error.code { throw error }
+                throw ArchiveError(.contradiction, writer.subject, error.detail)
+            }
+        }
+    }
+
+    /// Writes a snapshot to a new file, which appears when it is complete and on disk.
+    ///
+    /// - Throws: `ArchiveError`, with the code `exists` if the path already exists; the errors of `feed`.
+    package static func export(_ feed: @escaping StatePart.Feed, to path: String) async throws -> StateFile {
+        let draft = "\(path).\(getpid()).part"
+        let state = try await write(feed, to: draft, isSnapshot: true)
+        defer { unlink(draft) }
+        try await BlockingTask.run {
+            try FileTree.perform("writing", path, try File.sync(draft))
+            try FileTree.publish(draft, as: path)
+        }
+        return state
+    }
+
+    /// Reads only the plan of a feed.
+    package static func plan(of feed: StatePart.Feed) async throws -> StatePlan {
+        var found: StatePlan?
+        try await feed { part in
+            if case .failure(let error) = part { throw error }
+            if case .plan(let plan) = part { found = plan }
+        }
+        guard let found else { throw StatePart.unknown }
+        return found
+    }
+
+    /// Takes the parts in their order.
+    private final class Writer {
+        private let path: String
+        private let isSnapshot: Bool
+        private let progress: (Int, Int) -> Void
+        private let draft: StagingFile
+        private var plan: StatePlan = StatePlan()
+        private var receiver: ContentReceiver?
+        /// The figures of the backup, after it was verified and got its path.
+        private var base: DatabaseSummary?
+        private var replay: DatabaseReplay?
+        private var leases: ReplayedLeases = ReplayedLeases()
+        private var hasEnded: Bool = false
+
+        init(path: String, isSnapshot: Bool, progress: @escaping (Int, Int) -> Void) throws {
+            (self.path, self.isSnapshot, self.progress) = (path, isSnapshot, progress)
+            draft = try StagingFile(in: File.parent(path), owner: "state")
+        }
+
+        var subject: String { plan.backup.id.description }
+
+        private var rule: TombstoneRule { TombstoneRule(etcdVersion: plan.backup.etcdVersion) }
+
+        func take(_ part: StatePart) throws {
+            switch part {
+            case .failure(let error): throw error
+            case .end: hasEnded = true
+            case .plan(let plan):
+                self.plan = plan
+                let size = Int(plan.backup.file.size)
+                try draft.reserve(size)
+                receiver = try ContentReceiver(plan.backup) { [draft, progress] bytes in
+                    try draft.append(bytes)
+                    progress(draft.byteCount, size)
+                }
+            case .content(let bytes):
+                guard let receiver, base == nil else { throw StatePart.unknown }
+                try receiver.write(bytes)
+            case .segment(let name, let bytes):
+                if base == nil {
+                    _ = try verifyBackup()
+                    replay = try DatabaseReplay(
+                        appendingTo: try DatabaseFile(path: path), path: path, through: plan.revision)
+                }
+                let segment = try LogSegment(bytes: bytes, as: name)
+                guard segment.incarnation == plan.backup.cluster.incarnation else {
+                    throw ArchiveError(
+                        .contradiction, "segment \(name) of the change log",
+                        "it belongs to incarnation \(segment.incarnation), not to \(plan.backup.id.cluster)")
+                }
+                for entry in segment.entries { try replay?.add(entry.change) }
+                for note in segment.leases { leases.take(note, at: plan.revision) }
+            }
+        }
+
+        func result() throws -> StateFile {
+            guard hasEnded else {
+                throw ArchiveError(
+                    .incomplete, "the data from the controller", "it ends too early", remedy: "run the command again")
+            }
+            let base = try base ?? verifyBackup()
+            var summary = base
+            if let replay {
+                _ = try replay.finish(leases: leases, isSnapshot: isSnapshot)
+                summary = try DatabaseFile(path: path).summary(tombstones: rule)
+            }
+            let foreign = summary.versionGaps - base.versionGaps
+            guard foreign <= 0, summary.revision == plan.revision else {
+                throw ArchiveError(
+                    .incomplete, "the change log of \(plan.backup.id.cluster)",
+                    "it does not continue the backup at revision \(base.revision): its changes belong to another "
+                        + "history of the keys",
+                    remedy: "restore the backup without later changes, or start from another backup")
+            }
+            return StateFile(plan: plan, summary: summary)
+        }
+
+        func discard() {
+            if base != nil { unlink(path) }
+            draft.discard()
+        }
+
+        private func verifyBackup() throws -> DatabaseSummary {
+            guard let receiver else { throw StatePart.unknown }
+            try receiver.finish()
+            let summary = try DatabaseFile(path: draft.path, isLockIgnored: true).summary(tombstones: rule)
+            try ManifestComparison(plan.backup, subject: subject).compare(BackupManifest.Content(summary))
+            try FileTree.publish(draft.path, as: path)
+            draft.discard()
+            base = summary
+            return summary
+        }
+    }
+}

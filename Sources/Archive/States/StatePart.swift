@@ -1,0 +1,79 @@
+import Model
+
+/// A part of a state on its way from a storage to a file: first the plan, then the backup, then the change log.
+package enum StatePart: Sendable, Equatable {
+    /// What follows.
+    case plan(StatePlan)
+    /// Bytes of the backup, decrypted but still compressed.
+    case content([UInt8])
+    /// A plain segment of the change log.
+    case segment(LogSegmentName, [UInt8])
+    /// The sender has failed.
+    case failure(ArchiveError)
+    /// All parts were sent, and the stored bytes match their manifest.
+    case end
+
+    /// Passes the parts of a state to a function, in order.
+    package typealias Feed = @Sendable ((StatePart) async throws -> Void) async throws -> Void
+
+    /// The size of a frame's head: one byte for the kind, and four for the size of the content.
+    private static let headSize: Int = 5
+
+    /// The part in a response of the controller.
+    package var frame: [UInt8] {
+        let (kind, content): (Unicode.Scalar, [UInt8]) =
+            switch self {
+            case .plan(let plan): ("P", plan.encoded.jsonBytes)
+            case .content(let bytes): ("C", bytes)
+            case .segment(let name, let bytes): ("S", Array("\(name)\n".utf8) + bytes)
+            case .failure(let error):
+                (
+                    "F",
+                    Value.array([error.code.rawValue, error.subject, error.detail, error.remedy].map(Value.string))
+                        .jsonBytes
+                )
+            case .end: ("E", [])
+            }
+        return [UInt8(ascii: kind)] + withUnsafeBytes(of: UInt32(content.count).bigEndian) { Array($0) } + content
+    }
+
+    /// Removes the first frame from received bytes; nil if it is not complete yet.
+    ///
+    /// - Throws: `ArchiveError` if the bytes are no frame.
+    package static func take(from bytes: inout [UInt8]) throws(ArchiveError) -> StatePart? {
+        guard bytes.count >= headSize else { return nil }
+        let size = bytes[1..<headSize].reduce(0) { $0 << 8 | Int($1) }
+        guard size <= ChangeLog.segmentLimit + 64 else { throw unknown }
+        guard bytes.count >= headSize + size else { return nil }
+        let (kind, content) = (Unicode.Scalar(bytes[0]), Array(bytes[headSize..<(headSize + size)]))
+        bytes.removeFirst(headSize + size)
+        switch kind {
+        case "C": return .content(content)
+        case "E": return .end
+        case "P":
+            var decoding = Decoding()
+            guard let document = try? Value(json: content), let plan = StatePlan.decode(document, &decoding) else {
+                throw unknown
+            }
+            return .plan(plan)
+        case "S":
+            let line = content.prefix { $0 != UInt8(ascii: "\n") }
+            guard let name = LogSegmentName(objectName: String(decoding: line, as: UTF8.self)) else { throw unknown }
+            return .segment(name, Array(content.dropFirst(line.count + 1)))
+        case "F":
+            guard let texts = (try? Value(json: content))?.array?.compactMap(\.string), texts.count == 4 else {
+                throw unknown
+            }
+            let code = ArchiveError.Code(rawValue: texts[0]) ?? .storageUnavailable
+            return .failure(ArchiveError(code, texts[1], texts[2], remedy: texts[3]))
+        default: throw unknown
+        }
+    }
+
+    /// The error for parts in an unknown form or order.
+    static var unknown: ArchiveError {
+        ArchiveError(
+            .misconfigured, "the data from the controller", "its format is unknown",
+            remedy: "compare the versions with `lodestone version`")
+    }
+}

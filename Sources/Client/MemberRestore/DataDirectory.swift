@@ -1,0 +1,153 @@
+import Etcd
+import Glibc
+import Model
+import System
+
+/// The data directory of an etcd on this machine, whose subdirectory `member` is replaced.
+///
+/// The directory itself stays, because it is often a mount point, and k3s keeps other files in it.
+final class DataDirectory: Sendable {
+    /// The absolute path.
+    let path: String
+    private let owner: FileOwner?
+    /// Keeps a second restore out.
+    private let lock: FileLock
+
+    /// The directory in which the new data is written.
+    var draft: String { "\(path)/member.restoring" }
+    private var member: String { "\(path)/member" }
+    private var database: String { "\(member)/snap/db" }
+
+    /// Creates the directory if it is missing, and an empty draft in it.
+    ///
+    /// Without `wanted`, the new files get the owner of the former ones, or of the directory.
+    ///
+    /// - Throws: `CommandFailure` if etcd or another restore uses the directory; `FileError`.
+    init(_ path: String, owner wanted: FileOwner?) throws {
+        guard !InputFile.exists("\(path)/snap/db") else {
+            throw CommandFailure("\(path) is the subdirectory \"member\" of a data directory; use \(File.parent(path))")
+        }
+        let found = wanted ?? FileOwner(of: "\(path)/member") ?? FileOwner(of: path)
+        guard geteuid() == 0 || found?.user ?? geteuid() == geteuid() else {
+            throw CommandFailure("the files in \(path) belong to another user; run the command as that user or as root")
+        }
+        if !File.isDirectory(path) {
+            try Files<FileError>.makeDirectory(path)
+            try wanted?.give(path)
+        }
+        do throws(SystemError) {
+            lock = try FileLock(path, flags: O_RDONLY | O_DIRECTORY)
+        } catch {
+            guard error.code == EWOULDBLOCK else { throw FileError(path, errno: error.code) }
+            throw CommandFailure("another restore is writing to \(path); wait until it has ended")
+        }
+        self.path = path
+        owner = geteuid() == 0 ? found : nil
+        _ = try lockDatabase()
+        // The draft of a killed restore contains only data of a backup.
+        try Files<FileError>.removeTree(draft)
+        try Files<FileError>.makeDirectory("\(draft)/snap")
+    }
+
+    deinit {
+        // The next restore removes what cannot be removed now.
+        try? File.removeTree(draft)
+    }
+
+    /// The latest revision of the present data; nil if there is none or it cannot be read.
+    var revision: Int64? { try? BucketList(of: DatabaseFile(path: database)).latestRevision() }
+
+    /// Whether the present data has no write-ahead log here, as with etcd's `--wal-dir`.
+    var lacksLog: Bool { InputFile.exists(database) && !File.isDirectory("\(member)/wal") }
+
+    /// Makes the draft the member's data.
+    ///
+    /// - Returns: The new path of the former data; nil if there was none.
+    /// - Throws: `CommandFailure` if etcd was started meanwhile; `FileError`.
+    func replace(at now: Timestamp) throws -> String? {
+        try Files<FileError>.syncTree(draft)
+        try owner?.give(draft)
+        let held = try lockDatabase()
+        defer { withExtendedLifetime(held) {} }
+        var kept: String?
+        var status = stat()
+        if lstat(member, &status) == 0 {
+            let name = "\(member).before-\(now.wholeSeconds.description.filter(\.isNumber))"
+            let free = (1...).lazy.map { $0 == 1 ? name : "\(name)-\($0)" }.first { !InputFile.exists($0) } ?? name
+            try Files<FileError>.move(member, to: free)
+            kept = free
+        }
+        do {
+            try Files<FileError>.rename(draft, to: member)
+        } catch {
+            let former = kept.map { "; the former data is in \($0)" } ?? ""
+            throw CommandFailure("\(error)\(former); make sure that etcd is stopped, and run the command again")
+        }
+        return kept
+    }
+
+    /// Takes the lock that etcd holds on its database while it runs, also in a container; nil if there is no database.
+    private func lockDatabase() throws -> FileLock? {
+        let remedy = "stop it first; for a static pod, move its manifest out of /etc/kubernetes/manifests"
+        if let pid = processWithDeletedDatabase() {
+            throw CommandFailure("etcd (process \(pid)) still runs on the deleted data of \(path); \(remedy)")
+        }
+        do throws(SystemError) {
+            return try FileLock(database, flags: O_RDWR)
+        } catch {
+            if [ENOENT, ENOTDIR].contains(error.code) { return nil }
+            guard error.code == EWOULDBLOCK else { throw FileError(database, errno: error.code) }
+            throw CommandFailure("an etcd uses \(path); \(remedy)")
+        }
+    }
+
+    /// etcd keeps running after its files were deleted, and later writes new ones into the directory.
+    private func processWithDeletedDatabase() -> String? {
+        let wanted = Array("\(database) (deleted)".utf8)
+        var target = [UInt8](repeating: 0, count: wanted.count + 1)
+        // Processes that end meanwhile, and those of other users, cannot be read.
+        return ((try? File.entries(of: "/proc")) ?? []).first { pid in
+            Int(pid) != nil
+                && ((try? File.entries(of: "/proc/\(pid)/fd")) ?? []).contains { descriptor in
+                    readlink("/proc/\(pid)/fd/\(descriptor)", &target, wanted.count + 1) == wanted.count
+                        && target.starts(with: wanted)
+                }
+        }
+    }
+}
+
+/// The user and the group of files.
+struct FileOwner: OptionValue, Equatable {
+    let user: UInt32
+    let group: UInt32
+
+    static let expectation: String = "a user of this machine, USER:GROUP, or numbers such as 1001:1001"
+    static let placeholder: String = "USER[:GROUP]"
+
+    /// Reads the owner of a path; nil if it does not exist.
+    init?(of path: String) {
+        var status = stat()
+        guard stat(path, &status) == 0 else { return nil }
+        (user, group) = (status.st_uid, status.st_gid)
+    }
+
+    init?(argument: String) {
+        let names = argument.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+        let account = getpwnam(names[0])?.pointee
+        guard let user = account?.pw_uid ?? UInt32(names[0]),
+            let group = names.count == 1
+                ? account?.pw_gid ?? user : getgrnam(names[1])?.pointee.gr_gid ?? UInt32(names[1])
+        else { return nil }
+        (self.user, self.group) = (user, group)
+    }
+
+    var argument: String { "\(user):\(group)" }
+
+    /// Gives a directory and its content to this owner.
+    ///
+    /// The directory comes last, so that its new owner cannot replace the content meanwhile.
+    func give(_ path: String) throws(FileError) {
+        for name in try Files<FileError>.names(in: path) ?? [] { try give("\(path)/\(name)") }
+        guard lchown(path, user, group) == 0 else { throw FileError(path, errno: errno) }
+    }
+}

@@ -1,0 +1,66 @@
+import Archive
+import Etcd
+import Model
+
+/// The result of `lodestone restore member` as text, with the next steps.
+struct MemberRestoreReport {
+    let command: RestoreMemberCommand
+    let plan: StatePlan
+    let restore: MemberRestore
+    let outcome: MemberRestore.Outcome
+    /// The record, if the data came through the controller.
+    let record: EtcdCluster?
+
+    func show(directory: String, kept: String?, _ session: Session) throws {
+        let (console, id) = (session.console, String(outcome.cluster.id, radix: 16))
+        let raised = outcome.bump > 0 ? ", raised to \(plan.revision + outcome.bump) and compacted" : ""
+        let rows: [(String, String)] = [
+            ("Member", restore.name), ("Members", MemberChoice.list(restore.members)), ("Cluster ID", id),
+            ("Backup", plan.backup.name), ("Revision", "\(plan.revision)\(raised)"),
+            ("Keys", "\(restore.summary.liveKeys)"), ("Written", "\(directory)/member"), ("Former data", kept ?? ""),
+        ]
+        for (name, text) in rows where !text.isEmpty {
+            try console.print(console.paint(.dim, name + String(repeating: " ", count: 13 - name.count)) + text)
+        }
+        if let warning = plan.warning { try session.warnOnce(warning) }
+        let others = restore.members.map(\.name).filter { $0 != restore.name }.sorted()
+        if let record, record.status.incarnation == id, !others.isEmpty {
+            return try console.print("\nOther members were restored in the same way. Start etcd with its usual flags.")
+        }
+        if let record, !others.isEmpty, record.status.readyMembers > 0 {
+            try session.warnOnce(
+                "members of the former cluster served when the controller last saw them; this member does not join them"
+            )
+        }
+        if !others.isEmpty {
+            try console.print("\nStop etcd on the other members, and restore the same state on their machines:")
+            for name in others { try console.print("  " + same(for: name, in: directory, session).line) }
+        }
+        try console.print("\nStart etcd with its usual flags\(others.isEmpty ? "" : " on all members").")
+        let owner = plan.backup.cluster
+        guard !owner.name.isEmpty, record?.spec.provider != .local else { return }
+        let confirmation = ObjectMeta(name: "", namespace: owner.namespace).command("recover \(owner.name)")
+        try console.print("Then run \(confirmation), so that the record accepts the restored cluster.")
+    }
+
+    /// The command that gives another member the same data and cluster ID at any later time.
+    private func same(for member: String, in directory: String, _ session: Session) -> ShellCommand {
+        let owner = owner.map { ["--owner", $0] } ?? []
+        let own: ShellCommand =
+            "--member \(member) --data-dir \(directory) \(owner) --initial-cluster \(MemberChoice.list(restore.members))"
+        let state = plan.arguments(bump: outcome.bump)
+        if let record { return record.metadata.command("restore member \(record.metadata.name) \(own) \(state)") }
+        let from = plan.location.isEmpty ? command.location ?? "" : plan.location
+        return "lodestone restore member --from \(from) \(command.source.accessArguments) \(own) \(state)"
+    }
+
+    private var owner: String? { command.owner?.argument }
+}
+
+extension StatePlan {
+    /// The options of `lodestone restore member` that name exactly this state.
+    func arguments(bump: Int64) -> [String] {
+        (location.isEmpty ? [] : ["--from-backup", backup.name, "--at-revision", "\(revision)"])
+            + ["--revision-bump", "\(bump)"]
+    }
+}

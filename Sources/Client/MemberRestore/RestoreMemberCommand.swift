@@ -1,0 +1,222 @@
+import Archive
+import Etcd
+import Model
+import Synchronization
+import System
+import Threads
+import Transport
+
+/// `lodestone restore member`: writes the data directory of a member on its own machine.
+struct RestoreMemberCommand: Command {
+    var cluster: String?
+    var dataDirectory: String?
+    var member: String?
+    var location: String?
+    var peers: [String] = []
+    var revisionBump: Int?
+    var owner: FileOwner?
+    var isDryRun: Bool = false
+    var distribution: DistributionOptions = DistributionOptions()
+    var source: StateOptions = StateOptions()
+
+    static let name: String = "restore member"
+    static let summary: String = "Write the data directory of a member on this machine from a point in time"
+    static let discussion: String = """
+        Use this command for a cluster that Lodestone does not run, such as that of kubeadm. Stop etcd on all members,
+        run the command on each member's machine, and start etcd with its usual flags. No tool of etcd is needed.
+
+        The command verifies the backup, replays the change log, and replaces the subdirectory "member" of the data
+        directory. The former one stays as "member.before-TIME". The command refuses while an etcd uses the directory.
+        The revision is raised and all history is compacted, so that watchers and the caches of Kubernetes read
+        everything again. Alarms are removed. Users and roles are those of the backup.
+
+        The cluster gets a new ID, which follows from the data, the revision and the members. Members that were restored
+        to different states do not form a cluster. The command prints the exact commands for the other members. To
+        replace one member while a quorum serves, remove and add that member instead.
+
+        The data comes through the controller, and the members are those of the record. This needs the rights "get" and
+        "reveal" on etcdclusters/values. With --from, no controller is needed, and the members are those in the backup.
+        """
+    static let operands: [Operand<RestoreMemberCommand>] = [
+        Operand(
+            "CLUSTER", \.cluster, completing: .records(EtcdCluster.kind),
+            "Name of the EtcdCluster; optional with --from")
+    ]
+    private static let own: [CommandOption<RestoreMemberCommand>] = [
+        CommandOption(
+            "data-dir", \.dataDirectory, placeholder: "DIRECTORY", "Data directory of etcd, such as /var/lib/etcd"),
+        CommandOption(
+            "member", \.member, placeholder: "NAME",
+            "Name of this machine's member; the only member, or the host name, if not given"),
+        CommandOption(
+            "from", \.location, placeholder: "LOCATION",
+            "Location that \"lodestone backup\" prints, a directory above it, or a snapshot file"),
+        CommandOption(
+            "initial-cluster", \.peers, placeholder: "NAME=URL",
+            "Names and peer URLs of all members, if they differ from those of the record or the backup"),
+        CommandOption(
+            "revision-bump", \.revisionBump, placeholder: "NUMBER",
+            "Add this number to the revision instead of \(RevisionRaise.usual); 0 keeps the revision"),
+        CommandOption(
+            "owner", \.owner, "Owner of the new files; that of the former data or of the directory if not given"),
+        CommandOption("dry-run", \.isDryRun, "Show the backup and the revision, but write nothing"),
+    ]
+    static let options: [CommandOption<RestoreMemberCommand>] =
+        own + DistributionOptions.options.map { $0.within(\RestoreMemberCommand.distribution) }
+        + StateOptions.options.map { $0.within(\RestoreMemberCommand.source) }
+    static let examples: [CommandExample] = [
+        CommandExample(
+            "lodestone restore member prod --kubeadm",
+            "Restore the latest state on a kubeadm node, through the controller."),
+        CommandExample(
+            "lodestone restore member prod --member cp2 --data-dir /var/lib/etcd --at-time 2026-11-21T14:00:00Z",
+            "Restore one of several members to a point in time."),
+        CommandExample(
+            "lodestone restore member --from /mnt/backups/default/prod --key-file keys.yaml --data-dir /var/lib/etcd",
+            "Restore from encrypted backups, without a controller."),
+    ]
+    static let exitCodes: [ExitCode] = [.findings, .unreachable]
+
+    func complaint() -> String? {
+        if cluster == nil, location == nil { return "name the cluster, or the location of its backups with \"--from\"" }
+        if let complaint = distribution.complaint { return complaint }
+        if dataDirectory == nil, !distribution.isGiven {
+            return "name the data directory of etcd with \"--data-dir\", or find it with \"--kubeadm\""
+        }
+        guard (0...1_000_000_000_000).contains(revisionBump ?? 0) else {
+            return "\"--revision-bump\" must be from 0 to 1000000000000"
+        }
+        do {
+            _ = try MemberChoice.members(listed: peers)
+        } catch {
+            return error.description
+        }
+        return source.complaint
+    }
+
+    func run(in session: Session) async throws -> ExitCode {
+        let engine = HTTPEngine()
+        defer { engine.shutdown() }
+        var command = self
+        if let installed = try distribution.read(in: session) {
+            (command.member, command.dataDirectory) = (
+                member ?? installed.name, dataDirectory ?? installed.dataDirectory
+            )
+            guard command.dataDirectory != nil else {
+                throw CommandFailure("\(installed.file) names no data directory on this machine; use --data-dir")
+            }
+        }
+        do {
+            try await command.restore(engine, session.forSeveralChanges)
+            return .success
+        } catch  where SnapshotOptions.isDamage(error) {
+            throw CommandFailure("\(error)", code: .findings)
+        }
+    }
+
+    private func restore(_ engine: HTTPEngine, _ session: Session) async throws {
+        let (feed, record) = try await open(engine, session)
+        let listed = try MemberChoice.members(listed: peers)
+        let recorded = record.map(MemberChoice.members(of:)) ?? []
+        // A wrong name is reported before the transfer, if the members are known.
+        if let known = [listed, recorded].first(where: { !$0.isEmpty }) {
+            _ = try MemberChoice.own(member, among: known, host: Self.hostName)
+        }
+        guard !isDryRun else { return try await preview(feed, listed.isEmpty ? recorded : listed, session) }
+        let directory = try DataDirectory(session.path(dataDirectory ?? ""), owner: owner)
+        let (plan, summary) = try await fetch(feed, to: "\(directory.draft)/snap/db", session)
+        let members = listed.isEmpty ? try MemberChoice.members(recorded: recorded, stored: summary.members) : listed
+        let restore = MemberRestore(
+            summary: summary, source: UInt64(plan.backup.cluster.id, radix: 16) ?? 0, members: members,
+            name: try MemberChoice.own(member, among: members, host: Self.hostName),
+            joined: revisionBump == nil ? record : nil)
+        let outcome = try await restore.write(into: directory.draft, bump: bump(for: plan))
+        if outcome.bump > 0, let former = directory.revision, former > plan.revision + outcome.bump {
+            throw CommandFailure(
+                "\(directory.path) has revision \(former), so clients may have seen more than the raised revision "
+                    + "\(plan.revision + outcome.bump); restore all members with --revision-bump "
+                    + "\(MemberChoice.bump(from: plan.revision, highest: former, wish: nil))")
+        }
+        if directory.lacksLog {
+            try session.warnOnce(
+                "the former data has no member/wal; if etcd runs with --wal-dir, replace that directory with "
+                    + "\(directory.path)/member/wal before you start etcd")
+        }
+        try Task.checkCancellation()
+        let now = session.now()
+        let kept = try await BlockingTask.run { try directory.replace(at: now) }
+        let report = MemberRestoreReport(command: self, plan: plan, restore: restore, outcome: outcome, record: record)
+        try report.show(directory: directory.path, kept: kept, session)
+    }
+
+    /// The parts of the state, nil for a snapshot file, and the record if they come through the controller.
+    private func open(_ engine: HTTPEngine, _ session: Session) async throws -> (StatePart.Feed?, EtcdCluster?) {
+        if let location {
+            guard !source.namesFile(location, in: session) else { return (nil, nil) }
+            return (
+                try await source.feed(at: location, cluster: cluster, engine, in: session, isPlanOnly: isDryRun), nil
+            )
+        }
+        let (connection, name) = (try await source.connection.connect(in: session), cluster ?? "")
+        let record = try EtcdCluster(
+            answer: try await connection.client.get(
+                RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: name)))
+        guard record.spec.provider == .imported || !peers.isEmpty else {
+            throw CommandFailure(
+                "etcdcluster/\(name) is Local, so the controller writes the data of its members; run "
+                    + "\(connection.command("recover \(name)")), or name other members with --initial-cluster")
+        }
+        return (source.feed(of: name, connection, isPlanOnly: isDryRun), record)
+    }
+
+    /// Writes and verifies the database.
+    private func fetch(
+        _ feed: StatePart.Feed?, to path: String, _ session: Session
+    ) async throws -> (StatePlan, DatabaseSummary) {
+        guard let feed else {
+            let (plain, plan, summary) = try await readFile(session)
+            try await plain.write(to: path)
+            return (plan, summary)
+        }
+        let line = Mutex(RestoreProgressLine(console: session.console))
+        // Progress that cannot be shown does not stop a restore.
+        defer { line.withLock { try? $0.finish() } }
+        let state = try await StateFile.write(feed, to: path, isSnapshot: false) { written, size in
+            line.withLock { try? $0.show("Fetching", Int64(written * 100 / max(1, size)), "the backup") }
+        }
+        return (state.plan, state.summary)
+    }
+
+    /// Verifies the snapshot file of `--from`.
+    private func readFile(_ session: Session) async throws -> (PlainSnapshot, StatePlan, DatabaseSummary) {
+        let file = try await source.reading.open(location ?? "", in: session)
+        let plain = try await PlainSnapshot(file, scratch: session.path(source.reading.scratch))
+        if plain.isOfMember {
+            try session.warnOnce("the database of a member has no checksum; damage in it can stay undetected")
+        }
+        let summary =
+            file.manifest == nil ? try await BlockingTask.run { try file.database.summary() } : try await file.prove()
+        var plan = StatePlan()
+        (plan.backup, plan.revision) = (file.manifest ?? BackupManifest(), summary.revision)
+        return (plain, plan, summary)
+    }
+
+    private func preview(_ feed: StatePart.Feed?, _ members: [EtcdMember], _ session: Session) async throws {
+        let plan = if let feed { try await StateFile.plan(of: feed) } else { try await readFile(session).1 }
+        let from = plan.location.isEmpty ? location ?? "" : plan.location
+        try session.console.print(
+            "\(session.path(dataDirectory ?? "")) would get revision \(plan.revision) from \(from), raised to "
+                + "\(plan.revision + bump(for: plan)), with the members "
+                + (members.isEmpty ? "in the backup" : MemberChoice.list(members)))
+        if let warning = plan.warning { try session.warnOnce(warning) }
+    }
+
+    private func bump(for plan: StatePlan) -> Int64 {
+        MemberChoice.bump(from: plan.revision, highest: plan.highestRevision, wish: revisionBump)
+    }
+
+    private static var hostName: String {
+        let bytes = (try? File.read("/proc/sys/kernel/hostname")) ?? []
+        return String(decoding: bytes, as: UTF8.self).trimmed
+    }
+}

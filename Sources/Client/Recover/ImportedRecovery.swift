@@ -1,0 +1,115 @@
+import Archive
+import Etcd
+import Model
+
+/// `lodestone recover` for an Imported cluster: prints the steps for each member's machine, and confirms their result.
+struct ImportedRecovery {
+    let command: RecoverCommand
+    let connection: Connection
+    let session: Session
+
+    private var name: String { command.cluster }
+    private var query: RecordQuery { RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: name) }
+
+    func run() async throws -> ExitCode {
+        let deadline = ContinuousClock.now + command.timeout
+        if !command.isDryRun { await observe() }
+        var record = try EtcdCluster(answer: try await connection.client.get(query))
+        let backups: [EtcdBackup] = try await connection.client.records(
+            RecordQuery(EtcdBackup.kind, namespace: connection.namespace))
+        let progress = ImportedProgress(of: record, backups: backups.filter { $0.spec.clusterRef.name == name })
+        let isChosen = command.past.point != nil || command.past.incarnation != nil || command.source != nil
+        let isConfirmed = progress.restoredID(of: record) != nil || !isChosen && progress.wasRestored(record)
+        if command.isDryRun || !isConfirmed {
+            guard command.isDryRun || isChosen || !ImportedProgress.serves(record) else {
+                throw CommandFailure(
+                    "etcdcluster/\(name) has a quorum, so nothing was changed; to set it back, name a state with "
+                        + "--at-time, --at-revision or --from")
+            }
+            try await showSteps(for: record)
+            guard !command.isDryRun else { return .success }
+            record = try await wait(until: deadline) {
+                progress.restoredID(of: $0) == nil ? "no restored member answers" : nil
+            }
+        }
+        let id = record.status.incarnation
+        _ = try await connection.client.change(query) { (record: inout EtcdCluster) in
+            record.metadata.annotations[EtcdCluster.acceptedClusterID] = id
+        }
+        await observe()
+        record = try await wait(until: deadline) { ImportedProgress.missing(in: $0, accepting: id) }
+        try session.console.state(
+            "etcdcluster/\(name): \(ImportedProgress.result(of: record))", besides: command.output)
+        return .success
+    }
+
+    /// Has the controller ask the members now, because its status can be older than their loss or their start.
+    private func observe() async {
+        var inspection = InspectCommand()
+        (inspection.cluster, inspection.only, inspection.connection) = (
+            name, InspectionChoice(.health), command.connection
+        )
+        inspection.timeout = .seconds(30)
+        // Without this inspection, the next regular observation shows the same.
+        _ = try? await inspection.run(in: session.silent)
+    }
+
+    private func showSteps(for record: EtcdCluster) async throws {
+        var source = StateOptions()
+        source.past = command.past
+        source.past.backup = command.source
+        let plan = try await StateFile.plan(of: source.feed(of: name, connection, isPlanOnly: true))
+        let bump = MemberChoice.bump(from: plan.revision, highest: plan.highestRevision, wish: command.revisionBump)
+        let names = MemberChoice.members(of: record).map(\.name)
+        let steps = (names.isEmpty ? ["NAME"] : names).map { member in
+            let own: ShellCommand = "--member \(member) --data-dir \(command.dataDirectory)"
+            return (member, record.metadata.command("restore member \(name) \(own) \(plan.arguments(bump: bump))").line)
+        }
+        if let warning = plan.warning { try session.warnOnce(warning) }
+        guard !command.output.isDocument else {
+            let documents = steps.map { member, line -> Value in ["member": .string(member), "command": .string(line)] }
+            return try session.console.write(command.output.text(of: .array(documents)))
+        }
+        let seen = record.history.flatMap { history in
+            history.seenTime.map { " The controller last saw revision \(history.highestRevision) at \($0)." }
+        }
+        let lines =
+            [
+                "The backup \(plan.backup.name) and the change log give revision \(plan.revision).\(seen ?? "")", "",
+                "1. Stop etcd on all members. With kubeadm, move etcd.yaml out of /etc/kubernetes/manifests.",
+                "2. On each member's machine, run its command:",
+            ] + steps.map { "     \($0.1)" } + [
+                "   A machine that cannot reach the controller also needs --from \(ShellCommand(arguments: [plan.location]).line)"
+                    + (plan.backup.stored.encryption == nil ? "" : " and --key-file"),
+                "3. Start etcd on all members with its usual flags.",
+            ]
+        for line in lines { try session.console.print(line) }
+    }
+
+    /// Follows the record until nothing is missing.
+    private func wait(
+        until deadline: ContinuousClock.Instant, missing: @escaping @Sendable (EtcdCluster) -> String?
+    ) async throws -> EtcdCluster {
+        let document = try await connection.client.get(query)
+        let present = try EtcdCluster(answer: document)
+        guard let first = missing(present) else { return present }
+        let (name, limit, console, again) = (
+            name, command.timeout, session.console, connection.command("recover \(name)")
+        )
+        try console.note("waiting: \(first)")
+        let ended = try await FollowedRecord(
+            client: connection.client, query: query, limit: max(.zero, deadline - .now),
+            late: { "etcdcluster/\(name): after \(limit.goText), \($0); to continue, run \(again)" },
+            gone: "etcdcluster/\(name) was deleted"
+        ).follow(from: document) { seen in
+            _ = seen.replace(with: first)
+            return { document in
+                guard let lack = missing(try EtcdCluster(answer: document)) else { return true }
+                if seen.text != lack { try console.note("waiting: \(lack)") }
+                _ = seen.replace(with: lack)
+                return false
+            }
+        }
+        return try EtcdCluster(answer: ended)
+    }
+}

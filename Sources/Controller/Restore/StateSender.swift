@@ -1,0 +1,94 @@
+import Admission
+import Archive
+package import Model
+import Plans
+import Store
+import Threads
+
+/// Sends a state of a cluster from its backups to a client, which writes the data directory of a member from it.
+///
+/// The controller decrypts the bytes on their way, so its keys and the credentials of the storage stay here, and it
+/// writes no plain copy to its disk.
+package struct StateSender: Sendable {
+    let store: RecordStore
+    let access: ClusterAccess
+    let reach: ReachControl
+    let archives: BackupArchives
+
+    /// Opens the storage of a cluster, and returns the function that writes the frames of the state.
+    package func open(
+        _ query: KeyQuery, isPlanOnly: Bool
+    ) async throws(KeyReadingError) -> @Sendable (@Sendable ([UInt8]) async throws -> Void) async -> Void {
+        let point = query.past ?? PastPoint()
+        let feed: StatePart.Feed
+        do {
+            feed = try await states(of: query, at: point).feed(at: point, isPlanOnly: isPlanOnly)
+        } catch {
+            throw error as? KeyReadingError
+                ?? KeyReadingError(.unavailable, "EtcdCluster \"\(query.cluster)\": \(error)")
+        }
+        return { write in
+            do {
+                try await BoundedChannel<StatePart>.connect(feed) { try await write($0.frame) }
+            } catch {
+                let failure = error as? ArchiveError ?? ArchiveError(.storageUnavailable, "the controller", "\(error)")
+                // A client that has left needs no message.
+                try? await write(StatePart.failure(failure).frame)
+            }
+        }
+    }
+
+    private func states(of query: KeyQuery, at point: PastPoint) async throws -> StoredStates {
+        guard var cluster = try await store.find(EtcdCluster.self, named: query.cluster, in: query.namespace) else {
+            throw KeyReadingError(.notFound, "\(EtcdCluster.kind.qualifiedPlural) \"\(query.cluster)\" not found")
+        }
+        let backups = try await store.list(
+            EtcdBackup.self, in: query.namespace, labels: [EtcdCluster.label: query.cluster]
+        )
+        .filter { $0.spec.clusterRef.name == query.cluster && $0.status.phase == .succeeded }
+        .sorted { $0.storedName < $1.storedName }
+        let named = backups.last { [$0.metadata.name, $0.storedName].contains(point.backup) }
+        let policy = cluster.spec.backup.map { archives.resolved($0.storage) }
+        let place: BackupStorageSpec
+        // Backups by hand can be in a storage of their own, and the policy can name one that has none yet.
+        if let backup = named ?? backups.last(where: { $0.status.storage == policy }) ?? backups.last,
+            let storage = backup.status.storage, storage != policy
+        {
+            try await reach.require(backup)
+            place = storage
+        } else if let policy {
+            try await reach.require(cluster)
+            place = policy
+        } else {
+            throw KeyReadingError(.notFound, "EtcdCluster \"\(query.cluster)\" has no backup")
+        }
+        let encryptions = backups.filter { $0.status.storage == place }.map(\.status.encryption)
+        var states = StoredStates(
+            of: query.cluster, namespace: query.namespace,
+            in: try await archives.storage(place, with: access.secrets(of: cluster)),
+            keys: try await keys(
+                encryptions + [cluster.spec.backup?.encryption, named?.status.encryption], query.namespace))
+        states.seenRevision = max(cluster.status.revision ?? 0, cluster.history?.highestRevision ?? 0)
+        if let log = cluster.status.backup?.log, log.storage == place, let revision = log.revision, let time = log.time
+        {
+            states.recorded = (log.incarnation, ChangeLogRecorder.Progress(revision: revision, time: time))
+        }
+        // The backups of an Imported cluster follow whatever answers at its endpoints, also a member that started empty.
+        if cluster.spec.provider == .imported { cluster.status.incarnation = cluster.status.clusterID }
+        states.present = cluster.status.incarnation.isEmpty ? nil : cluster.acceptedIncarnation
+        return states
+    }
+
+    /// The keys of all Secrets with which objects in the storage were encrypted; the last Secret wins.
+    private func keys(_ encryptions: [BackupEncryption?], _ namespace: String) async throws -> BackupKeyring? {
+        var names: [String] = []
+        for name in encryptions.compactMap({ $0?.secretRef.name }) { names = names.filter { $0 != name } + [name] }
+        var entries: [String: [UInt8]] = [:]
+        for name in names {
+            // If a missing Secret has the needed key, reading the object reports that.
+            guard let secret = try await store.find(Secret.self, named: name, in: namespace) else { continue }
+            entries.merge(try BackupKeyring(secret).entries) { $1 }
+        }
+        return try names.last.map { try BackupKeyring(entries: entries, source: "Secret \"\($0)\"") }
+    }
+}
