@@ -31,10 +31,9 @@ extension ControllerService {
         options.programCommit = Version.commit
         options.findings = { (watch?.findings ?? []) + current.findings + (audit?.findings ?? []) }
         options.recordsAge = { store.standing.map(\.age) ?? .zero }
-        let ownURL = Mutex("")
         options.controllers = ControllerList(
             watch?.roster, name: (try? command.records.controllerName()) ?? LocalHost.localName
-        ) { ownURL.withLock(\.self) }
+        ) { basis.ownURL.text }
         options.etcdVersions = { await current.uploads.installedVersions() }
         options.deletedClusters = { await current.deleted.all(in: $0) }
         options.snapshots = SnapshotReceiver { piece in
@@ -87,7 +86,7 @@ extension ControllerService {
         isKubeconfigWritten.withLock { $0 = true }
         let name = command.access.serverNames.first.map { $0.contains(":") ? "[\($0)]" : $0 }
         let url = name.map { "https://\($0):\(command.listen.port)" } ?? server.url
-        ownURL.withLock { $0 = url }
+        basis.ownURL.text = url
         basis.election?.announce(url)
         logger.info("The API serves", ["url": .text(server.url), "kubeconfig": .text(credentials.kubeconfigPath)])
         return server

@@ -33,6 +33,7 @@ struct ControllerService {
         let election: LeaderElection?
         let formerLeaders: FormerLeaders?
         let directories: SharedDirectories = SharedDirectories()
+        let ownURL: OwnURL = OwnURL()
 
         /// The directory of the changes that migrations record.
         var spoolDirectory: String { data + "/members/.migration" }
@@ -134,7 +135,7 @@ struct ControllerService {
     /// Creates the services of the reconcilers.
     func services(_ basis: Basis, _ store: RecordStore) throws -> ControllerAssembly {
         let data = basis.data
-        return ControllerAssembly(
+        var services = ControllerAssembly(
             store: store, engine: basis.engine,
             local: LocalProvider(basis.host, connector: basis.hosts, isShared: basis.election != nil),
             archives: BackupArchives(
@@ -146,6 +147,8 @@ struct ControllerService {
             upgradeWatch: command.upgradeWatch, storeEndpoints: command.records.members.endpoints,
             events: EventRecorder(store: store, logger: logger, metrics: basis.metrics), wakeups: Wakeups(),
             logger: logger)
+        services.controllerURL = { basis.ownURL.text }
+        return services
     }
 
     /// Creates the records that every store has, reserves the ports of all members and connects with all machines.

@@ -38,8 +38,8 @@ struct NotifierDeliveryTests {
     }
 
     /// A cluster that has lost its quorum, by its status.
-    private static func loseCluster(_ parts: ControllerParts) async throws -> EtcdCluster {
-        var cluster = try await parts.importCluster("orders", at: ["http://127.0.0.1:1"])
+    private static func loseCluster(_ parts: ControllerParts, named name: String = "orders") async throws -> EtcdCluster {
+        var cluster = try await parts.importCluster(name, at: ["http://127.0.0.1:1"])
         cluster.status.phase = .quorumLost
         cluster.status.observedTime = .now + .seconds(3600)
         return try await parts.store.updateStatus(cluster)
@@ -117,6 +117,53 @@ struct NotifierDeliveryTests {
             try await Self.pass(parts, "hook", "the end is delivered") { $0.alerts.isEmpty }
             let last = requests.withLock { $0.last ?? ("", []) }
             #expect(try Value(json: String(decoding: last.body, as: UTF8.self))["status"] == "resolved")
+        }
+    }
+
+    @Test("A chat's error in an answer with status 200 is a failure; PagerDuty's partial delivery is remembered")
+    func services() async throws {
+        let events = Mutex<[Value]>([])
+        let isWilling = Atomic(false)
+        let server = try HTTPServer(options: HTTPServerOptions()) { request in
+            let accepts = isWilling.load(ordering: .relaxed)
+            guard request.path == ["enqueue"] else {
+                let token = request.query("access_token") ?? ""
+                let isSigned = request.query("sign")?.hasSuffix("=") ?? false
+                return .text(accepts && isSigned ? #"{"errcode":0}"# : #"{"errcode":300005,"errmsg":"no \#(token)"}"#)
+            }
+            guard accepts || events.withLock(\.isEmpty) else { return .text("limit of s3cret-key", status: 429) }
+            events.withLock { $0.append((try? Value(json: request.body)) ?? .null) }
+            return .text(#"{"status":"success"}"#, status: 202)
+        }
+        let running = Task { await server.run() }
+        defer { running.cancel() }
+        try await ControllerParts.run { parts in
+            for name in ["orders", "billing"] { _ = try await Self.loseCluster(parts, named: name) }
+            var secret = Secret()
+            secret.metadata = ObjectMeta(name: "hook")
+            let root = "http://127.0.0.1:\(server.port)"
+            secret.stringData = ["url": "\(root)/send?access_token=s3cret-token", "key": "s3cret-key"]
+            secret.applyDefaults()
+            try await parts.store.create(secret)
+            var (chat, pager) = (ChatReceiver(), PagerDutyReceiver())
+            let reference = SecretReference(name: "hook")
+            (chat.urlSecretRef, chat.signingSecretRef) = (reference, reference)
+            (pager.url, pager.routingKeySecretRef) = ("\(root)/enqueue", reference)
+            try await parts.store.create(Self.notifier("chat") { $0.dingTalk = chat })
+            try await parts.store.create(Self.notifier("pager") { $0.pagerDuty = pager })
+            for (name, cause, waiting) in [("chat", "300005", Int64(2)), ("pager", "status 429", 1)] {
+                try await Self.pass(parts, name, "the refusal is in the status") { $0.failures > 0 }
+                let status = try await parts.store.get(EtcdNotifier.self, named: name).status
+                let message = status.conditions[.ready]?.message ?? ""
+                #expect(message.contains(cause) && !message.contains("s3cret") && status.waiting == waiting, "\(status)")
+            }
+            isWilling.store(true, ordering: .relaxed)
+            for name in ["chat", "pager"] {
+                try await Self.pass(parts, name, "all is delivered") { $0.waiting == 0 && $0.failures == 0 }
+            }
+            let received = events.withLock(\.self)
+            #expect(received.map { $0[path: "payload", "source"] } == ["billing", "orders"])
+            #expect(received.allSatisfy { $0["routing_key"] == "s3cret-key" })
         }
     }
 

@@ -1,4 +1,4 @@
-# E-mail about all clusters. docs/notifications.md has the other receivers: webhooks and Alertmanager.
+# E-mail about all clusters. notifier-chat.yaml has Slack and PagerDuty; `lodestone explain en.spec` lists all receivers.
 apiVersion: v1
 kind: Secret
 metadata:

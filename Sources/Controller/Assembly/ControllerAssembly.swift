@@ -106,6 +106,9 @@ public struct ControllerAssembly: Sendable {
     /// Returns the findings of the report that belong to no record, also those of the API; nil for ``findings`` alone.
     public var reportFindings: (@Sendable () async -> [Finding])?
 
+    /// Returns the URL of this controller's API, for links to the dashboard; empty if it is unknown.
+    public var controllerURL: @Sendable () -> String = { "" }
+
     /// Metrics that do not come from records.
     public var metrics: MetricsRegistry.Collector {
         { [orphans, local] in orphans.metrics + local.hosts.metrics }
@@ -314,8 +317,8 @@ public struct ControllerAssembly: Sendable {
         NotifierReconciler(
             problems: makeProblemBoard(),
             delivery: { [store, secretUsers, engine] in
-                NotifierDelivery(store: store, secretUsers: secretUsers, engine: engine, notifier: $0)
-            },
+                NotifierDelivery(store: store, secretUsers: secretUsers, engine: engine, notifier: RecordID(of: $0), uid: $0.metadata.uid)
+            }, controllerURL: controllerURL,
             events: events)
     }
 

@@ -12,9 +12,7 @@ extension Notification {
         return .array(
             states.map { item in
                 let end = item.alert.endTime ?? time + NotifierPlan.alertLifetime
-                return Self.alert(
-                    Self.labels(of: item), Self.summary(of: item), item.finding?.remedy ?? "",
-                    from: item.alert.since ?? time, until: end, status: nil)
+                return alert(item, until: end, status: nil)
             })
     }
 
@@ -31,10 +29,7 @@ extension Notification {
             isTest
             ? [Self.alert(testLabels, "a test message", "", from: time, until: nil, status: "firing")]
             : (states + standing.prefix(Self.mostStanding)).map { item in
-                Self.alert(
-                    Self.labels(of: item), Self.summary(of: item), item.finding?.remedy ?? "",
-                    from: item.alert.since ?? time, until: item.alert.endTime,
-                    status: item.isEnded ? "resolved" : "firing")
+                alert(item, until: item.alert.endTime, status: item.isEnded ? "resolved" : "firing")
             }
         // The label of the group is no part of the fingerprints.
         for index in alerts.indices { alerts[index]["labels"]?["notifier"] = .string(notifier) }
@@ -45,7 +40,8 @@ extension Notification {
             "truncatedAlerts": .integer(Int64(truncated)), "status": isFiring ? "firing" : "resolved",
             "receiver": .string(notifier), "groupLabels": group,
             "commonLabels": truncated > 0 ? group : Self.common("labels", of: alerts),
-            "commonAnnotations": truncated > 0 ? [:] : Self.common("annotations", of: alerts), "externalURL": "",
+            "commonAnnotations": truncated > 0 ? [:] : Self.common("annotations", of: alerts), 
+"externalURL": .string(dashboard?.base ?? ""),
             "alerts": .array(alerts), "time": .string(time.description), "title": .string(subject),
             "text": .string("\(subject)\n\n\(text)"),
         ]
@@ -90,6 +86,14 @@ extension Notification {
         let object = alert.object.isEmpty ? [] : [(kind, alert.object)]
         let severity = ("severity", alert.severity.rawValue.lowercased())
         return [("alertname", alert.code.rawValue)] + place + object + [severity]
+    }
+
+    private func alert(_ item: Item, until end: Timestamp?, status: String?) -> Value {
+        var alert = Self.alert(
+            Self.labels(of: item), Self.summary(of: item), item.finding?.remedy ?? "", from: item.alert.since ?? time,
+            until: end, status: status)
+        if let dashboard { alert["generatorURL"] = .string(dashboard.page(of: [item.alert.id])) }
+        return alert
     }
 
     private static func alert(

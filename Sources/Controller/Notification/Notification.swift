@@ -33,6 +33,8 @@ struct Notification: Sendable, Equatable {
     var standing: [Item] = []
     /// Whether a user asked for a test message, which has no problems.
     var isTest = false
+    /// The links to the dashboard; nil if the message has none.
+    var dashboard: DashboardLink?
 
     /// Creates a test message.
     init(testOf notifier: String, at time: Timestamp) {
@@ -78,9 +80,16 @@ struct Notification: Sendable, Equatable {
         return "[\(label)] \(places.count) clusters: \(places.prefix(5).joined(separator: ", "))\(rest)"
     }
 
+    /// The URL of the page of the dashboard that shows the problems.
+    var link: String? { dashboard?.page(of: items.map(\.alert.id)) }
+
+    /// The text of a test message.
+    var testText: String { "The notifier \"\(notifier)\" can reach you. This is a test; no cluster has a problem." }
+
     /// The text: each problem with its figures and its remedy.
     var text: String {
-        if isTest { return "The notifier \"\(notifier)\" can reach you. This is a test; no cluster has a problem.\n" }
+        let linkLine = link.map { "Dashboard: \($0)\n" } ?? ""
+        if isTest { return testText + "\n" + linkLine }
         var lines = items.prefix(Self.longest).flatMap(Self.lines)
         if items.count > Self.longest {
             lines.append("\(items.count - Self.longest) more problems: run `lodestone report`.\n")
@@ -89,10 +98,11 @@ struct Notification: Sendable, Equatable {
             lines.append("Other problems that are still open: \(standing.count). Run `lodestone report`.\n")
         }
         lines.append("Sent by the notifier \"\(notifier)\" at \(time).")
-        return lines.joined(separator: "\n") + "\n"
+        return lines.joined(separator: "\n") + "\n" + linkLine
     }
 
-    private static func lines(_ item: Item) -> [String] {
+    /// The lines of a problem; the last one is empty.
+    static func lines(_ item: Item) -> [String] {
         let (alert, place) = (item.alert, item.alert.id.place)
         let start = alert.since.map { "since \($0)" } ?? ""
         guard !item.isEnded else {

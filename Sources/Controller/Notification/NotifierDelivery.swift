@@ -1,5 +1,6 @@
 import Crypto
 import Model
+import Plans
 import Store
 import Threads
 import Transport
@@ -15,22 +16,35 @@ struct NotifierDelivery: Sendable {
     let secretUsers: SecretUsers
     let engine: HTTPEngine
     let notifier: RecordID
+    /// The uid of the notifier.
+    let uid: String
 
     /// Why a message was not delivered.
     struct Failure: Error, CustomStringConvertible {
         let description: String
     }
 
-    /// The answer of a receiver, and whether all its replicas accepted the message.
-    typealias Answer = (text: String, isFromAll: Bool)
+    /// The answer of a receiver that accepted a message, or a part of it.
+    struct Answer {
+        /// What the receiver answered.
+        var text: String
+        /// Whether all its replicas accepted the message.
+        var isFromAll: Bool = true
+        /// The problems that it did not get.
+        var unsent: Set<Problem.ID> = []
+        /// Why it did not get them; nil if they only wait for the next message.
+        var failure: (any Error)?
+    }
 
     /// Sends a message and returns what the receiver answered.
     ///
     /// - Throws: `Failure`, `MailError` or `HTTPClientError`, whose texts are for users.
     func send(_ message: Notification, by spec: EtcdNotifierSpec) async throws -> Answer {
         if let receiver = spec.alertmanager { return try await send(message, to: receiver) }
-        if let receiver = spec.webhook { return (try await send(message, to: receiver), true) }
-        if let receiver = spec.email { return (try await send(message, to: receiver), true) }
+        if let receiver = spec.webhook { return Answer(text: try await send(message, to: receiver)) }
+        if let receiver = spec.email { return Answer(text: try await send(message, to: receiver)) }
+        if let chat = spec.chat { return Answer(text: try await send(message, to: chat.receiver, of: chat.service)) }
+        if let receiver = spec.pagerDuty { return try await send(message, to: receiver) }
         throw Failure(description: "the notifier has no receiver")
     }
 
@@ -56,19 +70,11 @@ struct NotifierDelivery: Sendable {
         let failures = results.compactMap { if case .failure(let error) = $0 { "\(error)" } else { nil } }.sorted()
         guard failures.count < results.count else { throw Failure(description: failures.joined(separator: "; ")) }
         let count = "\(results.count - failures.count) of \(results.count) Alertmanagers accepted the alerts"
-        return failures.isEmpty ? (count, true) : ("\(count); \(failures.joined(separator: "; "))", false)
+        return Answer(text: ([count] + failures).joined(separator: "; "), isFromAll: failures.isEmpty)
     }
 
     private func send(_ message: Notification, to receiver: WebhookReceiver) async throws -> String {
-        var url = receiver.url
-        if let reference = receiver.urlSecretRef {
-            url = try await line("url", of: reference)
-            // Later errors would repeat an invalid URL.
-            let isURL = url.hasPrefix("https://") || url.hasPrefix("http://")
-            guard isURL, url.utf8.allSatisfy({ (0x21...0x7e).contains($0) && $0 != UInt8(ascii: "#") }) else {
-                throw Failure(description: "the value \"url\" of Secret \"\(reference.name)\" is not a URL")
-            }
-        }
+        let url = if let reference = receiver.urlSecretRef { try await url(in: reference) } else { receiver.url }
         var headers = try await credentials(receiver.credentialsSecretRef)
         let body = Array(message.webhook.json.utf8)
         if let reference = receiver.signingSecretRef {
@@ -76,6 +82,43 @@ struct NotifierDelivery: Sendable {
             headers.append(("X-Lodestone-Signature", "sha256=\(Hex.encode(HMACSHA256.code(of: body, key: key)))"))
         }
         return try await post(body, to: url, headers, try await authority(receiver.caSecretRef))
+    }
+
+    private func send(
+        _ message: Notification, to receiver: ChatReceiver, of service: ChatService
+    ) async throws -> String {
+        var key: String?
+        if let reference = receiver.signingSecretRef { key = try await line("key", of: reference) }
+        let request = ChatRequest(message, to: service, at: try await url(in: receiver.urlSecretRef), key: key)
+        return try await post(request.body.jsonBytes, to: request.url, [], try await authority(receiver.caSecretRef)) {
+            $0.confirms(service)
+        }
+    }
+
+    /// PagerDuty takes one event in a request, so it can get a part of a message.
+    private func send(_ message: Notification, to receiver: PagerDutyReceiver) async throws -> Answer {
+        let key = try await line("key", of: receiver.routingKeySecretRef)
+        let authority = try await authority(receiver.caSecretRef)
+        let events = PagerDutyEvents(message: message, uid: uid, routingKey: key)
+        var answer = Answer(text: "", unsent: Set(message.items.map(\.alert.id)))
+        func send(_ events: [Value]) async throws {
+            for event in events {
+                answer.text = try await post(event.jsonBytes, to: receiver.url, [], authority, key: key, \.confirmsEvent)
+            }
+        }
+        if message.isTest { try await send(events.test) }
+        // The pass must store what was delivered before its own time limit.
+        let deadline = ContinuousClock.now + Self.timeout
+        for item in message.items where ContinuousClock.now < deadline {
+            do {
+                try await send(events.events(of: item))
+                answer.unsent.remove(item.alert.id)
+            } catch  where !(error is CancellationError) {
+                answer.failure = error
+                break
+            }
+        }
+        return answer
     }
 
     private func send(_ message: Notification, to receiver: EmailReceiver) async throws -> String {
@@ -90,8 +133,10 @@ struct NotifierDelivery: Sendable {
         return "\(receiver.server) accepted the message for \(receiver.to.joined(separator: ", "))"
     }
 
+    /// Posts JSON; `key` is a credential in the body, and `isAccepted` judges an answer with a good status.
     private func post(
-        _ body: [UInt8], to url: String, _ credentials: [(name: String, value: String)], _ authority: String?
+        _ body: [UInt8], to url: String, _ credentials: [(name: String, value: String)], _ authority: String?,
+        key: String = "", _ isAccepted: (ReceiverAnswer) -> Bool = { !$0.isError }
     ) async throws -> String {
         // The path is not a part of an endpoint.
         let scheme = url.hasPrefix("https://") ? 8 : 7
@@ -114,8 +159,9 @@ struct NotifierDelivery: Sendable {
                 headers: [("Content-Type", "application/json")] + credentials, body: body, timeout: Self.timeout,
                 maximumAnswerByteCount: 1 << 20))
         let answer = ReceiverAnswer(text: response.text)
-        guard (200..<300).contains(response.status), !answer.isError else {
-            let detail = answer.excerpt.isEmpty ? "" : ": \(answer.excerpt)"
+        guard (200..<300).contains(response.status), isAccepted(answer) else {
+            let excerpt = answer.hiding([rest, key]).excerpt
+            let detail = excerpt.isEmpty ? "" : ": \(excerpt)"
             throw Failure(description: "\(endpoint.url) answered with status \(response.status)\(detail)")
         }
         return "\(endpoint.url) answered with status \(response.status)"
@@ -140,6 +186,16 @@ struct NotifierDelivery: Sendable {
             throw Failure(description: "Secret \"\(reference.name)\" has no value \"\(key)\"; add it")
         }
         return text
+    }
+
+    private func url(in reference: SecretReference) async throws -> String {
+        let url = try await line("url", of: reference)
+        // Later errors would repeat an invalid URL.
+        let isURL = url.hasPrefix("https://") || url.hasPrefix("http://")
+        guard isURL, url.utf8.allSatisfy({ (0x21...0x7e).contains($0) && $0 != UInt8(ascii: "#") }) else {
+            throw Failure(description: "the value \"url\" of Secret \"\(reference.name)\" is not a URL")
+        }
+        return url
     }
 
     private func authority(_ reference: SecretReference?) async throws -> String? {

@@ -10,7 +10,9 @@ struct NotifierReconciler: Reconciler {
 
     let problems: ProblemBoard
     /// The delivery for a notifier.
-    let delivery: @Sendable (RecordID) -> NotifierDelivery
+    let delivery: @Sendable (EtcdNotifier) -> NotifierDelivery
+    /// Returns the URL of this controller; empty if it is unknown.
+    let controllerURL: @Sendable () -> String
     let events: EventRecorder
 
     /// Compares the problems of the fleet with what the receiver knows, and sends the difference when it is due.
@@ -70,10 +72,12 @@ struct NotifierReconciler: Reconciler {
     private func deliver(
         _ batch: NotifierPlan.Batch, _ plan: inout NotifierPlan, of notifier: inout EtcdNotifier
     ) async throws {
-        let message = Notification(batch, of: notifier.metadata.name, plan.open, at: .now)
+        var message = Notification(batch, of: notifier.metadata.name, plan.open, at: .now)
         do {
-            let answer = try await delivery(RecordID(of: notifier)).send(message, by: notifier.spec)
-            plan.noteDelivery(of: batch, toAll: answer.isFromAll)
+            let answer = try await send(message, by: notifier)
+            plan.noteDelivery(of: batch.without(answer.unsent), toAll: answer.isFromAll)
+            if let failure = answer.failure { throw failure }
+            message.items.removeAll { answer.unsent.contains($0.alert.id) }
             noteSuccess(answer.text, in: &notifier)
             notifier.status.deliveredTime = .now.wholeSeconds
             notifier.status.deliveredMessage = message.subject
@@ -85,6 +89,12 @@ struct NotifierReconciler: Reconciler {
         }
     }
 
+    private func send(_ message: Notification, by notifier: EtcdNotifier) async throws -> NotifierDelivery.Answer {
+        var message = message
+        message.dashboard = DashboardLink(for: notifier.spec, controller: controllerURL())
+        return try await delivery(notifier).send(message, by: notifier.spec)
+    }
+
     /// Sends a test message if a user asked for one.
     private func test(_ notifier: inout EtcdNotifier) async throws {
         guard let id = notifier.metadata.annotations[EtcdNotifier.testKey] else { return }
@@ -93,7 +103,7 @@ struct NotifierReconciler: Reconciler {
         test.id = id
         do {
             let message = Notification(testOf: notifier.metadata.name, at: .now)
-            test.message = try await delivery(RecordID(of: notifier)).send(message, by: notifier.spec).text
+            test.message = try await send(message, by: notifier).text
             test.isDelivered = true
             noteSuccess(test.message, in: &notifier)
         } catch  where !(error is CancellationError) {

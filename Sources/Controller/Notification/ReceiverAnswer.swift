@@ -37,6 +37,32 @@ struct ReceiverAnswer {
         }
     }
 
+    /// Whether the body is the one with which a chat service confirms a message.
+    ///
+    /// Any other body is a failure, such as the login page of a proxy.
+    func confirms(_ service: ChatService) -> Bool {
+        let document = try? Value(json: text)
+        let word = text.filter { !$0.isWhitespace }
+        return switch service {
+        case .slack: word == "ok"
+        // A workflow sends no body, and a connector sends 1.
+        case .teams: word.isEmpty || word == "1"
+        case .dingTalk, .weCom: document?["errcode"] == 0 || document?["errcode"] == "0"
+        case .feishu: (document?["code"] ?? document?["StatusCode"]) == 0
+        }
+    }
+
+    /// Whether the body is the one with which PagerDuty confirms an event.
+    var confirmsEvent: Bool { (try? Value(json: text))?["status"] == "success" }
+
+    /// The answer without the parts of a URL's path and query, or of a key, that can be credentials.
+    ///
+    /// Error pages often repeat the request.
+    func hiding(_ credentials: [String]) -> ReceiverAnswer {
+        let parts = credentials.flatMap { $0.split(whereSeparator: "/?&=@".contains) }.filter { $0.utf8.count >= 8 }
+        return ReceiverAnswer(text: parts.sorted { $0.count > $1.count }.reduce(text) { $0.replacing($1, with: "***") })
+    }
+
     /// The words with which services report a failure.
     private static let failures: Set<Substring> = ["error", "fail", "failed", "failure", "invalid", "rejected"]
 }

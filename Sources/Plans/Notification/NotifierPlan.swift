@@ -11,6 +11,8 @@ package struct NotifierPlan: Sendable {
     static let capacity = 5000
     /// How often an Alertmanager gets all open alerts, which it would otherwise end.
     static let alertmanagerInterval = Duration.seconds(60)
+    /// The largest number of problems in a message to PagerDuty, which takes 120 events a minute; a problem has up to two.
+    static let mostForPagerDuty: Int = 50
     /// How long an Alertmanager keeps an alert if the controller stops.
     package static let alertLifetime = Duration.seconds(4 * 3600)
 
@@ -152,6 +154,12 @@ package struct NotifierPlan: Sendable {
 
         /// Whether there is nothing to send.
         package var isEmpty: Bool { new.isEmpty && repeated.isEmpty && ended.isEmpty }
+
+        /// The batch without some problems, which wait for a later message.
+        package func without(_ waiting: Set<Problem.ID>) -> Batch {
+            func rest(_ alerts: [NotifierAlert]) -> [NotifierAlert] { alerts.filter { !waiting.contains($0.id) } }
+            return Batch(new: rest(new), repeated: rest(repeated), ended: rest(ended), standing: standing)
+        }
     }
 
     /// Everything that is due now.
@@ -171,6 +179,12 @@ package struct NotifierPlan: Sendable {
         let isStale = interval > .zero && delivered.contains { ($0.deliveredTime ?? now) + interval <= now }
         if isStale || spec.alertmanager != nil && !(batch.new.isEmpty && batch.ended.isEmpty) {
             batch.repeated = delivered.map(withPresentSeverity)
+        }
+        if spec.pagerDuty != nil {
+            // Each problem is a request of its own, so only those that are due are repeated.
+            batch.repeated.removeAll { ($0.deliveredTime ?? now) + interval > now }
+            let order = batch.new.sorted { $0.severity > $1.severity } + batch.ended + batch.repeated
+            batch = batch.without(Set(order.dropFirst(Self.mostForPagerDuty).map(\.id)))
         }
         let sent = Set((batch.new + batch.repeated + batch.ended).map(\.id))
         batch.standing = alerts.filter { !sent.contains($0.id) && ($0.endTime == nil || sendsEnds) }.compactMap(known)
@@ -233,8 +247,10 @@ package struct NotifierPlan: Sendable {
         }
     }
 
-    /// Whether the receiver gets the end of a problem that it knows; an Alertmanager would show the alert for hours.
-    private var sendsEnds: Bool { spec.sendResolved || spec.alertmanager != nil }
+    /// Whether the receiver gets the end of a problem that it knows.
+    ///
+    /// An Alertmanager would show the alert for hours. PagerDuty would add a later outage to the old incident.
+    private var sendsEnds: Bool { spec.sendResolved || spec.alertmanager != nil || spec.pagerDuty != nil }
 
     /// A problem that returns soon has not ended.
     private var clearDelay: Duration { min(spec.criticalDelay, .seconds(300)) }
