@@ -12,9 +12,7 @@ extension MemberFinder {
     func metrics(of member: DialledMember, _ target: ClusterTarget, timeout: Duration) async -> Evidence<[UInt8]> {
         guard let own = member.client?.endpoint else { return .notAsked }
         let deadline = ContinuousClock.now + timeout
-        let given = target.metricsURLs.compactMap { url in
-            try? Endpoint(url: url, tls: url.hasPrefix("https://") ? target.tls ?? TLSOptions() : nil)
-        }
+        let given = target.metricsEndpoints
         for endpoint in given.filter({ $0.host == own.host }) + given.filter({ $0.host != own.host }) {
             let limit = max(.milliseconds(50), (deadline - ContinuousClock.now) / 2)
             guard let page = await page("/metrics", at: endpoint, timeout: limit).answer else { continue }
@@ -26,7 +24,7 @@ extension MemberFinder {
     }
 
     /// Whether a page of metrics is that of a member; nil if one of them has no ID.
-    private static func isPage(_ page: [UInt8], of member: DialledMember) -> Bool? {
+    static func isPage(_ page: [UInt8], of member: DialledMember) -> Bool? {
         guard let id = member.id else { return nil }
         let any = MetricSeries("etcd_server_id")
         let own = MetricSeries(any.name, ["server_id": [String(id, radix: 16)]])
@@ -41,11 +39,25 @@ extension MemberFinder {
         do {
             let answer = try await HTTPClient(engine: engine, endpoint: endpoint).send(request)
             guard answer.status == 200 else {
-                return .failed(EvidenceFailure(.other, "\(path) answered with status \(answer.status)"))
+                return .failed(.status(answer.status, at: path))
             }
             return .answered(answer.body)
         } catch {
             return .failed(EvidenceFailure(error.kind == .deadlineExceeded ? .timeout : .other, error.message))
         }
+    }
+}
+
+extension ClusterTarget {
+    /// The valid ones of ``metricsURLs``, with the certificates.
+    var metricsEndpoints: [Endpoint] {
+        metricsURLs.compactMap { try? Endpoint(url: $0, tls: $0.hasPrefix("https://") ? tls ?? TLSOptions() : nil) }
+    }
+}
+
+extension EvidenceFailure {
+    /// The failure if a page has another status than 200.
+    static func status(_ status: Int, at path: String) -> EvidenceFailure {
+        EvidenceFailure(.other, "\(path) answered with status \(status)")
     }
 }

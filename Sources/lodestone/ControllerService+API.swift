@@ -49,6 +49,7 @@ extension ControllerService {
             options.recordedChanges = RecordedChanges { election.isLeading ? [] : try await spools.piece($0) }
         }
         options.logs = MemberLogs { await current.logs.answer($0) }
+        options.pages = MemberPages { await current.services.pages.answer($0) }
         options.keys = ClusterKeys { query throws(KeyReadingError) in
             try await current.keys.page(query)
         } value: { query throws(KeyReadingError) in

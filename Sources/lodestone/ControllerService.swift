@@ -128,7 +128,9 @@ struct ControllerService {
                 ]
             }
             ?? loops(services, metrics, server.findings) + [machines]
-        try await Manager(parts + [APIComponent(server: server)], logger: logger).run()
+        try await Manager(
+            parts + [services.profileSweeper(logger: logger), APIComponent(server: server)], logger: logger
+        ).run()
         await audit?.close()
     }
 
@@ -143,7 +145,7 @@ struct ControllerService {
                 scratchDirectory: data + "/scratch", writer: "lodestone \(Version.current)", engine: basis.engine,
                 lentBuckets: command.buckets, directories: basis.directories),
             spools: MigrationSpools(in: basis.spoolDirectory) { await basis.formerLeaders?.all() ?? [] },
-            backupsAtOnce: command.backupsAtOnce,
+            profileDirectory: data + "/profiles", backupsAtOnce: command.backupsAtOnce,
             upgradeWatch: command.upgradeWatch, storeEndpoints: command.records.members.endpoints,
             events: EventRecorder(store: store, logger: logger, metrics: basis.metrics), wakeups: Wakeups(),
             logger: logger)

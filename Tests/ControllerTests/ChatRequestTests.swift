@@ -92,16 +92,22 @@ struct ChatRequestTests {
     func signatures() {
         let message = Notification(testOf: "on-call", at: NotifierDesk.start)
         let dingTalk = ChatRequest(message, to: .dingTalk, at: "http://127.0.0.1:1/send?access_token=a", key: "SECabc")
-        #expect(dingTalk.url == "http://127.0.0.1:1/send?access_token=a&timestamp=1795237200000&sign=iRtXpJwvTkALt%2BDhi8HoyOPNWxsgeTzVZfaI4kbd2H4%3D")
+        #expect(
+            dingTalk.url
+                == "http://127.0.0.1:1/send?access_token=a&timestamp=1795237200000&sign=iRtXpJwvTkALt%2BDhi8HoyOPNWxsgeTzVZfaI4kbd2H4%3D"
+        )
         let feishu = ChatRequest(message, to: .feishu, at: "http://127.0.0.1:1/hook", key: "SECabc")
-        #expect(feishu.body["timestamp"] == "1795237200" && feishu.body["sign"] == "VdaeMWia80VGVnqxPdNzUN8F87pWDrCf2V89pjOCSd0=")
+        #expect(
+            feishu.body["timestamp"] == "1795237200"
+                && feishu.body["sign"] == "VdaeMWia80VGVnqxPdNzUN8F87pWDrCf2V89pjOCSd0=")
     }
 
     @Test(
         "Only the confirmation of a service counts as a delivery",
         arguments: [
             (ChatService.slack, "ok", true), (.slack, "invalid_blocks", false), (.slack, "<html>Log in", false),
-            (.teams, "", true), (.teams, "1", true), (.teams, "Microsoft Teams endpoint returned HTTP error 429", false),
+            (.teams, "", true), (.teams, "1", true),
+            (.teams, "Microsoft Teams endpoint returned HTTP error 429", false),
             (.dingTalk, #"{"errcode":0,"errmsg":"ok"}"#, true), (.dingTalk, #"{"errcode":310000}"#, false),
             (.weCom, #"{"errcode":45009,"errmsg":"api freq out of limit"}"#, false), (.weCom, "", false),
             (.feishu, #"{"code":0,"msg":"success"}"#, true), (.feishu, #"{"StatusCode":0}"#, true),
@@ -143,7 +149,8 @@ struct ChatRequestTests {
         var desk = Self.pagerDutyDesk()
         var open: [String: Value] = [:]
         func round(_ seconds: Int64, _ severity: Severity?) throws -> [Value] {
-            try #require(desk.round(seconds, severity.map { [NotifierDesk.problem("orders", "NoSpace", $0)] } ?? []) != nil)
+            try #require(
+                desk.round(seconds, severity.map { [NotifierDesk.problem("orders", "NoSpace", $0)] } ?? []) != nil)
             let events = PagerDutyEvents(message: try #require(desk.message), uid: "1", routingKey: "key")
             for event in events.message.items.flatMap(events.events) {
                 let key = try #require(event["dedup_key"]?.string)

@@ -52,7 +52,7 @@ struct ControllerParts {
             archives: BackupArchives(
                 defaultDirectory: directory.file("backups"), scratchDirectory: directory.file("scratch"),
                 writer: "test", engine: engine),
-            spools: MigrationSpools(in: directory.file("spools")),
+            spools: MigrationSpools(in: directory.file("spools")), profileDirectory: directory.file("profiles"),
             events: EventRecorder(store: store, logger: .silent, metrics: metrics), wakeups: wakeups, logger: .silent)
         let parts: [any Component] =
             loops.map { ControllerLoops.components(services, options: $0, logger: .silent, metrics: metrics) }

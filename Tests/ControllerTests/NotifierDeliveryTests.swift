@@ -38,7 +38,8 @@ struct NotifierDeliveryTests {
     }
 
     /// A cluster that has lost its quorum, by its status.
-    private static func loseCluster(_ parts: ControllerParts, named name: String = "orders") async throws -> EtcdCluster {
+    private static func loseCluster(_ parts: ControllerParts, named name: String = "orders") async throws -> EtcdCluster
+    {
         var cluster = try await parts.importCluster(name, at: ["http://127.0.0.1:1"])
         cluster.status.phase = .quorumLost
         cluster.status.observedTime = .now + .seconds(3600)
@@ -155,7 +156,8 @@ struct NotifierDeliveryTests {
                 try await Self.pass(parts, name, "the refusal is in the status") { $0.failures > 0 }
                 let status = try await parts.store.get(EtcdNotifier.self, named: name).status
                 let message = status.conditions[.ready]?.message ?? ""
-                #expect(message.contains(cause) && !message.contains("s3cret") && status.waiting == waiting, "\(status)")
+                #expect(
+                    message.contains(cause) && !message.contains("s3cret") && status.waiting == waiting, "\(status)")
             }
             isWilling.store(true, ordering: .relaxed)
             for name in ["chat", "pager"] {

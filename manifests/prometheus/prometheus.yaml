@@ -14,9 +14,14 @@ scrape_configs:
     static_configs:
       - targets: ["127.0.0.1:7420"]
 
+  # The controller reads each member with the certificates of its cluster. Without "?via=controller", Prometheus scrapes the
+  # members themselves, also while the controller is down. Then remove the job's own authorization, so that members do not
+  # get the token, and give it a tls_config that all members accept.
   - job_name: etcd
+    authorization: {type: Bearer, credentials_file: /etc/prometheus/lodestone.token}
+    tls_config: {ca_file: /etc/prometheus/lodestone-ca.crt}
     http_sd_configs:
-      - url: https://127.0.0.1:7420/discovery/prometheus
+      - url: https://127.0.0.1:7420/discovery/prometheus?via=controller
         refresh_interval: 30s
         authorization: {type: Bearer, credentials_file: /etc/prometheus/lodestone.token}
         tls_config: {ca_file: /etc/prometheus/lodestone-ca.crt}

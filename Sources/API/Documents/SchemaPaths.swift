@@ -69,6 +69,7 @@ struct SchemaPaths {
             paths += [
                 ("\(collection)/{name}/log", log), ("\(collection)/{name}/keys", keys),
                 ("\(collection)/{name}/value", value), ("\(collection)/{name}/changes", changes),
+                ("\(collection)/{name}/metrics", metrics), ("\(collection)/{name}/profiles", profiles),
             ]
         }
         if Scale.isOffered(by: kind) {
@@ -78,7 +79,7 @@ struct SchemaPaths {
     }
 
     private var log: Value {
-        var read = operation(
+        let read = operation(
             "get", "Reads the logs of the members, sorted by time.", of: "log",
             parameters: [
                 Self.inQuery("member", "The name of the member. Without it, each line begins with a name."),
@@ -86,8 +87,34 @@ struct SchemaPaths {
                 Self.inQuery("sinceSeconds", "The greatest age of a line.", ["type": "integer", "minimum": 1]),
                 Self.inQuery("tailLines", "The number of newest lines.", ["type": "integer", "minimum": 0]),
             ], answer: ["type": "string"])
+        return path(of: read, answering: "text/plain")
+    }
+
+    private var metrics: Value {
+        let read = operation(
+            "get", "Reads the metrics of a member, in the text format of Prometheus.", of: "metrics",
+            parameters: [Self.inQuery("member", "The name of the member; it is required.")], answer: ["type": "string"])
+        return path(of: read, answering: "text/plain")
+    }
+
+    private var profiles: Value {
+        let types = MemberProfile.allCases.map { Value.string($0.rawValue) }
+        let read = operation(
+            "get", "Reads a profile of a member for pprof. Without parameters, lists the profiles that were kept.",
+            of: "profiles",
+            parameters: [
+                Self.inQuery("member", "The name of the member that takes a new profile."),
+                Self.inQuery("profile", "The type of the new profile.", ["type": "string", "enum": .array(types)]),
+                Self.inQuery("kept", "The name of a profile that the controller kept when it found a leak."),
+            ], answer: ["type": "string"])
+        return path(of: read, answering: "*/*")
+    }
+
+    /// The path of an operation whose answer is not JSON.
+    private func path(of read: Value, answering type: String) -> Value {
+        var read = read
         read["responses"] = (read["responses"] ?? [:]).merging(patch: [
-            "200": ["content": ["application/json": nil, "text/plain": ["schema": ["type": "string"]]]]
+            "200": ["content": ["application/json": nil, type: ["schema": ["type": "string"]]]]
         ])
         return ["get": read, "parameters": .array(itemScope)]
     }

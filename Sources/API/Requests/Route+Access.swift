@@ -59,6 +59,10 @@ extension Route {
             .holders(of: AccessAttributes(.create, EtcdCluster.kind, namespace: namespace, name: name))
         case .state(let name, let namespace): .holders(of: ClusterStates.action(of: request, on: name, in: namespace))
         case .log(let name, let namespace): .holders(of: MemberLogs.action(on: name, in: namespace))
+        case .page(let topic, let name, let namespace):
+            .holders(
+                of: AccessAttributes(
+                    .get, EtcdCluster.kind, namespace: namespace, name: name, subresource: topic.rawValue))
         case .keys(let name, let namespace): .holders(of: KeyEndpoint.listing(name, in: namespace))
         case .changes(let name, let namespace): .holders(of: ChangeEndpoint.action(of: request, name, in: namespace))
         case .value(let name, let namespace):

@@ -56,6 +56,8 @@ enum Route {
     case state(cluster: String, namespace: String)
     /// The logs of a cluster's members (`.../etcdclusters/NAME/log`).
     case log(cluster: String, namespace: String)
+    /// The metrics or profiles of a cluster's members (`.../etcdclusters/NAME/metrics`, `.../profiles`).
+    case page(MemberPages.Topic, cluster: String, namespace: String)
     /// The keys of a cluster (`.../etcdclusters/NAME/keys`).
     case keys(cluster: String, namespace: String)
     /// The keys of a cluster that changed between two states (`.../etcdclusters/NAME/changes`).
@@ -166,6 +168,8 @@ enum Route {
             case "snapshot": return .snapshot(cluster: name, namespace: namespace)
             case "state": return .state(cluster: name, namespace: namespace)
             case "log": return .log(cluster: name, namespace: namespace)
+            case "metrics": return .page(.metrics, cluster: name, namespace: namespace)
+            case "profiles": return .page(.profiles, cluster: name, namespace: namespace)
             case "keys": return .keys(cluster: name, namespace: namespace)
             case "changes": return .changes(cluster: name, namespace: namespace)
             case "value": return .value(cluster: name, namespace: namespace)

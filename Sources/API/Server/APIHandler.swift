@@ -27,6 +27,7 @@ package struct APIHandler: Sendable {
     private let states: ClusterStates
     private let recordedChanges: RecordedChanges
     private let logs: MemberLogs
+    private let pages: MemberPages
     private let keys: ClusterKeys
     private let hosts: HostAdmission
     private let controllers: ControllerList
@@ -55,6 +56,7 @@ package struct APIHandler: Sendable {
         states = options.states
         recordedChanges = options.recordedChanges
         logs = options.logs
+        pages = options.pages
         keys = options.keys
         hosts = options.hosts
         controllers = options.controllers
@@ -203,6 +205,8 @@ package struct APIHandler: Sendable {
             try access.require(KeyEndpoint.reading("", in: ""), of: requester)
             return try await recordedChanges.respond(request)
         case .hosts(let topic): return try await hosts.respond(request, topic)
+        case .page(let topic, let name, let namespace):
+            return try await pages.respond(request, topic, of: name, in: namespace)
         case .controllers(let name): return try await controllers.respond(request, name)
         case .log(let name, let namespace):
             guard let requester else { throw .unknownPath }
@@ -237,8 +241,7 @@ package struct APIHandler: Sendable {
         }
         switch route {
         case .records, .review, .snapshot, .recordedChanges, .log, .keys, .value, .hosts, .controllers, .dashboard,
-            .session,
-            .sessionCode, .changes, .report:
+            .session, .sessionCode, .changes, .page, .report:
             throw .methodNotAllowed
         case .state: throw .methodNotAllowed
         case .liveness: return .text("ok")
@@ -248,8 +251,9 @@ package struct APIHandler: Sendable {
                 status: 200, headers: [HTTPServerField("Content-Type", PrometheusText.contentType)],
                 body: .bytes(await metrics.exposition()))
         case .discovery:
+            let targets = try PrometheusTargets(request, isEncrypted: origins.isEncrypted)
             do throws(StoreError) {
-                return .json(PrometheusTargets.value(of: try await store.readable(EtcdCluster.self).objects))
+                return .json(targets.value(of: try await store.readable(EtcdCluster.self).objects))
             } catch {
                 throw APIStatus(error)
             }

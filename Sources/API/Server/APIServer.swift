@@ -43,6 +43,8 @@ public final class APIServer: Sendable {
         public var recordedChanges: RecordedChanges = .nothing
         /// Reads the logs of members.
         public var logs = MemberLogs.nothing
+        /// Reads the metrics and profiles of members.
+        public var pages: MemberPages = .nothing
         /// Reads the keys of clusters.
         public var keys = ClusterKeys.nothing
         /// Invites machines, lets them join, and answers them whether they were removed.

@@ -45,6 +45,10 @@ public struct ControllerAssembly: Sendable {
     let events: EventRecorder
     let wakeups: Wakeups
     let drillTurns: Limiter
+    let profiles: ProfileShelf
+    let leaks: LeakProfiler
+    /// The reader of the metrics and profiles of members.
+    package let pages: MemberPageReader
     /// The rule that a namespace reaches only its own data.
     public let reach: ReachControl
     /// How long the first member with a new etcd version is watched before the next one gets it.
@@ -58,6 +62,7 @@ public struct ControllerAssembly: Sendable {
     ///   - local: The provider that runs the members of Local clusters.
     ///   - archives: The archives of backups.
     ///   - spools: The recorded changes of migrations.
+    ///   - profileDirectory: The directory for the profiles of members with a leak.
     ///   - backupsAtOnce: How many backups run at once.
     ///   - upgradeWatch: How long the first member with a new etcd version is watched before the next one gets it.
     ///   - storeEndpoints: The URLs of the etcd with the records, if several controllers share them.
@@ -66,7 +71,8 @@ public struct ControllerAssembly: Sendable {
     ///   - logger: The logger of the jobs.
     public init(
         store: RecordStore, engine: HTTPEngine, local: LocalProvider, archives: BackupArchives,
-        spools: MigrationSpools, backupsAtOnce: Int = 2, upgradeWatch: Duration = .seconds(30),
+        spools: MigrationSpools, profileDirectory: String, backupsAtOnce: Int = 2,
+        upgradeWatch: Duration = .seconds(30),
         storeEndpoints: [String] = [], events: EventRecorder,
         wakeups: Wakeups, logger: Logger
     ) {
@@ -95,6 +101,11 @@ public struct ControllerAssembly: Sendable {
         migrations = JobBoard("migrations", limit: 5000, wakeups: wakeups, logger: logger)
         self.engine = engine
         drillTurns = Limiter(limit: 1)
+        profiles = ProfileShelf(in: profileDirectory)
+        pages = MemberPageReader(store: store, finder: members, shelf: profiles) { [access] in
+            try await access.target(for: $0)
+        }
+        leaks = LeakProfiler(store: store, pages: pages, shelf: profiles, events: events)
         self.upgradeWatch = upgradeWatch
         self.events = events
         self.wakeups = wakeups
@@ -288,7 +299,12 @@ public struct ControllerAssembly: Sendable {
             reader: InspectionReader(store: store, access: access, observer: observing, boards: boards),
             executor: InspectionExecutor(
                 observations: observations, boards: boards, origins: origins, scratch: archives.scratchDirectory),
-            events: events)
+            leaks: leaks, events: events)
+    }
+
+    /// The component that deletes the profiles of deleted clusters.
+    package func profileSweeper(logger: Logger) -> ProfileSweeper {
+        ProfileSweeper(shelf: profiles, store: store, logger: logger)
     }
 
     // MARK: Migrations
@@ -317,7 +333,9 @@ public struct ControllerAssembly: Sendable {
         NotifierReconciler(
             problems: makeProblemBoard(),
             delivery: { [store, secretUsers, engine] in
-                NotifierDelivery(store: store, secretUsers: secretUsers, engine: engine, notifier: RecordID(of: $0), uid: $0.metadata.uid)
+                NotifierDelivery(
+                    store: store, secretUsers: secretUsers, engine: engine, notifier: RecordID(of: $0),
+                    uid: $0.metadata.uid)
             }, controllerURL: controllerURL,
             events: events)
     }

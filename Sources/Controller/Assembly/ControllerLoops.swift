@@ -72,7 +72,7 @@ public enum ControllerLoops {
                 logger: logger, metrics: metrics),
             parts.observer, parts.jobs, parts.presence, parts.chores, parts.logs, parts.restores,
             parts.migrations, parts.changes, parts.readings, parts.watches,
-            parts.events,
+            parts.events, parts.leaks,
             parts.memberWatch,
             parts.deletionWatch(logger: logger),
             OrphanWatch(store: parts.store, hosts: parts.local.hosts, orphans: parts.orphans, logger: logger),

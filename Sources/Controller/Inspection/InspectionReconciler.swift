@@ -6,6 +6,7 @@ import Plans
 struct InspectionReconciler: Reconciler {
     let reader: InspectionReader
     let executor: InspectionExecutor
+    let leaks: LeakProfiler
     let events: EventRecorder
 
     func reconcile(_ inspection: inout EtcdInspection) async throws -> Outcome {
@@ -23,7 +24,9 @@ struct InspectionReconciler: Reconciler {
             run = await reader.observe(inspection, key, at: now)
         }
         let last = InspectionStep.step(inspection, run, now: .now)
-        return try await executor.take(last, &inspection, events: events) ?? .settled
+        let outcome = try await executor.take(last, &inspection, events: events)
+        leaks.note(inspection)
+        return outcome ?? .settled
     }
 
     /// Whether a run had the same result as the run before it, except for figures.

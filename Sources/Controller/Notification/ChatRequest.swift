@@ -69,7 +69,9 @@ struct ChatRequest: Sendable, Equatable {
         blocks += text.paragraphs.map { ["type": "section", "text": plain($0)] }
         if let link = text.link {
             // A button would need an app that answers each click.
-            let markup: Value = ["type": "mrkdwn", "text": .string("<\(escaped(link))|\(linkTitle)>"), "verbatim": true]
+            let markup: Value = [
+                "type": "mrkdwn", "text": .string("<\(escaped(link))|\(linkTitle)>"), "verbatim": true,
+            ]
             blocks.append(["type": "section", "text": markup])
         }
         blocks.append(["type": "context", "elements": [plain(text.footer)]])
@@ -80,7 +82,15 @@ struct ChatRequest: Sendable, Equatable {
     private static func teams(_ text: ChatText) -> Value {
         func block(_ text: String, _ style: Value = [:], spacing: Value = "Default") -> Value {
             // `{{DATE(...)}}` is a function also in a TextRun.
-            let run: Value = ["type": "TextRun", "text": .string(text.escaping { $0 == "{" ? "{ " : nil } before: { $0 == "{" })]
+            let run: Value = [
+                "type": "TextRun",
+                "text": .string(
+                    text.escaping {
+                        $0 == "{" ? "{ " : nil
+                    } before: {
+                        $0 == "{"
+                    }),
+            ]
             return ["type": "RichTextBlock", "spacing": spacing, "inlines": [run.merging(patch: style)]]
         }
         let colour: Value = text.severity.map { $0 == .critical ? "Attention" : "Warning" } ?? "Good"
@@ -95,10 +105,14 @@ struct ChatRequest: Sendable, Equatable {
             "$schema": "http://adaptivecards.io/schemas/adaptive-card.json", "type": "AdaptiveCard", "version": "1.2",
             "msteams": ["width": "Full"], "body": .array(blocks),
         ]
-        card["actions"] = text.link.map { [["type": "Action.OpenUrl", "title": .string(linkTitle), "url": .string($0)]] }
+        card["actions"] = text.link.map {
+            [["type": "Action.OpenUrl", "title": .string(linkTitle), "url": .string($0)]]
+        }
         return [
             "type": "message",
-            "attachments": [["contentType": "application/vnd.microsoft.card.adaptive", "contentUrl": nil, "content": card]],
+            "attachments": [
+                ["contentType": "application/vnd.microsoft.card.adaptive", "contentUrl": nil, "content": card]
+            ],
         ]
     }
 
@@ -124,7 +138,11 @@ struct ChatRequest: Sendable, Equatable {
 
     /// The text with a wide `<` at the start of each tag: `<@all>`, `<at>` and `<a>` also work in plain text.
     private static func withoutTags(_ text: String) -> String {
-        text.escaping { $0 == "<" ? "\u{FF1C}" : nil } before: { $0 == "@" || $0 == "/" || $0.properties.isAlphabetic }
+        text.escaping {
+            $0 == "<" ? "\u{FF1C}" : nil
+        } before: {
+            $0 == "@" || $0 == "/" || $0.properties.isAlphabetic
+        }
     }
 }
 

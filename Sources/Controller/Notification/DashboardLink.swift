@@ -18,7 +18,8 @@ struct DashboardLink: Sendable, Equatable {
     ///
     /// The forms of e-mails, webhooks and Alertmanagers were released without links, so they get links only on request.
     init?(for spec: EtcdNotifierSpec, controller: String) {
-        let url = spec.dashboardURL.isEmpty && (spec.chat != nil || spec.pagerDuty != nil) ? controller : spec.dashboardURL
+        let url =
+            spec.dashboardURL.isEmpty && (spec.chat != nil || spec.pagerDuty != nil) ? controller : spec.dashboardURL
         // A controller that listens at all addresses, and has no --server-name, does not know its URL.
         guard !url.isEmpty, !url.contains("//0.0.0.0:"), !url.contains("//[::]:") else { return nil }
         self.init(url)

@@ -40,8 +40,8 @@ extension Notification {
             "truncatedAlerts": .integer(Int64(truncated)), "status": isFiring ? "firing" : "resolved",
             "receiver": .string(notifier), "groupLabels": group,
             "commonLabels": truncated > 0 ? group : Self.common("labels", of: alerts),
-            "commonAnnotations": truncated > 0 ? [:] : Self.common("annotations", of: alerts), 
-"externalURL": .string(dashboard?.base ?? ""),
+            "commonAnnotations": truncated > 0 ? [:] : Self.common("annotations", of: alerts),
+            "externalURL": .string(dashboard?.base ?? ""),
             "alerts": .array(alerts), "time": .string(time.description), "title": .string(subject),
             "text": .string("\(subject)\n\n\(text)"),
         ]

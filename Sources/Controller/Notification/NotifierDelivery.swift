@@ -103,7 +103,8 @@ struct NotifierDelivery: Sendable {
         var answer = Answer(text: "", unsent: Set(message.items.map(\.alert.id)))
         func send(_ events: [Value]) async throws {
             for event in events {
-                answer.text = try await post(event.jsonBytes, to: receiver.url, [], authority, key: key, \.confirmsEvent)
+                answer.text = try await post(
+                    event.jsonBytes, to: receiver.url, [], authority, key: key, \.confirmsEvent)
             }
         }
         if message.isTest { try await send(events.test) }

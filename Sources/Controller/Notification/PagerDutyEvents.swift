@@ -40,7 +40,8 @@ struct PagerDutyEvents: Sendable {
         ]
         if !alert.namespace.isEmpty { payload["group"] = .string(alert.namespace) }
         if !alert.object.isEmpty { payload["component"] = .string(alert.object) }
-        let opening = trigger(key(alert.id, isCritical: isCritical), payload, link: message.dashboard?.page(of: [alert.id]))
+        let opening = trigger(
+            key(alert.id, isCritical: isCritical), payload, link: message.dashboard?.page(of: [alert.id]))
         guard alert.formerSeverity != nil else { return [opening] }
         return [opening, event("resolve", key(alert.id, isCritical: !isCritical))]
     }

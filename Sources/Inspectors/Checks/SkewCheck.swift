@@ -1,8 +1,21 @@
-import Model
+package import Model
 
 extension FindingCode {
     /// One member has far more connections, requests, goroutines or memory than the others.
     static let loadUneven: FindingCode = "LoadUneven"
+}
+
+extension Finding {
+    /// The members that may have a leak: the check `skew` found far more goroutines or memory in them than in the others.
+    ///
+    /// The stored finding has this only in its message, whose parts ``SkewCheck`` writes.
+    package var leakingMembers: [String] {
+        guard code == .loadUneven else { return [] }
+        let parts = message.split(separator: "; ").filter { part in
+            [SkewCheck.goroutineUnit, SkewCheck.memoryUnit].contains { part.contains(" \($0), ") }
+        }
+        return members.filter { member in parts.contains { $0.hasPrefix("\(member) has ") } }
+    }
 }
 
 /// Finds members that carry far more than the others.
@@ -26,6 +39,9 @@ struct SkewCheck: Check {
     static let goroutines = MetricSeries("go_goroutines")
     /// The memory without the database file, of which a member maps as much as was read lately.
     static let memory = MetricSeries("go_memstats_heap_inuse_bytes")
+
+    fileprivate static let goroutineUnit: String = "goroutines"
+    fileprivate static let memoryUnit: String = "MiB of memory"
 
     /// Clients need some time to return to a member that has restarted, in seconds.
     private static let settlingTime = 900.0
@@ -54,8 +70,8 @@ struct SkewCheck: Check {
                 guard reading.earlier != nil, seconds >= 1 else { return nil }
                 return reading.growth(of: Self.requests).map { $0 / seconds }
             },
-            Measure(unit: "goroutines", limit: "goroutines") { $0[Self.goroutines] },
-            Measure(unit: "MiB of memory", limit: "memoryMebibytes") { $0[Self.memory].map { $0 / 1_048_576 } },
+            Measure(unit: Self.goroutineUnit, limit: "goroutines") { $0[Self.goroutines] },
+            Measure(unit: Self.memoryUnit, limit: "memoryMebibytes") { $0[Self.memory].map { $0 / 1_048_576 } },
         ]
         let peers = Self.peers(evidence)
         let factor = evidence.edge(limits["factor"], of: .loadUneven)

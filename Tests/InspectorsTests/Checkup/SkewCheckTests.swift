@@ -80,6 +80,8 @@ struct SkewCheckTests {
         }
         #expect(finding?.message.contains(expected) == true, "\(cluster.findings)")
         #expect(finding?.remedy.isEmpty == false && finding?.members.count == 1)
+        let isLeak = expected.contains("goroutines") || expected.contains("memory")
+        #expect(finding?.leakingMembers == (isLeak ? [String(expected.prefix(2))] : []))
     }
 
     @Test("A figure near its limit does not close the finding")
