@@ -175,6 +175,11 @@ struct APIClient: Sendable {
         String(decoding: try await send("GET", path, [], accept: .records, body: nil), as: UTF8.self)
     }
 
+    /// Reads a response that is not JSON, such as a profile.
+    func bytes(_ path: String, _ parameters: [(String, String)]) async throws -> [UInt8] {
+        try await send("GET", path, parameters, accept: .records, body: nil)
+    }
+
     /// Reads the findings about the controller's own machine.
     ///
     /// They belong to no record.

@@ -26,7 +26,7 @@ public struct Program: Sendable {
         SnapshotInspectCommand.self, SnapshotSaveCommand.self,
         SnapshotVerifyCommand.self, SnapshotDiffCommand.self, SnapshotExportCommand.self,
         ReportCommand.self, DashboardCommand.self, InspectCommand.self, WaitCommand.self, CheckCommand.self,
-        AdvisoriesCommand.self,
+        AdvisoriesCommand.self, DiagnoseCommand.self,
         LoadCommand.self, HostInviteCommand.self, HostRemoveCommand.self,
         HostListCommand.self, HostCordonCommand.self, HostUncordonCommand.self, HostDrainCommand.self,
         ControllerListCommand.self, ControllerRemoveCommand.self,
