@@ -1,1 +1,227 @@
-// The tests follow with the reader.
+import Archive
+import Etcd
+import Model
+import Past
+import TestSupport
+import Testing
+
+/// Compares the past in backups and the change log with what the member itself says about its revisions.
+@Suite(.timeLimit(.minutes(10)))
+struct PastReaderTests {
+    @Test(
+        "Keys, values, directories and changes of a random workload equal those of the member",
+        arguments: [false, true])
+    func randomWorkload(isSealed: Bool) async throws {
+        try await RecordedCluster.run(isSealed: isSealed) { cluster in
+            var random = SeededRandom(seed: TestSeed.of("the past, \(isSealed)"))
+            let lease = try await cluster.client.leaseGrant(timeToLive: .seconds(5000)).id
+            try await cluster.client.put(Array("/leased".utf8), [], lease: .id(lease))
+            let first = try await work(cluster, &random)
+            try await cluster.backUp(as: "first")
+            let second = try await work(cluster, &random)
+            try await cluster.backUp(as: "second")
+            let last = try await work(cluster, &random)
+            // Segments overlap, and begin before a backup.
+            for after in stride(from: first - 2, to: last, by: 6) {
+                try await cluster.record(after: after, through: min(after + 8, last))
+            }
+            let reader = cluster.reader(window: 1500)
+            let revisions =
+                [first - 3, first, second, last] + (0..<3).map { _ in .random(in: first...last, using: &random) }
+            var states: [Int64: [KeyValue]] = [:]
+            for (number, revision) in revisions.enumerated() {
+                let wanted = try await cluster.client.range(RangeRequest(.all, revision: revision)).keyValues
+                let time = RecordedCluster.time(of: revision)
+                let point = number.isMultiple(of: 2) ? PastPoint(revision: revision) : PastPoint(time: time)
+                try await compare(wanted, at: point, revision, reader, cluster.place)
+                states[revision] = wanted
+            }
+            let (since, until) = (min(revisions[4], revisions[5]), max(revisions[4], revisions[5]))
+            for (since, until) in [(first, last), (since, until)] {
+                try await compare(states[since] ?? [], states[until] ?? [], (since, until), reader, cluster.place)
+            }
+            #expect(directoryEntries("\(cluster.directory)/scratch").isEmpty)
+        }
+    }
+
+    private func work(_ cluster: RecordedCluster, _ random: inout SeededRandom) async throws -> Int64 {
+        for step in 0..<25 {
+            let keys = Set((0..<3).map { _ in Int.random(in: 0..<30, using: &random) }).sorted().map { number in
+                Array((number < 6 ? "/\(number)" : "/\(number % 4)/\(number)").utf8) + (number == 7 ? [0xFF] : [])
+            }
+            if step % 3 == 2 {
+                try await cluster.client.delete(.prefix(keys[0]))
+            } else {
+                let value = Array("\(random.next())".utf8)
+                try await cluster.client.commit(Transaction(then: keys.map { .put(PutRequest($0, value)) }))
+            }
+        }
+        return try await cluster.client.latestRevision()
+    }
+
+    private func compare(
+        _ wanted: [KeyValue], at point: PastPoint, _ revision: Int64, _ reader: PastReader, _ place: PastPlace
+    ) async throws {
+        let content = try await reader.content(of: [.all], at: point, in: place, limit: 1 << 20) { _ in true }
+        #expect(content.keys == wanted && content.source.revision == revision, "\(point)")
+        #expect(Array(content.leases.values) == [5000])
+        for delimiter in [nil, UInt8(ascii: "/")] {
+            var query = RecordedCluster.query("/", limit: 4)
+            query.delimiter = delimiter
+            var (keys, counts): ([KeyEntry], [(key: [UInt8], value: Int)]) = ([], [])
+            var page = KeyPage()
+            repeat {
+                page = try await reader.page(query, at: page.source?.point ?? point, in: place)
+                keys += page.keys
+                counts += page.directories.map { ($0.prefix.bytes, $0.count ?? 0) }
+                query.after = (page.next ?? page.keys.last?.key)?.bytes
+            } while page.hasMore
+            #expect(keys == wanted.filter { query.directory(of: $0.key) == nil }.map(KeyEntry.init))
+            let directories = Dictionary(
+                wanted.compactMap { query.directory(of: $0.key).map { ($0, 1) } }, uniquingKeysWith: +)
+            #expect(Dictionary(counts, uniquingKeysWith: +) == directories)
+        }
+        for key in (0..<6).map({ "/\($0)" }) {
+            if let write = wanted.first(where: { $0.key == Array(key.utf8) }) {
+                let found = try await reader.value(RecordedCluster.query(key), at: point, in: place)
+                #expect(found.value == write.value && found.entry == KeyEntry(write))
+            } else {
+                await expectRefusal("does not exist at revision \(revision)") {
+                    try await reader.value(RecordedCluster.query(key), at: point, in: place)
+                }
+            }
+        }
+    }
+
+    private func compare(
+        _ before: [KeyValue], _ after: [KeyValue], _ span: (Int64, Int64), _ reader: PastReader, _ place: PastPlace
+    ) async throws {
+        var query = ChangeQuery()
+        (query.since.time, query.until.revision) = (RecordedCluster.time(of: span.0), span.1)
+        (query.keys.limit, query.readsValues) = (10, true)
+        var listed: [[UInt8]] = []
+        var answer = StoredChanges()
+        repeat {
+            answer = try await reader.changes(query, in: place)
+            for change in answer.page.changes {
+                let old = before.first { $0.key == change.key.bytes }
+                let new = after.first { $0.key == change.key.bytes }
+                let wanted: ChangedKey.Change =
+                    switch (old, new) {
+                    case (nil, nil): .transient
+                    case (nil, _): .created
+                    case (_, nil): .deleted
+                    default: old?.createRevision == new?.createRevision ? .changed : .recreated
+                    }
+                #expect(change.change == wanted && change.time == RecordedCluster.time(of: change.revision))
+                #expect(answer.before[change.key] == old?.value && answer.after[change.key] == new?.value)
+                if wanted != .transient { listed.append(change.key.bytes) }
+            }
+            query.keys.after = answer.page.changes.last?.key.bytes
+        } while answer.page.hasMore
+        let differing = Set(Set(before).symmetricDifference(after).map(\.key))
+        #expect(listed == differing.sorted { $0.lexicographicallyPrecedes($1) })
+    }
+
+    @Test("A history passes compactions, deletions and a gap; what is not stored is refused with the reason")
+    func gaps() async throws {
+        try await RecordedCluster.run(isSealed: true) { cluster in
+            let (client, place, time) = (cluster.client, cluster.place, RecordedCluster.time(of:))
+            for number in 2...4 { try await cluster.put("a", "at \(number)") }
+            try await client.compact(at: 3, isPhysical: true)
+            try await cluster.backUp(as: "first")
+            try await client.delete(.key("a"))
+            for number in 6...9 { try await cluster.put("a", "at \(number)") }
+            try await cluster.record(after: 4, through: 6)
+            try await client.compact(at: 9, isPhysical: true)
+            try await cluster.backUp(as: "second")
+            try await client.delete(.key("a"))
+            try await cluster.record(after: 9, through: 10)
+            let reader = cluster.reader()
+            func value(_ point: PastPoint) async throws -> String {
+                String(
+                    decoding: try await reader.value(RecordedCluster.query("a"), at: point, in: place).value,
+                    as: UTF8.self)
+            }
+
+            let whole = try await reader.history(RecordedCluster.query("a", limit: 50), continuing: nil, in: place)
+            #expect(whole.history.map(\.modRevision) == [10, 9, 6, 5, 4, 3])
+            #expect(whole.history.filter(\.isDeleted).map(\.time) == [time(10), time(5)])
+            #expect(whole.deleteRevision == 10 && whole.value == Array("at 9".utf8))
+            #expect(whole.historyEnd.contains("revisions 7 to 8 are not stored; changes before revision 3"))
+            let part = try await reader.value(
+                RecordedCluster.query("a", limit: 1), at: PastPoint(revision: 6), in: place)
+            #expect(part.history.map(\.time) == [time(6), time(5)] && part.historyEnd.hasSuffix("--at-revision 5"))
+
+            #expect(try await value(PastPoint(revision: 3)) == "at 3")
+            #expect(try await value(PastPoint(backup: "second")) == "at 9")
+            #expect(try await value(PastPoint(time: time(6), backup: "first")) == "at 6")
+            let refused: [(PastPoint, String)] = [
+                (PastPoint(revision: 8), "revisions 3 to 6, 9 to 10, not revision 8"),
+                (PastPoint(revision: 9, backup: "first"), "revisions 3 to 6, not 9"),
+                (
+                    PastPoint(time: time(7)),
+                    "continues at revision 10 after a gap; use revision 6, or the backup second"
+                ),
+                (PastPoint(time: time(11)), "the change log ends at revision 10"),
+                (PastPoint(time: time(3)), "is before the oldest backup first"),
+                (PastPoint(time: .now + .seconds(86_400)), "is in the future"),
+                (PastPoint(backup: "third"), "no usable backup \"third\""),
+            ]
+            for (point, words) in refused { await expectRefusal(words) { try await value(point) } }
+            var changes = ChangeQuery()
+            changes.since.revision = 4
+            await expectRefusal(
+                "7 to 9 are not stored; list the others with --until-revision 6 and with --since-revision 9"
+            ) {
+                try await reader.changes(changes, in: place)
+            }
+            await expectRefusal("select fewer keys") {
+                try await cluster.put("b", "")
+                try await cluster.put("c", "")
+                try await cluster.record(after: 10, through: 12)
+                return try await reader.content(of: [.all], at: PastPoint(), in: place, limit: 100) { _ in true }
+            }
+
+            // The cluster confirms that nothing has changed since the end of the log.
+            var idle = place
+            idle.presentRevision = { 12 }
+            let page = try await reader.page(RecordedCluster.query("", limit: 9), at: PastPoint(time: .now), in: idle)
+            #expect(page.revision == 12 && page.keys.count == 2)
+
+            // The clock is set back over the time of revision 13.
+            for _ in 13...15 { try await cluster.put("a", "late") }
+            try await cluster.record(after: 12, through: 15) { time($0 == 14 ? 100 : 13) }
+            await expectRefusal("can mean revision 13 or revision 15") { try await value(PastPoint(time: time(50))) }
+        }
+    }
+
+    @Test(
+        "A damaged backup, a damaged segment, a missing key and a full disk give no answer", arguments: [false, true])
+    func damage(isSealed: Bool) async throws {
+        try await RecordedCluster.run(isSealed: isSealed) { cluster in
+            try await cluster.put("a", "1")
+            try await cluster.backUp(as: "first")
+            try await cluster.record(after: 2, through: try await cluster.put("b", "2"))
+            func read(_ key: String, in place: PastPlace, by reader: PastReader = cluster.reader()) async throws
+                -> StoredKey
+            {
+                try await reader.value(
+                    RecordedCluster.query(key), at: PastPoint(revision: key == "a" ? 2 : 3), in: place)
+            }
+            if isSealed {
+                let keyless = PastPlace(RecordedCluster.id, in: cluster.place.storage, keys: nil)
+                for key in ["a", "b"] { await expectRefusal("\"k1\"") { try await read(key, in: keyless) } }
+                let full = PastReader.Scratch(in: cluster.directory) { _ in throw TestSupportError("no room") }
+                await expectRefusal("no room") { try await read("a", in: cluster.place, by: PastReader(scratch: full)) }
+            }
+            let data = try #require(directoryEntries("\(cluster.stored)/first").first { $0.hasPrefix("snapshot") })
+            try flipBit(inTheMiddleOf: "\(cluster.stored)/first/\(data)")
+            await expectRefusal("SHA-256") { try await read("a", in: cluster.place) }
+            #expect(try await read("b", in: cluster.place).value == Array("2".utf8))
+            let segment = try #require(directoryEntries("\(cluster.stored)/log").first)
+            try flipBit(inTheMiddleOf: "\(cluster.stored)/log/\(segment)")
+            await expectRefusal("of the change log") { try await read("b", in: cluster.place) }
+        }
+    }
+}

@@ -28,6 +28,13 @@ struct ConnectionOptions: Sendable {
         CommandOption("request-timeout", \.requestTimeout, "Time limit of one request"),
     ]
 
+    /// The options for requests that wait while the controller fetches a backup, unless the user has set a time limit.
+    var forBackups: ConnectionOptions {
+        var options = self
+        if requestTimeout == ConnectionOptions().requestTimeout { options.requestTimeout = .seconds(900) }
+        return options
+    }
+
     /// Reads the context that these options select.
     ///
     /// - Throws: `APIError.unreachable` if there is no kubeconfig, `CommandFailure` if it is invalid.

@@ -86,12 +86,3 @@ extension PastSource {
         if !warning.isEmpty { try console.note("warning: \(warning)") }
     }
 }
-
-extension ConnectionOptions {
-    /// The options for requests that wait while the controller fetches a backup, unless the user has set a time limit.
-    var forBackups: ConnectionOptions {
-        var options = self
-        if requestTimeout == ConnectionOptions().requestTimeout { options.requestTimeout = .seconds(900) }
-        return options
-    }
-}

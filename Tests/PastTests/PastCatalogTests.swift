@@ -1,0 +1,48 @@
+import Archive
+import Model
+import Testing
+
+@testable import Past
+
+/// Which backup gives a state.
+struct PastCatalogTests {
+    /// A compacted backup that was made at a second.
+    private static func backup(
+        _ name: String, _ revision: Int64, at second: Int64, doubt: String = "", formerLog: Int64? = nil
+    ) -> BackupManifest {
+        var backup = BackupManifest()
+        (backup.name, backup.doubt, backup.finished) = (name, doubt, Timestamp(secondsSinceEpoch: second))
+        (backup.content.revision, backup.content.compactRevision) = (revision, revision - 2)
+        if let formerLog {
+            backup.replaced = BackupManifest.Replaced()
+            backup.replaced?.log = formerLog
+            backup.replaced?.backups = 10
+        }
+        return backup
+    }
+
+    @Test(
+        "A backup in doubt is the last choice",
+        arguments: [(30, 25, "sound", "sound"), (15, 20, "doubted", "doubted"), (15, 12, "sound", "doubted")]
+            as [(Int64, Int64, String, String)])
+    func doubt(logEnd: Int64, revision: Int64, byRevision: String, byTime: String) {
+        let catalog = PastCatalog(
+            backups: [Self.backup("doubted", 20, at: 2, doubt: "accused"), Self.backup("sound", 10, at: 1)],
+            segments: [LogSegmentName(after: 10, through: logEnd)])
+        #expect(catalog.base(forRevision: revision)?.name == byRevision)
+        #expect(catalog.base(forTime: Timestamp(secondsSinceEpoch: 3))?.name == byTime)
+    }
+
+    @Test("After a replacement of the data, no backup is continued with the changes of the other history")
+    func replaced() {
+        let backups = [
+            Self.backup("former", 10, at: 1), Self.backup("replaced", 5, at: 2, formerLog: 20),
+            Self.backup("later", 25, at: 3),
+        ]
+        let catalog = PastCatalog(
+            backups: backups, segments: [LogSegmentName(after: 4, through: 20), LogSegmentName(after: 20, through: 30)])
+        #expect(backups.map(catalog.revisions(from:)) == [8...20, 5...5, 23...30])
+        #expect([6, 15, 21, 28].map { catalog.base(forRevision: $0)?.name } == [nil, "former", nil, "later"])
+        #expect(catalog.coverage == "revisions 5, 8 to 20, 23 to 30")
+    }
+}
