@@ -26,6 +26,9 @@ public struct Manifest: Sendable {
     /// The record's namespace; empty for kinds without one.
     public var namespace: String { document[path: "metadata", "namespace"]?.string ?? "" }
 
+    /// Whether the file has the record of another operator in this place.
+    public var isConverted: Bool { source["apiVersion"]?.value != document["apiVersion"] }
+
     /// The first line of the record, from 1.
     public var line: Int { source.line }
 

@@ -181,6 +181,19 @@ struct ConversionTests {
         #expect(try owners("lodestone.dev/v1alpha1") != nil)
     }
 
+    @Test("Other objects beside a foreign record are left out with a warning, but a mistyped kind is a mistake")
+    func otherKinds() throws {
+        let service = "apiVersion: v1\nkind: Service\nmetadata: {name: a}\nspec: {type: ClusterIP}"
+        #expect(
+            try Converted(service, Self.kstone()).warnings.map(\.description) == [
+                "a.yaml:1: Service \"a\": this kind has no counterpart; left out"
+            ])
+        #expect(throws: ManifestError.self) { try Converted(service) }
+        #expect(throws: ManifestError.self) {
+            try Converted(Self.kstone(), "apiVersion: kstone.tkestack.io/v1alpha2\nkind: EtcdClustr")
+        }
+    }
+
     @Test("An inspection is a setting of its cluster, or a record if it comes alone")
     func inspections() throws {
         let together = try Converted(

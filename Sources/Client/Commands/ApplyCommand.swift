@@ -30,7 +30,7 @@ struct ApplyCommand: Command {
         mistake, nothing is changed. An existing record gets the complete spec of its manifest, so a field that was
         removed from the manifest gets its default again. Labels and annotations that the manifest does not contain are
         kept. Namespaces and Secrets are applied first. Manifests of Kstone, etcd-operator and etcd-druid are converted
-        as by "lodestone convert".
+        as by "lodestone convert", and their namespaces are created.
 
         With --server-side the controller merges the manifest into the record and records an owner for each field. It
         removes fields that an earlier manifest set and this one does not, and keeps all others. A field with another
@@ -95,6 +95,7 @@ struct ApplyCommand: Command {
         let pruning = selector.flatMap { Pruning(selector: $0, manager: isServerSide ? manager : "lodestone") }
         var problems = pruning?.problems(manifests) ?? []
         guard problems.isEmpty else { throw ManifestError(problems) }
+        if dryRun == .none { try await createNamespaces(of: manifests, connection.client, session.console) }
         for manifest in Self.ordered(manifests) {
             do {
                 let applied = try await apply(manifest, connection.client)
@@ -111,6 +112,22 @@ struct ApplyCommand: Command {
         try await pruning?.perform(
             manifests, connection.client, isDryRun: dryRun == .server, session.console)
         return .success
+    }
+
+    /// Creates the missing namespaces of converted records, which another installation has created for them.
+    private func createNamespaces(of manifests: [Manifest], _ client: APIClient, _ console: Console) async throws {
+        let listed = manifests.filter { $0.kind.kind == Namespace.kind }.map(\.name)
+        for name in Set(manifests.filter(\.isConverted).map(\.namespace)).subtracting(listed).sorted() {
+            var namespace = Namespace()
+            namespace.metadata.name = name
+            do {
+                let created = try await client.create(namespace.document, RecordQuery(Namespace.kind, namespace: nil))
+                try console.print("\(created.reference) created")
+            } catch APIError.refused {
+                // It exists, or the user may not create it; in that case the records say that it is missing.
+                continue
+            }
+        }
     }
 
     private func apply(

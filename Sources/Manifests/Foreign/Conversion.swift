@@ -34,6 +34,9 @@ struct Conversion {
         case .kstoneInspection: documents = KstoneInspection.convert(&record, self)
         case .operatorCluster: documents = [OperatorCluster.convert(&record, self)]
         case .druidEtcd: documents = [DruidEtcd.convert(&record, self)]
+        case nil where !foreign.isEmpty && Self.isOfKubernetes(document):
+            record.warn(FieldPath(), "this kind has no counterpart; left out")
+            documents = []
         case nil:
             // The controller would delete a Secret whose owner it does not know.
             let isOwned = record["metadata.ownerReferences"]?.array?.contains { ForeignKind(of: $0) != nil } ?? false
@@ -61,6 +64,15 @@ struct Conversion {
 
     private static func isSecret(_ document: Value) -> Bool {
         document["apiVersion"] == "v1" && document["kind"] == "Secret"
+    }
+
+    /// Whether a document is one of the other objects that accompany an operator's records, such as a Service.
+    ///
+    /// An unknown kind in a group of Lodestone or of the operators is a mistake instead.
+    private static func isOfKubernetes(_ document: Value) -> Bool {
+        guard let apiVersion = document["apiVersion"]?.string, let kind = document["kind"]?.string else { return false }
+        let groups = ["lodestone.dev/", "kstone.tkestack.io/", "operator.etcd.io/", "druid.gardener.cloud/"]
+        return !groups.contains { apiVersion.hasPrefix($0) } && RegisteredKind.named(kind) == nil
     }
 
     /// A Secret without the state of the server that it comes from.
