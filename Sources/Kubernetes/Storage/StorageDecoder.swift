@@ -113,7 +113,7 @@ package struct StorageDecoder {
         _ bytes: ArraySlice<UInt8>, _ field: StorageFields.Field, depth: Int
     ) throws(ProtobufProblem) -> (String, Value) {
         var key = ""
-        var value = field.content == .text ? Value.string("") : .null
+        var value = [.text, .bytes].contains(field.content) ? Value.string("") : .null
         var reader = ProtobufFields(bytes)
         while let (number, content) = try reader.next() {
             if number == 1, case .bytes(let text) = content { key = String(decoding: text, as: UTF8.self) }

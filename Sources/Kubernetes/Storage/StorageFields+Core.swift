@@ -145,7 +145,7 @@ extension StorageFields {
         ObjectFieldSelector ~apiVersion fieldPath
         ObjectMeta ~name ~generateName ~namespace ~selfLink ~uid ~resourceVersion ~generation:i ~creationTimestamp:Time
           deletionTimestamp:Time deletionGracePeriodSeconds:i +labels +annotations *ownerReferences:OwnerReference
-          *finalizers 17*managedFields:-
+          *finalizers ~clusterName 17*managedFields:-
         ObjectReference ~kind ~namespace ~name ~uid ~apiVersion ~resourceVersion ~fieldPath
         OwnerReference kind 3name uid apiVersion controller:b blockOwnerDeletion:b
         PersistentVolume ~metadata:ObjectMeta ~spec:PersistentVolumeSpec ~status:PersistentVolumeStatus

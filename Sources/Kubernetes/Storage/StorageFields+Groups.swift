@@ -145,7 +145,7 @@ extension StorageFields {
         PodsMetricSource metric:MetricIdentifier target:MetricTarget
         PodsMetricStatus metric:MetricIdentifier current:MetricValueStatus
         PolicyRule *verbs *apiGroups *resources *resourceNames *nonResourceURLs
-        PriorityClass ~metadata:ObjectMeta value:i ~globalDefault:b ~description
+        PriorityClass ~metadata:ObjectMeta value:i ~globalDefault:b ~description preemptionPolicy
         ReplicaSet ~metadata:ObjectMeta ~spec:ReplicaSetSpec ~status:ReplicaSetStatus
         ReplicaSetCondition type status ~lastTransitionTime:Time ~reason ~message
         ReplicaSetSpec replicas:i selector:LabelSelector ~template:PodTemplateSpec ~minReadySeconds:i

@@ -38,7 +38,8 @@ struct StorageFields: Sendable {
     }
 
     /// All messages.
-    static let all = StorageFields(kinds: kinds, messages: core + "\n" + groups)
+    static let all = StorageFields(
+        kinds: kinds + "\n" + RareKinds.kinds, messages: [core, groups, RareKinds.messages].joined(separator: "\n"))
 
     /// The name of the message of a kind, by API version and kind.
     private var roots: [String: String] = [:]
