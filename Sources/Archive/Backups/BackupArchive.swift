@@ -173,6 +173,7 @@ public struct BackupArchive: Sendable {
                 let left = try await storage.list(below: try id.cluster.key())
                 if !left.contains(where: { $0.key.components.last == BackupID.manifestName }) {
                     try await ChangeLog(of: id.cluster, in: storage).remove(through: .max)
+                    _ = try await UndoArchive.remove(among: left, in: storage)
                 }
             }
             try await BackupClaim.release(id.cluster, in: storage)
@@ -219,6 +220,8 @@ public struct BackupArchive: Sendable {
             var count = try await storage.removeLeftovers(below: prefix)
             let objects = try await storage.list(below: prefix)
             let whole = Set(objects.filter { $0.key.components.last == BackupID.manifestName }.map { $0.key.directory })
+            let expired = objects.filter { $0.modified < Timestamp.now - UndoArchive.age }
+            count += try await UndoArchive.remove(among: expired, in: storage)
             let oldest = Timestamp.now - Self.orphanAge
             for object in objects
             where BackupID(objectKey: object.key) != nil && !whole.contains(object.key.directory)

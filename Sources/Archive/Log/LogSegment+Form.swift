@@ -7,10 +7,10 @@ extension LogSegment {
     ///
     /// - Throws: `ArchiveError` with the code `contradiction`, `keyMissing` or `wrongKey`.
     static func plain(
-        _ stored: [UInt8], of key: ObjectKey, keys: BackupKeyring?, limit: Int
+        _ stored: [UInt8], of key: ObjectKey, keys: BackupKeyring?, limit: Int, subject: String? = nil
     ) throws -> [UInt8] {
         let name = key.components.last ?? ""
-        let subject = "segment \(name) of the change log"
+        let subject = subject ?? "segment \(name) of the change log"
         do {
             let opened = name.hasSuffix(".sealed") ? try open(stored, key, keys, subject, limit) : stored
             let isCompressed = name.hasSuffix(".zst") || name.hasSuffix(".zst.sealed")

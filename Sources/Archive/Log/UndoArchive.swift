@@ -1,0 +1,87 @@
+import Model
+import Threads
+
+/// The records with which restores of keys are undone, stored next to the backups and in the same form.
+///
+/// A record is the object `undo-ID` beside `owner.json`, where no listing takes it for a backup. A finished restore
+/// replaces it by `undo-ID.done`.
+package struct UndoArchive: Sendable {
+    /// How long a record is kept.
+    package static let age: Duration = .seconds(30 * 86_400)
+    private static let prefix: String = "undo-"
+    private static let sizeLimit: Int = 1 << 30
+
+    private let cluster: ClusterIncarnation
+    private let storage: any BackupStorage
+    private let form: StoredForm
+    private let keys: BackupKeyring?
+
+    /// Opens the records of one incarnation of a cluster; new ones are stored in `form`.
+    package init(
+        of cluster: ClusterIncarnation, in storage: any BackupStorage, form: StoredForm, keys: BackupKeyring?
+    ) {
+        (self.cluster, self.storage, self.form, self.keys) = (cluster, storage, form, keys)
+    }
+
+    /// The IDs of all records, oldest first.
+    ///
+    /// - Throws: `ArchiveError`.
+    package func ids() async throws -> [String] {
+        let objects = try await BlockingTask.run { try await storage.list(below: try cluster.key()) }
+        return Set(objects.compactMap { Self.id(of: $0.key) }).sorted()
+    }
+
+    /// Stores a record; an ID has no dot, and a later one sorts after an earlier one.
+    ///
+    /// - Throws: `ArchiveError`, with the code `fenced` if the location belongs to another cluster.
+    package func store(_ bytes: [UInt8], as id: String, isFinished: Bool, clusterID: String) async throws {
+        let first = try cluster.key().appending(Self.prefix + id + form.suffix)
+        let key = isFinished ? try cluster.key().appending("\(Self.prefix)\(id).done\(form.suffix)") : first
+        try await BlockingTask.run {
+            try await BackupClaim.require(clusterID, of: cluster, in: storage)
+            let file = try await storage.stage(key)
+            defer { file.discard() }
+            let writer = FormWriter(form, identity: key.description, into: file)
+            try bytes.withUnsafeBytes { try writer.write($0) }
+            _ = try writer.finish()
+            _ = try await storage.publish(file, as: key)
+            // A record that stays is not read, and expires.
+            if isFinished { try? await storage.delete(first) }
+        }
+    }
+
+    /// Reads a record; nil if there is none with this ID.
+    ///
+    /// - Throws: `ArchiveError`.
+    package func read(_ id: String) async throws -> [UInt8]? {
+        try await BlockingTask.run {
+            let found = try await storage.list(below: try cluster.key()).map(\.key).filter { Self.id(of: $0) == id }
+            let finished = found.first { $0.components.last?.contains(".done") ?? false }
+            guard let key = finished ?? found.first else { return nil }
+            let stored = try await storage.read(key).collect(upTo: Self.sizeLimit, of: key.description)
+            return try LogSegment.plain(
+                stored, of: key, keys: keys, limit: Self.sizeLimit, subject: "the undo record \(id)")
+        }
+    }
+
+    /// Deletes the records among some objects, except those that the storage still locks.
+    ///
+    /// - Returns: the number of deleted records.
+    static func remove(among objects: [StoredObject], in storage: any BackupStorage) async throws -> Int {
+        var count = 0
+        for object in objects where id(of: object.key) != nil {
+            do {
+                try await storage.delete(object.key)
+                count += 1
+            } catch let error as ArchiveError where [.locked, .notFound].contains(error.code) {
+                continue
+            }
+        }
+        return count
+    }
+
+    private static func id(of key: ObjectKey) -> String? {
+        guard key.components.count == 4, let name = key.components.last, name.hasPrefix(prefix) else { return nil }
+        return String(name.dropFirst(prefix.count).prefix { $0 != "." })
+    }
+}

@@ -1,0 +1,115 @@
+import Kubernetes
+package import Model
+
+/// What a restore does with one key.
+package struct KeyRestoreEntry: Structure {
+    /// What happens to the key.
+    package enum Action: String, Choice, Hashable {
+        /// The key is missing and is written.
+        case create = "Create"
+        /// The key gets another value.
+        case change = "Change"
+        /// An undo deletes the key.
+        case delete = "Delete"
+        /// The key stays as it is.
+        case leave = "Leave"
+    }
+
+    /// Why a key is left.
+    package enum Reason: String, Choice, Hashable {
+        /// The key has this value already.
+        case same = "Same"
+        /// The key has another value, and overwriting was not requested.
+        case differs = "Differs"
+        /// The key had or has a lease.
+        case leased = "Leased"
+        /// The lease of the key has ended.
+        case leaseEnded = "LeaseEnded"
+        /// The object is an Event.
+        case event = "Event"
+        /// The key is the bookkeeping of an API server.
+        case bookkeeping = "Bookkeeping"
+        /// The object was being deleted at the point in time.
+        case beingDeleted = "BeingDeleted"
+        /// The Namespace or the definition of the object was being deleted at the point in time.
+        case parentDeleted = "ParentDeleted"
+        /// The object, its Namespace or its definition is being deleted now.
+        case terminating = "Terminating"
+        /// Another Service has the address or a node port of this one.
+        case addressTaken = "AddressTaken"
+        /// No present object of the resource is encrypted like this one.
+        case oldEncryption = "OldEncryption"
+        /// The key has changed since the restore that is undone.
+        case changedSince = "ChangedSince"
+        /// The Namespace or definition has objects that the undo does not delete.
+        case inUse = "InUse"
+        /// The owner of the object is printed, and creates the object again.
+        case owned = "Owned"
+        /// The object is a Secret, and was not to be revealed.
+        case secret = "Secret"
+        /// The value cannot be decoded completely.
+        case undecodable = "Undecodable"
+
+        /// Whether the user does not get what was asked for, and has to act.
+        package var isProblem: Bool {
+            switch self {
+            case .same, .differs, .leased, .leaseEnded, .event, .bookkeeping, .beingDeleted, .owned: false
+            case .parentDeleted, .terminating, .addressTaken, .oldEncryption, .changedSince, .inUse, .secret,
+                .undecodable:
+                true
+            }
+        }
+    }
+
+    /// What became of a planned write.
+    package enum Outcome: String, Choice, Hashable {
+        /// The key was written.
+        case written = "Written"
+        /// The key or its surroundings changed after the plan, so it was not written.
+        case conflict = "Conflict"
+        /// An error prevented the write.
+        case notWritten = "NotWritten"
+        /// The write was sent, but no answer arrived.
+        case unknown = "Unknown"
+    }
+
+    /// The key.
+    package var key: EtcdKey = EtcdKey()
+    /// What happens to the key.
+    package var action: Action = .leave
+    /// Why the key is left.
+    package var reason: Reason?
+    /// The reason in words, or a warning about a key that is written.
+    package var detail: String = ""
+    /// The resource of a Kubernetes object.
+    package var resource: String = ""
+    /// The namespace of a Kubernetes object.
+    package var namespace: String = ""
+    /// The name of a Kubernetes object.
+    package var name: String = ""
+    /// What became of the write; nil in a plan.
+    package var outcome: Outcome?
+
+    /// Creates an empty entry.
+    package init() {}
+
+    init(_ key: [UInt8], _ object: KubernetesKey?, _ action: Action, _ reason: Reason? = nil, _ detail: String = "") {
+        (self.key, self.action, self.reason) = (EtcdKey(key), action, reason)
+        // Details quote values from etcd.
+        self.detail = EtcdKey(Array(detail.utf8)).description
+        guard let object else { return }
+        (resource, namespace, name) = (object.qualifiedResource, object.namespace, object.name)
+    }
+
+    /// The fields.
+    package static let fields: [Field<KeyRestoreEntry>] = [
+        Field("key", \.key, "The key in base64url.", required: true),
+        Field("action", \.action, "What happens to the key.", required: true),
+        Field("reason", \.reason, "Why the key is left."),
+        Field("detail", \.detail, "The reason in words, or a warning about a key that is written."),
+        Field("resource", \.resource, "The resource of a Kubernetes object."),
+        Field("namespace", \.namespace, "The namespace of a Kubernetes object."),
+        Field("name", \.name, "The name of a Kubernetes object."),
+        Field("outcome", \.outcome, "What became of the write."),
+    ]
+}
