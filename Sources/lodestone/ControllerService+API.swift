@@ -4,6 +4,7 @@ import Build
 import Controller
 import ControllerRuntime
 import EtcdStore
+import KeyRestore
 import Model
 import Nodes
 import Services
@@ -56,6 +57,13 @@ extension ControllerService {
             try await current.keys.value(query)
         }
         options.keys.changes = { query throws(KeyReadingError) in try await current.keys.past.changes(query) }
+        options.restores = KeyRestores { order throws(KeyRestoreError) in
+            try await current.restorer.answer(
+                order.request, cluster: order.cluster, in: order.namespace, for: order.user)
+        } read: { order, limit throws(KeyReadingError) in
+            try await current.restorer.content(
+                of: order.request, at: order.request.point, cluster: order.cluster, in: order.namespace, limit: limit)
+        }
         options.hosts = HostAdmission(machines)
         options.admission = Self.admission(RecordAdmission(store: store) { current.services.installedEtcd })
         options.admission.reach = { [reach = current.services.reach] new, old, kind, isStatus, mayWrite in

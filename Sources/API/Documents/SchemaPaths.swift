@@ -1,3 +1,4 @@
+import KeyRestore
 import Model
 
 /// The operations on a kind's records in OpenAPI.
@@ -70,6 +71,7 @@ struct SchemaPaths {
                 ("\(collection)/{name}/log", log), ("\(collection)/{name}/keys", keys),
                 ("\(collection)/{name}/value", value), ("\(collection)/{name}/changes", changes),
                 ("\(collection)/{name}/metrics", metrics), ("\(collection)/{name}/profiles", profiles),
+                ("\(collection)/{name}/restore", restore), ("\(collection)/{name}/manifests", manifests),
             ]
         }
         if Scale.isOffered(by: kind) {
@@ -117,6 +119,25 @@ struct SchemaPaths {
             "200": ["content": ["application/json": nil, type: ["schema": ["type": "string"]]]]
         ])
         return ["get": read, "parameters": .array(itemScope)]
+    }
+
+    private var restore: Value {
+        let post = operation(
+            "connect", "Plans a restore of some keys or its undo; with confirm, carries out the plan.", of: "restore",
+            body: Self.body(SchemaWriter.openAPI(KeyRestoreRequest.schema)),
+            answer: SchemaWriter.openAPI(KeyRestoreReport.schema))
+        return ["post": post, "parameters": .array(itemScope)]
+    }
+
+    private var manifests: Value {
+        let reveal = Self.inQuery(
+            "reveal", "Whether to include Secrets. It needs the right reveal.", ["type": "boolean"])
+        let post = operation(
+            "connect", "Reads Kubernetes objects of the past as manifests: objects, omitted and notes.",
+            of: "manifests",
+            parameters: [reveal], body: Self.body(SchemaWriter.openAPI(KeyRestoreRequest.schema)),
+            answer: ["type": "object"])
+        return ["post": post, "parameters": .array(itemScope)]
     }
 
     private var keys: Value {

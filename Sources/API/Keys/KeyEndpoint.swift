@@ -139,14 +139,19 @@ struct KeyEndpoint: Sendable {
         do throws(KeyReadingError) {
             return try await read(query)
         } catch {
-            let details = APIStatus.Details(EtcdCluster.kind, name: query.cluster)
-            switch error.reason {
-            case .notFound: throw APIStatus(.notFound, error.message, details: details)
-            case .compacted: throw APIStatus(.expired, error.message, details: details)
-            case .invalid: throw APIStatus(.badRequest, error.message, details: details)
-            case .busy: throw .tooMany(error.message, 1)
-            case .unavailable: throw APIStatus(.serviceUnavailable, error.message, details: details)
-            }
+            throw refusal(error, of: query.cluster)
+        }
+    }
+
+    /// The response to an error.
+    static func refusal(_ error: KeyReadingError, of cluster: String) -> APIStatus {
+        let details = APIStatus.Details(EtcdCluster.kind, name: cluster)
+        return switch error.reason {
+        case .notFound: APIStatus(.notFound, error.message, details: details)
+        case .compacted: APIStatus(.expired, error.message, details: details)
+        case .invalid: APIStatus(.badRequest, error.message, details: details)
+        case .busy: .tooMany(error.message, 1)
+        case .unavailable: APIStatus(.serviceUnavailable, error.message, details: details)
         }
     }
 }

@@ -65,7 +65,8 @@ extension Route {
                     .get, EtcdCluster.kind, namespace: namespace, name: name, subresource: topic.rawValue))
         case .keys(let name, let namespace): .holders(of: KeyEndpoint.listing(name, in: namespace))
         case .changes(let name, let namespace): .holders(of: ChangeEndpoint.action(of: request, name, in: namespace))
-        case .value(let name, let namespace):
+        case .restore(let name, let namespace): .holders(of: KeyRestoreEndpoint.restoring(name, in: namespace))
+        case .value(let name, let namespace), .manifests(let name, let namespace):
             .holders(of: KeyEndpoint.reading(name, in: namespace, isRevealed: request.isOn("reveal")))
         // They contain the values of a cluster of any namespace.
         case .recordedChanges: .holders(of: KeyEndpoint.reading("", in: "", isRevealed: true))

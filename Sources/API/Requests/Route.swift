@@ -64,6 +64,10 @@ enum Route {
     case changes(cluster: String, namespace: String)
     /// The value of a key (`.../etcdclusters/NAME/value`).
     case value(cluster: String, namespace: String)
+    /// A restore of some keys, or its plan (`.../etcdclusters/NAME/restore`).
+    case restore(cluster: String, namespace: String)
+    /// Kubernetes objects of the past as manifests (`.../etcdclusters/NAME/manifests`).
+    case manifests(cluster: String, namespace: String)
     /// Records.
     case records(RecordTarget)
 
@@ -170,6 +174,8 @@ enum Route {
             case "log": return .log(cluster: name, namespace: namespace)
             case "metrics": return .page(.metrics, cluster: name, namespace: namespace)
             case "profiles": return .page(.profiles, cluster: name, namespace: namespace)
+            case "restore": return .restore(cluster: name, namespace: namespace)
+            case "manifests": return .manifests(cluster: name, namespace: namespace)
             case "keys": return .keys(cluster: name, namespace: namespace)
             case "changes": return .changes(cluster: name, namespace: namespace)
             case "value": return .value(cluster: name, namespace: namespace)

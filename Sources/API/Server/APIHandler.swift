@@ -29,6 +29,7 @@ package struct APIHandler: Sendable {
     private let logs: MemberLogs
     private let pages: MemberPages
     private let keys: ClusterKeys
+    private let restores: KeyRestores
     private let hosts: HostAdmission
     private let controllers: ControllerList
     private let version: Value
@@ -58,6 +59,7 @@ package struct APIHandler: Sendable {
         logs = options.logs
         pages = options.pages
         keys = options.keys
+        restores = options.restores
         hosts = options.hosts
         controllers = options.controllers
         version = VersionDocument.value(programVersion: options.programVersion, commit: options.programCommit)
@@ -221,6 +223,14 @@ package struct APIHandler: Sendable {
         case .value(let name, let namespace):
             guard let requester else { throw .unknownPath }
             return try await KeyEndpoint(access: access, keys: keys).value(request, name, in: namespace, of: requester)
+        case .restore(let name, let namespace):
+            guard let requester else { throw .unknownPath }
+            return try await KeyRestoreEndpoint(access: access, restores: restores)
+                .restore(request, name, in: namespace, of: requester)
+        case .manifests(let name, let namespace):
+            guard let requester else { throw .unknownPath }
+            return try await KeyRestoreEndpoint(access: access, restores: restores)
+                .manifests(request, name, in: namespace, of: requester)
         case .session:
             guard let requester else { throw .unknownPath }
             return try SessionEndpoint(access: access, now: now).respond(request, of: requester)
@@ -241,7 +251,7 @@ package struct APIHandler: Sendable {
         }
         switch route {
         case .records, .review, .snapshot, .recordedChanges, .log, .keys, .value, .hosts, .controllers, .dashboard,
-            .session, .sessionCode, .changes, .page, .report:
+            .session, .sessionCode, .changes, .page, .report, .restore, .manifests:
             throw .methodNotAllowed
         case .state: throw .methodNotAllowed
         case .liveness: return .text("ok")

@@ -47,6 +47,8 @@ public final class APIServer: Sendable {
         public var pages: MemberPages = .nothing
         /// Reads the keys of clusters.
         public var keys = ClusterKeys.nothing
+        /// Restores keys of clusters.
+        package var restores: KeyRestores = .nothing
         /// Invites machines, lets them join, and answers them whether they were removed.
         public var hosts = HostAdmission.nothing
         /// Lists the controllers, for `/controllers`.

@@ -39,9 +39,12 @@ final class APIServers: Sendable {
 
     /// Sends a request to the current server, and then to the others until one can answer.
     ///
-    /// A controller that cannot serve now responds with 503; reads and parts of snapshots then go to the next one.
+    /// A controller that cannot serve now responds with 503; reads, parts of snapshots and restores of keys then go
+    /// to the next one.
     func send(_ request: HTTPClientRequest) async throws(HTTPClientError) -> HTTPClientResponse {
-        let mayRepeat = request.method == "GET" || request.path.contains("/snapshot?")
+        let mayRepeat =
+            request.method == "GET" || request.path.contains("/snapshot?")
+            || ["/restore", "/manifests", "/manifests?reveal=true"].contains(where: request.path.hasSuffix)
         return try await perform { (client) throws(HTTPClientError) in
             try await client.send(request)
         } isFinal: { response in

@@ -18,7 +18,7 @@ public struct Program: Sendable {
         DefragCommand.self, CompactCommand.self, AlarmListCommand.self, AlarmDisarmCommand.self,
         BackupCommand.self, BackupPruneCommand.self, BackupVerifyCommand.self,
         BackupDrillCommand.self, BackupKeyCommand.self, RestoreCommand.self, RecoverCommand.self,
-        RestoreMemberCommand.self,
+        RestoreKeysCommand.self, RestoreMemberCommand.self,
         UndeleteCommand.self, AcceptCommand.self,
         ImportCommand.self, AdoptCommand.self,
         MigrateCommand.self, MigrateWatchCommand.self, MigrateApproveCommand.self, MigrateCancelCommand.self,

@@ -103,7 +103,8 @@ struct RecoverCommand: Command {
                     + "(--revision-bump)")
         }
         guard !isDryRun else { return .success }
-        guard try isApproved || ask("Create etcdcluster/\(cluster) again from \(choice.consequence)?", session) else {
+        let question = "Create etcdcluster/\(cluster) again from \(choice.consequence)?"
+        guard try isApproved || session.console.ask(question, to: "recover") else {
             try session.console.note("nothing was changed")
             return .failure
         }
@@ -128,17 +129,6 @@ struct RecoverCommand: Command {
         case .table, .wide:
             for line in RecoveryTable(choices).lines(session.console.paint) { try session.console.print(line) }
         }
-    }
-
-    /// Asks a question on the terminal.
-    ///
-    /// - Throws: `CommandFailure` if there is no terminal.
-    private func ask(_ question: String, _ session: Session) throws -> Bool {
-        guard session.console.errorsAreTerminal else {
-            throw CommandFailure("nothing was changed; to recover without a question, add --yes")
-        }
-        try session.console.note("\(question) [y/N]")
-        return ["y", "yes"].contains(readLine()?.lowercased())
     }
 }
 

@@ -220,6 +220,17 @@ private final class OpenProgress: Sendable {
 }
 
 extension Console {
+    /// Asks on the terminal whether to do what `verb` says.
+    ///
+    /// - Throws: `CommandFailure` if there is no terminal.
+    func ask(_ question: String, to verb: String) throws -> Bool {
+        guard errorsAreTerminal else {
+            throw CommandFailure("nothing was changed; to \(verb) without a question, add --yes")
+        }
+        try note("\(question) [y/N]")
+        return ["y", "yes"].contains(readLine()?.lowercased())
+    }
+
     /// Writes a sentence about the result: to standard error if programs read standard output in this format.
     func state(_ sentence: String, besides format: OutputFormat) throws(OutputClosed) {
         switch format {

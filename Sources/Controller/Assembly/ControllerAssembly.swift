@@ -365,6 +365,12 @@ public struct ControllerAssembly: Sendable {
         }
     }
 
+    /// Creates a restorer of keys, which reads the past through a browser.
+    package func makeKeyRestorer(_ browser: KeyBrowser) -> KeyRestorer {
+        let undo = UndoArchives(store: store, access: access, archives: archives)
+        return KeyRestorer(store: store, browser: browser, events: events) { try await undo.archive(of: $0) }
+    }
+
     /// Creates a reader of logs, which counts its clients.
     package func makeLogReader() -> MemberLogReader { MemberLogReader(store: store, hosts: local.hosts) }
 

@@ -115,7 +115,8 @@ public actor EventRecorder: Component {
         await flush()
     }
 
-    private func flush() async {
+    /// Writes the waiting events now; a controller that does not lead has no task that writes them.
+    package func flush() async {
         let occurrences = said.withLock { said in
             defer { said = [] }
             return said

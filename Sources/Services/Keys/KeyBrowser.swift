@@ -223,7 +223,7 @@ public final class KeyBrowser: Sendable {
         return try result.get()
     }
 
-    private func cluster(_ query: KeyQuery) async throws -> EtcdCluster {
+    func cluster(_ query: KeyQuery) async throws -> EtcdCluster {
         guard let cluster = try await store.find(EtcdCluster.self, named: query.cluster, in: query.namespace)
         else {
             throw KeyReadingError(.notFound, "\(EtcdCluster.kind.qualifiedPlural) \"\(query.cluster)\" not found")
@@ -232,7 +232,7 @@ public final class KeyBrowser: Sendable {
     }
 
     /// The voting members, the leader last.
-    private func members(of cluster: EtcdCluster, named name: String) async throws -> EtcdEndpoints {
+    func members(of cluster: EtcdCluster, named name: String) async throws -> EtcdEndpoints {
         let target = try await target(cluster)
         let membership = await finder.members(of: target, named: name, timeout: .seconds(1))
         let roles = Dictionary(cluster.status.members.map { ($0.name, $0) }) { first, _ in first }

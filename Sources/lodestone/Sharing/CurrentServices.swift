@@ -12,11 +12,13 @@ final class CurrentServices: Sendable {
         let services: ControllerAssembly
         let logs: MemberLogReader
         let keys: KeyBrowser
+        let restorer: KeyRestorer
         /// The findings of the leader, while another controller leads.
         var copied: [Finding] = []
 
         init(_ services: ControllerAssembly) {
             (self.services, logs, keys) = (services, services.makeLogReader(), services.makeKeyBrowser())
+            restorer = services.makeKeyRestorer(keys)
         }
     }
 
@@ -33,6 +35,7 @@ final class CurrentServices: Sendable {
     var findings: [Finding] { content.withLock { $0.services.findings + $0.copied } }
     var logs: MemberLogReader { content.withLock { $0.logs } }
     var keys: KeyBrowser { content.withLock { $0.keys } }
+    var restorer: KeyRestorer { content.withLock { $0.restorer } }
     var uploads: SnapshotUploads { services.uploads }
     var deleted: DeletedClusters { services.deletedClusters(keptFor: quarantineAge) }
 

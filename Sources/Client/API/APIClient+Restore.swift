@@ -1,0 +1,33 @@
+import KeyRestore
+import Model
+
+extension APIClient {
+    /// Plans a restore of keys, or carries out the plan that the request confirms.
+    ///
+    /// - Throws: `APIError`.
+    func restore(_ request: KeyRestoreRequest, in cluster: RecordQuery) async throws -> KeyRestoreReport {
+        try report(in: try await json("POST", cluster.path + "/restore", body: request.encoded))
+    }
+
+    /// Reads Kubernetes objects of the past as manifests; the report has the keys that are left out.
+    ///
+    /// - Throws: `APIError`.
+    func manifests(
+        _ request: KeyRestoreRequest, in cluster: RecordQuery, isRevealed: Bool
+    ) async throws -> (objects: [Value], rest: KeyRestoreReport) {
+        var document = try await json(
+            "POST", cluster.path + "/manifests", isRevealed ? [("reveal", "true")] : [], body: request.encoded)
+        document["entries"] = document["omitted"]
+        return (document["objects"]?.array ?? [], try report(in: document))
+    }
+
+    private func report(in document: Value) throws -> KeyRestoreReport {
+        var decoding = Decoding()
+        guard let report = KeyRestoreReport.decode(document, &decoding) else {
+            throw APIError.unintelligible(
+                "the controller at \(server) sent a plan in an unknown format; its version may differ from that of "
+                    + "lodestone here: compare them with \"lodestone version\"")
+        }
+        return report
+    }
+}

@@ -1,0 +1,72 @@
+import KeyRestore
+import Model
+
+/// The plan and the result of a restore of keys, for people.
+struct KeyRestoreText {
+    /// The largest number of rows of one action and reason.
+    private static let mostRows: Int = 100
+
+    let console: Console
+    /// Whether all keys are listed.
+    let isComplete: Bool
+
+    /// A report as JSON, with its keys as `lodestone keys` prints them.
+    static func json(of report: KeyRestoreReport) -> String {
+        var document = report.encoded
+        document["entries"] = .array(
+            report.entries.map { $0.encoded.merging(patch: ["key": .string($0.key.argument)]) })
+        return document.prettyJSON + "\n"
+    }
+
+    /// The source, the keys, the notes and the totals of a plan.
+    func lines(of plan: KeyRestoreReport) -> [String] {
+        let head = plan.source.map { "Restore from \($0.sentence)" } ?? "Undo the restore \(plan.undoes)"
+        let listed = plan.entries.filter { isComplete || ![.same, .event].contains($0.reason) }
+        let actions: [KeyRestoreEntry.Action] = [.create, .change, .delete, .leave]
+        let totals = actions.filter { $0 != .delete || plan.source == nil }.map { action in
+            "\(plan.entries.count { $0.action == action }) to \(action.rawValue.lowercased())"
+        }
+        let same = plan.entries.count { $0.reason == .same }
+        let total = totals.joined(separator: ", ") + (same > 0 ? " (\(same) already the same)" : "")
+        let parts = [[head], rows(listed) { $0.action.rawValue.lowercased() }, plan.notes, [total]]
+        return Array(parts.filter { !$0.isEmpty }.joined(separator: [""]))
+    }
+
+    /// The planned writes that did not happen, or may not have happened.
+    func unwritten(in result: KeyRestoreReport) -> [String] {
+        let entries = result.entries.filter { $0.outcome != nil && $0.outcome != .written }.map { entry in
+            var entry = entry
+            entry.detail = entry.outcome == .conflict ? "the cluster changed after the plan was shown" : ""
+            return entry
+        }
+        return rows(entries) { $0.outcome == .unknown ? "unknown" : "not written" }
+    }
+
+    /// The keys without a manifest that the user may miss, the notes and the totals.
+    func omissions(in report: KeyRestoreReport, printed: Int) -> [String] {
+        let missed = report.entries.filter { $0.reason?.isProblem ?? false }
+        let source = report.source.map { " of \($0.sentence)" } ?? ""
+        return missed.map { "left out \($0.key.argument): \($0.detail)" } + report.notes
+            + ["\(printed) printed and \(report.entries.count) left out\(source)"]
+    }
+
+    private func rows(_ entries: [KeyRestoreEntry], _ word: (KeyRestoreEntry) -> String) -> [String] {
+        guard !entries.isEmpty else { return [] }
+        var table = TextTable(["ACTION", "KEY", "NOTE"])
+        var counts: [String: Int] = [:]
+        var hidden = 0
+        for entry in entries {
+            let group = "\(word(entry)) \(entry.reason?.rawValue ?? "") \(entry.detail.isEmpty)"
+            counts[group, default: 0] += 1
+            guard isComplete || counts[group, default: 0] <= Self.mostRows else {
+                hidden += 1
+                continue
+            }
+            let style: Paint.Style? =
+                entry.reason?.isProblem ?? false || [.change, .delete].contains(entry.action)
+                ? .yellow : entry.action == .leave ? .dim : nil
+            table.add([.init(word(entry), style), .init(entry.key.argument), .init(entry.detail)])
+        }
+        return table.lines(console.paint) + (hidden > 0 ? ["and \(hidden) more; -o wide lists all keys"] : [])
+    }
+}

@@ -1,0 +1,202 @@
+import KeyRestore
+import Kubernetes
+import Model
+
+/// `lodestone restore keys`: writes keys of the past into a running cluster.
+struct RestoreKeysCommand: Command {
+    /// The formats of the output.
+    enum Output: String, OptionValue, CaseIterable {
+        /// The plan, with at most 100 keys for each action.
+        case table
+        /// The plan with all keys.
+        case wide
+        /// The plan or the result as a document.
+        case json
+        /// Manifests of Kubernetes instead of a restore.
+        case yaml
+    }
+
+    var cluster: String = ""
+    var prefixes: [String] = []
+    var keys: [String] = []
+    var past: PastOptions = PastOptions()
+    var request: KeyRestoreRequest = KeyRestoreRequest()
+    var isApproved: Bool = false
+    var isDryRun: Bool = false
+    var reveals: Bool = false
+    var output: Output = .table
+    var connection: ConnectionOptions = ConnectionOptions()
+
+    init() {
+        // The controller may have to fetch a large backup first.
+        connection.requestTimeout = .seconds(900)
+    }
+
+    static let name: String = "restore keys"
+    static let summary: String = "Restore some keys or Kubernetes objects into a running cluster"
+    static let discussion: String = """
+        The command reads the keys from the backups and the change log. It shows what it will create, change and leave,
+        and asks. It only creates missing keys unless you add --overwrite, and it deletes none. A key that changes after
+        the plan was shown is not written. If the command is interrupted, run it again.
+
+        Select keys by PREFIX or --key, and Kubernetes objects by --kubernetes-namespace, --kind and --name. A key must
+        match each of these three that you give. A missing Namespace or CustomResourceDefinition of such objects is
+        restored too. Owners are written before their dependents. Running API servers and watchers see the objects, but
+        admission checks do not run.
+
+        The command leaves keys with a lease, Events, objects that were or are being deleted, and Services whose IP
+        address or node port is taken. Encrypted objects are written as they were stored.
+
+        Each restore prints an ID for --undo. The former values are kept for 30 days beside the backups, and are
+        encrypted like them. An undo leaves keys that have changed since the restore, unless you add --overwrite.
+
+        -o yaml writes nothing and prints manifests for "kubectl apply". It leaves out and names each object that it
+        cannot decode completely, and Secrets unless you add --reveal.
+
+        The command needs the rights "create" on etcdclusters/restore and "get" on etcdclusters/keys, which only the
+        role admin has. -o yaml needs "get" on etcdclusters/keys and etcdclusters/values, and "reveal" for Secrets.
+        One restore takes at most 100,000 keys and 128Mi, and -o yaml 24Mi. The exit code is 3 if a conflict or a
+        problem left out a selected key.
+        """
+    static let operands: [Operand<RestoreKeysCommand>] = [
+        Operand("CLUSTER", \.cluster, completing: .records(EtcdCluster.kind), "Name of the EtcdCluster"),
+        Operand("PREFIX", \.prefixes, "Beginning of the keys, such as /app/config/; \\xNN stands for a byte"),
+    ]
+    private static let own: [CommandOption<RestoreKeysCommand>] = [
+        CommandOption("key", \.keys, placeholder: "KEY", "Whole key; write a comma in it as \\x2c"),
+        CommandOption(
+            "kubernetes-namespace", \.request.kubernetes.namespaces, placeholder: "NAME",
+            "Kubernetes namespace, with its Namespace object"),
+        CommandOption(
+            "kind", \.request.kubernetes.kinds, placeholder: "KIND",
+            "Kind of the objects, such as Deployment, cm or widgets.example.com"),
+        CommandOption("name", \.request.kubernetes.names, placeholder: "NAME", "Name of the objects"),
+        CommandOption(
+            "kubernetes-prefix", \.request.kubernetes.prefix, placeholder: "PREFIX",
+            "The --etcd-prefix of the API server, if it is not /registry"),
+        CommandOption("overwrite", \.request.overwrites, "Also change keys that have another value now"),
+        CommandOption(
+            "leases", \.request.leases,
+            "For keys that had a lease: skip them, keep the lease if it still exists, or drop the lease"),
+        CommandOption(
+            "allow-old-encryption", \.request.allowsOldEncryption,
+            "Also write objects whose encryption key no present object of their kind uses"),
+        CommandOption("undo", \.request.undo, placeholder: "ID", "Undo the restore with this ID, or the \"latest\""),
+        CommandOption("dry-run", \.isDryRun, "Show the plan, but change nothing"),
+        CommandOption("yes", short: "y", \.isApproved, "Do not ask"),
+        CommandOption("output", short: "o", \.output, "Output format; yaml prints manifests and changes nothing"),
+        CommandOption("reveal", \.reveals, "Print Secrets too, with -o yaml"),
+    ]
+    static let options: [CommandOption<RestoreKeysCommand>] =
+        PastOptions.options.map { $0.within(\.past) } + own + ConnectionOptions.options.map { $0.within(\.connection) }
+    static let examples: [CommandExample] = [
+        CommandExample(
+            "lodestone restore keys prod --at-time 2026-11-21T14:00:00Z --kubernetes-namespace shop",
+            "Restore a deleted namespace with its objects."),
+        CommandExample(
+            "lodestone restore keys orders /app/config/ --at-time 10m --overwrite",
+            "Set the keys below a prefix back by ten minutes."),
+        CommandExample(
+            "lodestone restore keys prod --at-time 1h --kubernetes-namespace shop --kind deploy --name web -o yaml",
+            "Print a Deployment of an hour ago."),
+        CommandExample("lodestone restore keys orders --undo latest", "Undo the last restore."),
+    ]
+    static let exitCodes: [ExitCode] = [.findings, .unreachable]
+
+    func complaint() -> String? {
+        if let complaint = past.complaint { return complaint }
+        if reveals, output != .yaml { return "\"--reveal\" needs \"-o yaml\"" }
+        let selects = !prefixes.isEmpty || !keys.isEmpty || request.kubernetes.isGiven
+        if request.undo != nil {
+            let isAlone = !selects && past.point == nil && output != .yaml
+            return isAlone ? nil : "\"--undo\" takes no point in time, no selection of keys and no \"-o yaml\""
+        }
+        if past.point == nil { return "name the state with \"--at-time\", \"--at-revision\" or \"--from-backup\"" }
+        if output == .yaml, isApproved || request.overwrites {
+            return "\"-o yaml\" only prints manifests; remove \"--yes\" and \"--overwrite\", or use \"-o json\""
+        }
+        return selects
+            ? nil : "select keys with PREFIX, \"--key\", \"--kubernetes-namespace\", \"--kind\" or \"--name\""
+    }
+
+    func run(in session: Session) async throws -> ExitCode {
+        // If only the beginning of the plan is read, the keys are restored nevertheless.
+        let session = session.forSeveralChanges
+        let connection = try await connection.connect(in: session)
+        let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
+        var request = request
+        (request.prefixes, request.keys) = (prefixes.map(EtcdKey.init(argument:)), keys.map(EtcdKey.init(argument:)))
+        if let point = past.point {
+            (request.time, request.revision) = (point.time, point.revision)
+            (request.backup, request.incarnation) = (point.backup, point.incarnation)
+        }
+        let text = KeyRestoreText(console: session.console, isComplete: output == .wide)
+        if output == .yaml { return try await printManifests(request, query, connection, text) }
+        let plan = try await connection.client.restore(request, in: query)
+        let writes = plan.entries.count { $0.action != .leave }
+        let isFinal = isDryRun || writes == 0 || !plan.obstacle.isEmpty
+        if output != .json {
+            for line in text.lines(of: plan) { try session.console.print(line) }
+        } else if isFinal {
+            try session.console.write(KeyRestoreText.json(of: plan))
+        } else if !isApproved {
+            for line in text.lines(of: plan) { try session.console.note(line) }
+        }
+        guard plan.obstacle.isEmpty else { throw CommandFailure("nothing was changed: \(plan.obstacle)") }
+        guard !isFinal else {
+            try session.console.note(writes == 0 ? "there is nothing to write" : "nothing was changed (dry run)")
+            return Self.code(of: plan.entries)
+        }
+        let question = "Write \(writes) \(writes == 1 ? "key" : "keys") of etcdcluster/\(cluster)?"
+        guard try isApproved || session.console.ask(question, to: "restore") else {
+            try session.console.note("nothing was changed")
+            return .failure
+        }
+        request.confirm = plan.token
+        return try await carryOut(request, query, connection, text)
+    }
+
+    private func carryOut(
+        _ request: KeyRestoreRequest, _ query: RecordQuery, _ connection: Connection, _ text: KeyRestoreText
+    ) async throws -> ExitCode {
+        let result: KeyRestoreReport
+        do {
+            result = try await connection.client.restore(request, in: query)
+        } catch  where (error as? APIError)?.status == nil {
+            try text.console.note(
+                "some keys may have been written; run the command again to write the rest, or see "
+                    + connection.command("restore keys \(cluster) --undo latest --dry-run"))
+            throw error
+        }
+        if output == .json {
+            try text.console.write(KeyRestoreText.json(of: result))
+        } else {
+            for line in text.unwritten(in: result) { try text.console.print(line) }
+            try text.console.print("etcdcluster/\(cluster): \(result.outcome)")
+        }
+        if !result.undo.isEmpty {
+            try text.console.note(
+                "to undo it, run \(connection.command("restore keys \(cluster) --undo \(result.undo)"))")
+        }
+        guard result.failure.isEmpty else {
+            throw CommandFailure(
+                "not all keys were written; run the command again to write the rest: \(result.failure)")
+        }
+        return Self.code(of: result.entries)
+    }
+
+    private func printManifests(
+        _ request: KeyRestoreRequest, _ query: RecordQuery, _ connection: Connection, _ text: KeyRestoreText
+    ) async throws -> ExitCode {
+        let (objects, rest) = try await connection.client.manifests(request, in: query, isRevealed: reveals)
+        try text.console.write(objects.map(OutputFormat.yaml.text(of:)).joined(separator: "---\n"))
+        for line in text.omissions(in: rest, printed: objects.count) { try text.console.note(line) }
+        return Self.code(of: rest.entries)
+    }
+
+    private static func code(of entries: [KeyRestoreEntry]) -> ExitCode {
+        entries.contains { $0.outcome == .conflict || $0.reason?.isProblem ?? false } ? .findings : .success
+    }
+}
+
+extension LeaseChoice: OptionValue {}

@@ -1,0 +1,40 @@
+import Admission
+import Archive
+import Model
+import Store
+
+/// Opens the undo records of a cluster, in the storage and the form of its backups.
+struct UndoArchives: Sendable {
+    let store: RecordStore
+    let access: ClusterAccess
+    let archives: BackupArchives
+
+    /// The records by the cluster's backup policy; without one, by its newest backup.
+    ///
+    /// - Throws: `KeyReadingError` if the cluster has neither; `AccessProblem`; `ArchiveError`.
+    func archive(of cluster: EtcdCluster) async throws -> UndoArchive {
+        let (name, namespace) = (cluster.metadata.name, cluster.metadata.namespace)
+        let storage: any BackupStorage
+        let encryption: BackupEncryption?
+        if let policy = cluster.spec.backup {
+            _ = try await access.reach.require(cluster)
+            storage = try await archives.storage(policy.storage, with: access.secrets(of: cluster))
+            encryption = policy.encryption
+        } else {
+            let backups = try await store.list(EtcdBackup.self, in: namespace).filter {
+                $0.spec.clusterRef.name == name && $0.status.completionTime != nil && $0.status.storage != nil
+            }
+            let newest = backups.max { $0.status.completionTime ?? .now < $1.status.completionTime ?? .now }
+            guard let newest, let place = newest.status.storage else {
+                throw KeyReadingError(.notFound, "EtcdCluster \"\(name)\" has no backups; set spec.backup")
+            }
+            _ = try await access.reach.require(newest)
+            storage = try await archives.storage(place, with: access.secrets(of: newest))
+            encryption = newest.status.encryption ?? backups.lazy.compactMap(\.status.encryption).first
+        }
+        let keys = try await BackupKeys(store: store).keyring(encryption, in: namespace)
+        return UndoArchive(
+            of: ClusterIncarnation(namespace: namespace, name: name, incarnation: cluster.backupIncarnation),
+            in: storage, form: StoredForm(compression: .zstd, key: try keys?.current()), keys: keys)
+    }
+}

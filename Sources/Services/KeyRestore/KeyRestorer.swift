@@ -1,0 +1,269 @@
+package import Archive
+package import ControllerRuntime
+package import Etcd
+package import KeyRestore
+import Kubernetes
+package import Model
+import Past
+package import Store
+import System
+
+/// Plans restores of some keys and their undo, and carries out the plans that users confirm.
+///
+/// It keeps no state between the two requests: a confirmed plan is made again and must have the same digest. Every
+/// write is guarded, so any controller may serve it, and a restore that was interrupted can simply be repeated.
+package struct KeyRestorer: Sendable {
+    /// The largest number of selected keys.
+    private static let mostKeys: Int = 100_000
+    /// The largest size of the selected keys with their values, in bytes.
+    private static let mostBytes: Int = 128 << 20
+
+    /// What is restored: it answers with a plan for each revision of the cluster.
+    private struct Subject {
+        var report: KeyRestoreReport = KeyRestoreReport()
+        var point: PastPoint
+        var registry: String?
+        /// What is done, for the event.
+        var title: String
+        var plan: (PresentKeyReader) async throws -> KeyWritePlan
+    }
+
+    private let store: RecordStore
+    private let browser: KeyBrowser
+    private let events: EventRecorder
+    private let archive: @Sendable (EtcdCluster) async throws -> UndoArchive
+    private let turns: Limiter = Limiter(limit: 2, waiting: 2)
+
+    /// Creates a restorer; `archive` opens the undo records of a cluster.
+    package init(
+        store: RecordStore, browser: KeyBrowser, events: EventRecorder,
+        archive: @escaping @Sendable (EtcdCluster) async throws -> UndoArchive
+    ) {
+        (self.store, self.browser, self.events, self.archive) = (store, browser, events, archive)
+    }
+
+    /// Reads the selected keys of the past; `limit` is their largest size in bytes.
+    package func content(
+        of request: KeyRestoreRequest, at point: PastPoint, cluster: String, in namespace: String, limit: Int
+    ) async throws(KeyReadingError) -> (source: PastSource, keys: [KeyValue]) {
+        let content = try await browser.past.content(
+            of: request.ranges, cluster: cluster, in: namespace, at: point, limit: limit, where: request.selects)
+        guard content.keys.count <= Self.mostKeys else {
+            throw KeyReadingError(
+                .invalid, "\(content.keys.count) keys are selected, but the limit is \(Self.mostKeys); select fewer")
+        }
+        guard !content.keys.isEmpty else {
+            throw KeyReadingError(
+                .notFound,
+                "no key of EtcdCluster \"\(cluster)\" matches at revision \(content.source.revision) "
+                    + "(\(request.selection)); check the names, or choose an earlier time")
+        }
+        return (content.source, content.keys)
+    }
+
+    /// Returns the plan for a request, and carries it out if the request confirms it.
+    package func answer(
+        _ request: KeyRestoreRequest, cluster name: String, in namespace: String, for user: String
+    ) async throws(KeyRestoreError) -> KeyRestoreReport {
+        var query = KeyQuery()
+        (query.namespace, query.cluster) = (namespace, name)
+        guard await turns.wait("\(namespace)/\(name)") else {
+            throw .reading(KeyReadingError(.busy, "too many restores of EtcdCluster \"\(name)\" are waiting"))
+        }
+        defer { turns.release("\(namespace)/\(name)") }
+        do {
+            return try await answer(request, try await browser.cluster(query), for: user)
+        } catch {
+            throw error as? KeyRestoreError ?? .reading(KeyReadingError(error, query))
+        }
+    }
+
+    private func answer(
+        _ request: KeyRestoreRequest, _ cluster: EtcdCluster, for user: String
+    ) async throws -> KeyRestoreReport {
+        if let obstacle = RestoreObstacle.ofMode(cluster) { throw KeyRestoreError.conflict(obstacle) }
+        let token = request.confirm.flatMap(PlanToken.init)
+        guard token != nil || request.confirm == nil else {
+            throw KeyReadingError(.invalid, "confirm: this is not the token of a plan")
+        }
+        let members = try await browser.members(of: cluster, named: cluster.displayName)
+        let subject =
+            if let id = request.undo {
+                try await undo(token?.point.backup ?? id, request, cluster)
+            } else {
+                try await restore(request, at: token?.point ?? request.point, cluster)
+            }
+        let revision = try await revision(of: cluster, members)
+        var plan = try await subject.plan(PresentKeyReader(members: members, revision: revision))
+        var report = subject.report
+        report.obstacle = try await obstacle(to: plan, cluster, members) ?? ""
+        guard let token else {
+            report.token = PlanToken(revision: revision, digest: plan.digest, point: subject.point).description
+            (report.entries, report.notes) = (plan.writes.map(\.entry) + plan.left, report.notes + plan.notes)
+            return report
+        }
+        guard report.obstacle.isEmpty else { throw KeyRestoreError.conflict(report.obstacle) }
+        let valid = Set(plan.writes.map(\.digest))
+        if plan.digest != token.digest { plan = try await shownPlan(token, subject, members) }
+        // A client that leaves must not stop the writes half-way.
+        let (done, title, registry) = (report, subject.title, subject.registry)
+        return try await Task { [plan] in
+            // An undo without overwriting replaces only what the backups have too.
+            let isRecorded = request.undo == nil || request.overwrites
+            var report = done
+            let stamp = isRecorded ? (revision, registry) : nil
+            try await write(plan, valid: valid, recordedAt: stamp, cluster, members, &report)
+            await announce(report, title, cluster, by: user)
+            return report
+        }.value
+    }
+
+    // MARK: Plans
+
+    private func restore(
+        _ request: KeyRestoreRequest, at point: PastPoint, _ cluster: EtcdCluster
+    ) async throws -> Subject {
+        let (name, namespace, past) = (cluster.metadata.name, cluster.metadata.namespace, browser.past)
+        let content = try await content(of: request, at: point, cluster: name, in: namespace, limit: Self.mostBytes)
+        let (source, selection) = (content.source, RestorePlanner(request, selected: content.keys))
+        let title = "restored keys of revision \(source.revision) (\(request.selection.prefix(400)))"
+        var subject = Subject(point: source.point, registry: request.kubernetes.registry, title: title) { reader in
+            var planner = selection
+            let parents = planner.parents
+            let missing = Set(parents).subtracting(try await reader.values(of: parents).map(\.key))
+            if !missing.isEmpty {
+                let ranges = missing.map { KeyRange.key($0) }
+                let found = try await past.content(of: ranges, cluster: name, in: namespace, at: source.point)
+                planner.add(parents: found.keys)
+            }
+            return planner.plan(try await reader.read(for: planner))
+        }
+        (subject.report.source, subject.report.revision) = (source, source.revision)
+        if !source.warning.isEmpty { subject.report.notes = [source.warning] }
+        return subject
+    }
+
+    private func undo(_ wanted: String, _ request: KeyRestoreRequest, _ cluster: EtcdCluster) async throws -> Subject {
+        let archive = try await archive(cluster)
+        let ids = try await archive.ids()
+        guard let id = wanted == "latest" ? ids.last : wanted, let bytes = try await archive.read(id) else {
+            let known = ids.isEmpty ? "it has none" : "the latest are \(ids.suffix(5).joined(separator: ", "))"
+            throw KeyReadingError(
+                .notFound,
+                "EtcdCluster \"\(cluster.metadata.name)\" has no restore \"\(EtcdKey(Array(wanted.utf8)))\" to undo; "
+                    + known)
+        }
+        guard let record = UndoRecord(bytes: bytes) else {
+            throw KeyReadingError(.unavailable, "the undo record \(id) is damaged: its SHA-256 does not match")
+        }
+        guard record.clusterID == cluster.status.clusterID else {
+            throw KeyRestoreError.conflict("the restore \(id) wrote to another cluster, with ID \(record.clusterID)")
+        }
+        let planner = UndoPlanner(record, overwrites: request.overwrites)
+        var subject = Subject(
+            point: PastPoint(revision: record.revision, backup: id), registry: planner.registry,
+            title: "undid the restore \(id)"
+        ) { reader in planner.plan(try await reader.read(for: planner)) }
+        (subject.report.undoes, subject.report.revision) = (id, record.revision)
+        return subject
+    }
+
+    /// Makes the plan again at the revision at which the user saw it.
+    private func shownPlan(_ token: PlanToken, _ subject: Subject, _ members: EtcdEndpoints) async throws
+        -> KeyWritePlan
+    {
+        do {
+            let plan = try await subject.plan(PresentKeyReader(members: members, revision: token.revision))
+            if plan.digest == token.digest { return plan }
+        } catch let error as EtcdError where [.compacted, .futureRevision].contains(error.code) {
+            // The plan cannot be proven any more.
+        }
+        throw KeyRestoreError.conflict(
+            "the keys have changed since the plan was shown, and nothing was written; run the restore again")
+    }
+
+    // MARK: The cluster
+
+    private func revision(of cluster: EtcdCluster, _ members: EtcdEndpoints) async throws -> Int64 {
+        let header = try await members.perform(rounds: 2) { (client) throws(EtcdError) in
+            try await client.range(RangeRequest(.key("health"), content: .countOnly)).header
+        }
+        guard UInt64(cluster.status.clusterID, radix: 16) == header.clusterID else {
+            throw KeyRestoreError.conflict(
+                "the cluster at the endpoints of EtcdCluster \"\(cluster.metadata.name)\" is not the one in its status; "
+                    + "see \(cluster.metadata.command("report \(cluster.metadata.name)"))")
+        }
+        return header.revision
+    }
+
+    private func obstacle(to plan: KeyWritePlan, _ cluster: EtcdCluster, _ members: EtcdEndpoints) async throws
+        -> String?
+    {
+        guard !plan.writes.isEmpty else { return nil }
+        let client = members.preferred
+        // A user of etcd may lack the right to ask. etcd then rejects the writes itself.
+        let alarms = (try? await client.alarms(timeout: .seconds(5))) ?? []
+        var space: RestoreObstacle.Space?
+        if let status = try? await client.status(timeout: .seconds(5)) {
+            var quota = status.databaseQuota
+            if quota == nil { quota = try? await client.quota(timeout: .seconds(5)) }
+            space = (quota ?? cluster.spec.storage.quota?.bytes).map {
+                RestoreObstacle.Space(size: status.databaseSize, inUse: status.databaseSizeInUse, quota: $0)
+            }
+        }
+        let migrations = try await store.list(EtcdMigration.self, in: cluster.metadata.namespace)
+        let bytes = plan.writes.reduce(0) { $0 + $1.size }
+        return RestoreObstacle.of(cluster, migrations: migrations, alarms: alarms, space: space, bytes: bytes)
+    }
+
+    // MARK: Writing
+
+    /// Stores the undo record, then sends those writes of the shown plan that are `valid` now too.
+    private func write(
+        _ plan: KeyWritePlan, valid: Set<[UInt8]>, recordedAt stamp: (revision: Int64, registry: String?)?,
+        _ cluster: EtcdCluster, _ members: EtcdEndpoints, _ report: inout KeyRestoreReport
+    ) async throws {
+        let writes = plan.writes.filter { valid.contains($0.digest) }
+        let clusterID = cluster.status.clusterID
+        var undo: (record: UndoRecord, archive: UndoArchive)?
+        if let stamp, !writes.isEmpty {
+            let record = UndoRecord(of: writes, at: stamp.revision, clusterID: clusterID, registry: stamp.registry)
+            let time = Timestamp.now.text(fractionDigits: 3).filter(\.isNumber)
+            report.undo = "\(time.prefix(8))-\(time.dropFirst(8).prefix(6))-\(time.suffix(3))"
+            do {
+                let archive = try await archive(cluster)
+                try await archive.store(record.bytes, as: report.undo, isFinished: false, clusterID: clusterID)
+                undo = (record, archive)
+            } catch {
+                throw KeyReadingError(.unavailable, "nothing was written, because no undo can be stored: \(error)")
+            }
+        }
+        var writer = GuardedWriter(writes, to: members)
+        await writer.run()
+        if case (var record, let archive)? = undo {
+            record.finish(writer.results)
+            // Without the revisions, an undo recognizes the writes by their values and versions.
+            try? await archive.store(record.bytes, as: report.undo, isFinished: true, clusterID: clusterID)
+        }
+        let outcomes = Dictionary(zip(writes.map(\.entry.key), writer.results.map(\.outcome))) { first, _ in first }
+        report.entries = plan.writes.map(\.entry) + plan.left
+        for index in plan.writes.indices {
+            report.entries[index].outcome = outcomes[report.entries[index].key] ?? .conflict
+        }
+        if !outcomes.values.contains(where: { $0 == .written || $0 == .unknown }) { report.undo = "" }
+        (report.isApplied, report.failure) = (true, writer.failure?.description ?? "")
+        report.notes += plan.notes
+    }
+
+    private func announce(_ report: KeyRestoreReport, _ title: String, _ cluster: EtcdCluster, by user: String) async {
+        guard report.entries.contains(where: { $0.outcome != nil }) else { return }
+        let undo = report.undo.isEmpty ? "" : "; the undo ID is \(report.undo)"
+        let message = "\(user) \(title): \(report.outcome)\(undo)"
+        if report.failure.isEmpty {
+            events.normal(cluster, report.undoes.isEmpty ? "KeysRestored" : "KeyRestoreUndone", message)
+        } else {
+            events.warning(cluster, "KeyRestoreFailed", "\(message); \(report.failure)")
+        }
+        await events.flush()
+    }
+}

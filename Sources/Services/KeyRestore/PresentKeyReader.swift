@@ -1,0 +1,97 @@
+import Etcd
+import KeyRestore
+import Kubernetes
+
+/// Answers the questions of a planner from a cluster, at one revision.
+struct PresentKeyReader: Sendable {
+    /// The number of keys in one request; each value can have more than a megabyte.
+    private static let step: Int = 32
+
+    let members: EtcdEndpoints
+    let revision: Int64
+
+    /// Reads what the plan of a restore needs.
+    func read(for planner: RestorePlanner) async throws(EtcdError) -> PresentKeys {
+        var present = PresentKeys()
+        for found in try await values(of: planner.neededKeys) { present.keys[found.key] = found }
+        for prefix in planner.neededPrefixes {
+            try await scan(prefix, first: 500) { found in
+                present.keys[found.key] = found
+                return true
+            }
+        }
+        for (prefix, wanted) in planner.neededEncryptions {
+            var used: Set<String> = []
+            // The first object nearly always shows that the encryption is in use.
+            try await scan(prefix, first: 1) { found in
+                used.insert(KubernetesEncryption(found.value)?.description ?? "")
+                return !wanted.isSubset(of: used)
+            }
+            present.encryptions[prefix] = used
+        }
+        present.leases = try await existing(planner.neededLeases)
+        return present
+    }
+
+    /// Reads what the plan of an undo needs.
+    func read(for planner: UndoPlanner) async throws(EtcdError) -> PresentKeys {
+        var present = PresentKeys()
+        for found in try await values(of: planner.neededKeys) { present.keys[found.key] = found }
+        for prefix in planner.inhabitedPrefixes {
+            let reader = KeyPageReader(members, fences: KeyPlaces.kubernetes)
+            var position: KeyPageReader.Position?
+            repeat {
+                let page = try await reader.page(of: .prefix(prefix), from: position, limit: 2000, revision: revision)
+                present.inhabitants += page.keys.map(\.key).filter(planner.isInhabitant)
+                position = page.hasMore ? page.end : nil
+            } while position != nil
+        }
+        present.leases = try await existing(planner.neededLeases)
+        return present
+    }
+
+    /// The keys that exist, with their values.
+    func values(of keys: [[UInt8]]) async throws(EtcdError) -> [KeyValue] {
+        var (rest, step, found) = (keys[...], Self.step, [KeyValue]())
+        while !rest.isEmpty {
+            let reads = Transaction(then: rest.prefix(step).map { .range(RangeRequest(.key($0), revision: revision)) })
+            do throws(EtcdError) {
+                let answer = try await members.perform(rounds: 2) { (client) throws(EtcdError) in
+                    try await client.commit(reads)
+                }
+                for case .range(let range) in answer.results { found += range.keyValues }
+                rest = rest.dropFirst(step)
+            } catch {
+                // The cluster may have a lower --max-txn-ops.
+                guard error.code == .tooManyOperations, step > 1 else { throw error }
+                step /= 2
+            }
+        }
+        return found
+    }
+
+    /// Shows the keys below a prefix to `visit`, until it returns false.
+    private func scan(_ prefix: [UInt8], first: Int, _ visit: (KeyValue) -> Bool) async throws(EtcdError) {
+        guard let end = KeyRange.prefix(prefix).upperBound else { return }
+        var (start, limit) = (prefix, first)
+        while true {
+            let request = RangeRequest(.range(start, before: end), selection: .first(limit), revision: revision)
+            let found = try await members.perform(rounds: 2) { (client) throws(EtcdError) in
+                try await client.range(request).keyValues
+            }
+            guard found.allSatisfy(visit), found.count == limit, let last = found.last else { return }
+            (start, limit) = (last.key + [0], max(limit, 2 * Self.step))
+        }
+    }
+
+    private func existing(_ leases: Set<Int64>) async throws(EtcdError) -> Set<Int64> {
+        var existing: Set<Int64> = []
+        for lease in leases {
+            let status = try await members.perform(rounds: 2) { (client) throws(EtcdError) in
+                try await client.leaseTimeToLive(lease)
+            }
+            if status.exists { existing.insert(lease) }
+        }
+        return existing
+    }
+}
