@@ -93,7 +93,7 @@ export function selectionOf({ by, text, kinds, names }, keys) {
 /** Saves the selected Kubernetes objects as a file for `kubectl apply`, and says which ones it lacks. */
 async function saveManifests(namespace, name, request, place) {
   try {
-    const { objects = [], omitted, notes: all } = await ask("POST", `${recordPath("etcdclusters", namespace, name)}/manifests`, { ...request, manifests: true });
+    const { objects = [], omitted, notes: all } = await ask("POST", `${recordPath("etcdclusters", namespace, name)}/manifests`, request);
     const link = h("a", { download: `${name}-manifests.yaml` });
     link.href = URL.createObjectURL(new Blob([objects.map(yaml).join("---\n")], { type: "application/yaml" }));
     if (objects.length) link.click();
