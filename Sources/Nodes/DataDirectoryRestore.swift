@@ -1,3 +1,4 @@
+internal import Etcd
 import System
 internal import Threads
 
@@ -23,6 +24,9 @@ public struct DataDirectoryRestore: Sendable {
     ///
     /// The restore tool writes the same bytes for each member: only the write-ahead log names the member.
     public var twin: String?
+
+    /// What may be done with the snapshot instead of giving it to the tool.
+    var shortcut: VerifiedSnapshots.Use?
 
     /// Creates a restore.
     public init(spec: PlacedMember, snapshot: String, tool: RestoreTool, timeout: Duration = .seconds(3600)) {
@@ -75,7 +79,7 @@ public struct DataDirectoryRestore: Sendable {
         let draft = draftPath
         do {
             if try twin.map({ try copy($0, into: draft) }) != true {
-                try runTool(on: snapshot, into: draft)
+                if try shortcut.map({ try graft(into: draft, $0) }) != true { try runTool(on: snapshot, into: draft) }
                 try await prove("\(draft)/member/snap/db")
             }
             try LocalFiles.syncTree(draft)
@@ -85,6 +89,35 @@ public struct DataDirectoryRestore: Sendable {
             try? LocalFiles.removeTree(draft)
             throw error
         }
+    }
+
+    /// Lets the tool restore a verified snapshot without its keys, and writes the result into the whole database.
+    ///
+    /// The tool changes only the small buckets, but it would copy all bytes and compute their SHA-256 once more.
+    ///
+    /// - Returns: whether the tool of this version can do this.
+    private func graft(into draft: String, _ use: VerifiedSnapshots.Use) throws -> Bool {
+        let small = draftPath
+        defer { try? LocalFiles.removeTree(small) }  // Otherwise the next attempt removes it.
+        let original = try SystemContent(of: try DatabaseFile(path: snapshot))
+        try original.writeWithoutKeys(to: small)
+        do {
+            try runTool(on: small, into: draft)
+        } catch NodeError.restoreFailed {
+            try LocalFiles.removeTree(draft)
+            return false
+        }
+        let database = "\(draft)/member/snap/db"
+        var restored = try SystemContent(of: try DatabaseFile(path: database))
+        // The tool of etcd 3.4 finishes a pending compaction, whose records it has not seen here.
+        restored.takeCompaction(of: original)
+        try LocalFiles.removeTree(database)
+        switch use {
+        case .move: try LocalFiles.move(snapshot, to: database)
+        case .copy: try LocalFiles.copyFile(snapshot, to: database)
+        }
+        try restored.write(into: database)
+        return true
     }
 
     /// Copies the database of another member, and lets the tool write only the log.

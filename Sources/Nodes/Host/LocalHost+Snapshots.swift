@@ -30,6 +30,7 @@ extension LocalHost {
     ) async throws -> StagedSnapshot {
         let (directory, path) = (staging(of: cluster), snapshot(of: cluster))
         var staged = StagedSnapshot()
+        verified.forget(path)
         switch source {
         case .backup(let id, let place, let keys):
             try await makeEmpty(directory)
@@ -54,6 +55,7 @@ extension LocalHost {
         if staged.manifest?.content.authEnabled ?? staged.figures?.content.authEnabled ?? false {
             staged.users = try DatabaseFile(path: path).users()
         }
+        verified.note(path, isBackup: staged.manifest != nil)
         return staged
     }
 
@@ -65,6 +67,7 @@ extension LocalHost {
         var figures = try await ChangeLog(of: changes.cluster, in: storage, keys: changes.keys).replay(
             changes.point, onto: snapshot(of: cluster), etcdVersion: changes.etcdVersion,
             bumpedBy: changes.revisionBump, knownThrough: changes.knownThrough, progress: progress)
+        verified.note(snapshot(of: cluster), isBackup: true)
         if changes.revisionBump == 0 { figures.isKubernetes = try await isKubernetes(cluster) }
         return figures
     }
@@ -79,18 +82,21 @@ extension LocalHost {
 
     /// Creates the data of new members from the staged snapshot, and verifies it.
     ///
-    /// The restore tool reads the snapshot once, for the first member. The others get a copy of the verified database.
+    /// The first member gets the snapshot. The others get a copy of its verified database.
     public func createData(
         of members: [MemberSpec], matching figures: RestoredDatabase.Figures,
         progress: @escaping @Sendable (Int) -> Void
     ) async throws {
         guard let first = members.first else { return }
-        try await createData(of: first, twin: nil, matching: figures)
+        // Other hosts may ask this one for the snapshot.
+        let isAlone = members.count == first.initialCluster.count
+        let use = verified.use(of: snapshot(of: first.identity.clusterUID), isNeededElsewhere: !isAlone)
+        try await createData(of: first, twin: nil, use: use, matching: figures)
         progress(1)
         let twin = try home(of: first.identity).databasePath
         try await withThrowingTaskGroup(of: Void.self) { group in
             for member in members.dropFirst() {
-                group.addTask { try await self.createData(of: member, twin: twin, matching: figures) }
+                group.addTask { try await self.createData(of: member, twin: twin, use: nil, matching: figures) }
             }
             var made = 1
             for try await _ in group {
@@ -101,12 +107,12 @@ extension LocalHost {
     }
 
     private func createData(
-        of member: MemberSpec, twin: String?, matching figures: RestoredDatabase.Figures
+        of member: MemberSpec, twin: String?, use: VerifiedSnapshots.Use?, matching figures: RestoredDatabase.Figures
     ) async throws {
         var restore = DataDirectoryRestore(
             spec: try await place(member), snapshot: snapshot(of: member.identity.clusterUID),
             tool: try await restoreTool(for: member.version))
-        restore.twin = twin
+        (restore.twin, restore.shortcut) = (twin, use)
         try await restore.run { path in
             try await RestoredDatabase(member: member.identity.member, path: path, expected: figures).proveFresh()
         }
@@ -131,6 +137,7 @@ extension LocalHost {
     /// Removes the staged snapshot of a cluster, and the copies of surveyed data.
     public func removeStaged(for cluster: String) async throws {
         let (directory, objects) = (staging(of: cluster), objects(for: cluster))
+        verified.forget(snapshot(of: cluster))
         try await BlockingTask.run {
             try LogReplay.endProcesses(below: directory)
             try LocalFiles.removeTree(directory)

@@ -52,6 +52,7 @@ public final class LocalHost: MemberHost {
     package let quarantine: Quarantine
     package let supervisor = MemberSupervisor()
     let engine: HTTPEngine
+    let verified: VerifiedSnapshots = VerifiedSnapshots()
     private let ports: PortAllocator
     package let binaries: EtcdBinaries
     private let rootLock = Mutex<DataRootLock?>(nil)
