@@ -73,9 +73,11 @@ const undoText = (namespace, name, undo) => `lodestone restore keys ${name} --un
 
 function undoRestore(namespace, name, undo, done) {
   propose({
-    title: `Undo ${undo === "latest" ? "the last" : "the"} restore of keys in ${name}`, action: "Undo", text: () => undoText(namespace, name, undo),
-    facts: () => ["Keys that the restore created are deleted, and keys that it changed get their former values.", "Keys that were written since then stay as they are."],
-    ...planning(namespace, name, () => ({ undo }), done),
+    title: `Undo ${undo === "latest" ? "the last" : "the"} restore of keys in ${name}`, action: "Undo", name: ({ existing }) => (existing ? name : ""),
+    inputs: { existing: choice("Keys that were written since the restore", [["", "Leave them"], ["overwrite", "Set them back too (--overwrite)"]]) },
+    text: ({ existing }) => `${undoText(namespace, name, undo)}${existing && " --overwrite"}`,
+    facts: () => ["Keys that the restore created are deleted, and keys that it changed get their former values."],
+    ...planning(namespace, name, ({ existing }) => ({ undo, overwrite: Boolean(existing) }), done),
   });
 }
 
@@ -111,21 +113,26 @@ export function restoreKeys({ namespace, name, point, keys, preset, done }) {
       by: choice("Restore", [["prefix", "The keys with a prefix"], ["key", "One key"], ["kubernetes", "Kubernetes objects"]]), text: entry("Prefix", ""),
       kinds: entry("Kinds, such as deployments, configmaps (empty: all)", ""), names: entry("Names (empty: all)", ""),
     }),
-    existing: choice("Keys that exist with another value", [["leave", "Leave them"], ["overwrite", "Overwrite them"]]),
-    leases: choice("Keys that had a lease", [["skip", "Leave them out"], ["keep", "Restore them with a lease"], ["drop", "Restore them without a lease"]]),
+    existing: choice("Keys that exist with another value", [["leave", "Leave them"], ["overwrite", "Overwrite them (--overwrite)"]]),
+    leases: choice("Keys that had a lease", [["skip", "Leave them out"], ["keep", "Restore them if their lease still exists (--leases keep)"], ["drop", "Restore them without a lease (--leases drop)"]]),
+    encrypted: choice("Objects with an encryption key that is no longer in use", [["", "Leave them out"], ["allow", "Restore them (--allow-old-encryption)"]]),
   };
-  const at = point.atRevision ? { atRevision: Number(point.atRevision) } : point, saved = h("div.answer");
+  const at = point.atRevision ? { ...point, atRevision: Number(point.atRevision) } : point, saved = h("div.answer");
   const selected = (values) => ({ ...at, ...selectionOf(values, keys)[0] });
-  const steps = planning(namespace, name, (values) => ({ ...selected(values), overwrite: values.existing === "overwrite", leases: values.leases }), done);
+  const steps = planning(namespace, name, (values) => ({ ...selected(values), overwrite: values.existing === "overwrite", leases: values.leases, allowOldEncryption: Boolean(values.encrypted) }), done);
+  let hasOldEncryption = false;
   propose({
     title: `Restore keys of ${name}`, action: "Restore", inputs, preset, name: ({ existing }) => (existing === "overwrite" ? name : ""),
-    titles: ({ by }) => (by === "kubernetes" ? { text: "Kubernetes namespaces (empty: all)" } : { text: by === "key" ? "Key" : "Prefix", kinds: "", names: "" }),
+    titles: ({ by, encrypted }) => ({ ...(by === "kubernetes" ? { text: "Kubernetes namespaces (empty: all)" } : { text: by === "key" ? "Key" : "Prefix", kinds: "", names: "" }),
+      ...(!encrypted && !hasOldEncryption && { encrypted: "" }) }),
     obstacle: ({ by, text, kinds, names }) => (keys || (by === "kubernetes" ? listOf(`${text} ${kinds} ${names}`).length : text) ? "" : `Enter a ${by === "kubernetes" ? "namespace, a kind or a name" : by}.`),
     facts: () => [`${keys ? `The ${count(keys.length, "chosen key")} ${keys.length === 1 ? "gets its value" : "get their values"}` : "The keys get their values"} ${pointText(point).replace(/^(at|in)/, "from")}. Clients of ${name} see new writes.`, "No key is deleted, and you can undo the restore."],
-    text: (values) => [`lodestone restore keys ${name}`, ...selectionOf(values, keys)[1], pointOption(point), values.existing === "overwrite" && "--overwrite", values.leases !== "skip" && `--leases ${values.leases}`].filter(Boolean).join(" ") + scopeOf(namespace),
+    text: (values) => [`lodestone restore keys ${name}`, ...selectionOf(values, keys)[1], pointOption(point), values.existing === "overwrite" && "--overwrite", values.leases !== "skip" && `--leases ${values.leases}`,
+      values.encrypted && "--allow-old-encryption"].filter(Boolean).join(" ") + scopeOf(namespace),
     ...steps,
     async tryOut(values) {
       const answer = await steps.tryOut(values), save = () => saveManifests(namespace, name, selected(values), saved);
+      if (answer.plan.entries?.some((one) => one.reason === "OldEncryption")) hasOldEncryption = true;
       const offer = answer.plan.entries?.some((one) => one.resource) && h("p.acts", act("Save as manifests instead", missingRight(namespace, "get", "etcdclusters/values", name), save));
       return { ...answer, content: [answer.content, offer, fill(saved)] };
     },

@@ -85,7 +85,7 @@ export function keyValue(path, namespace, name, state) {
 
   /** The versions that the cluster has, and those in the change log. */
   async function versions() {
-    const own = turn, restorer = (atRevision) => restoreButton("Restore this version…", namespace, name, () => ({ point: { atRevision }, keys: [key], done: load }));
+    const own = turn, restorer = (atRevision) => restoreButton("Restore this version…", namespace, name, () => ({ point: { atRevision, incarnation: state()?.incarnation }, keys: [key], done: load }));
     fill(body, h("p.aside", "Loading"));
     const content = await read({ history: 50, deleted: true, log: true }).catch((error) => error);
     if (own === turn) fill(body, content instanceof Error ? h("p.problem", problemOf(content)) : changes(content, read, restorer));

@@ -14,7 +14,7 @@ const group = (title, ...content) => h("section", h("h2", title), h("div.fields"
 
 /** How the controller reaches a cluster that runs elsewhere. */
 const accessFields = ({ text, pem }) => [
-  group("Members", text("endpoints", "Client URLs", { path: "spec.endpoints", example: "https://10.0.0.5:2379", help: "The controller must reach them. One is enough to find the other members." }),
+  group("Members", text("endpoints", "Client URLs", { path: "spec.endpoints", example: "https://10.0.0.5:2379", help: "Those of all members, with commas between them. The controller must reach them." }),
     text("metrics", "Metrics URLs (optional)", { path: "spec.metricsURLs", example: "http://10.0.0.5:2381", help: "Only if the client ports do not serve /metrics, as with k3s and RKE2." })),
   group("Certificates, if the members use TLS", pem("ca", "Certificate authority", "With kubeadm: /etc/kubernetes/pki/etcd/ca.crt"),
     pem("certificate", "Client certificate", "With kubeadm: healthcheck-client.crt beside it"), pem("key", "Client key", "With kubeadm: healthcheck-client.key")),
@@ -41,7 +41,7 @@ function backupFields({ add, text, box }) {
   show();
   return group("Backups", text("interval", "Interval", { path: at("interval"), value: "1h", help: "The last 24 backups are kept, and one for each of 7 days." }), add("storage", "Stored in", storage),
     text("encryption", "Secret for encryption (optional)", { path: at("encryption"), help: "Without it, everyone with access to the storage can read the data." }), Object.values(places),
-    box("log", "Change log", true, { path: at("log"), help: "Any point in time can be restored." }), box("drill", "Trial restores", true, { path: at("drill"), help: "A backup is restored and verified once a day." }));
+    box("log", "Change log", true, { path: at("log"), help: "Any point in time can be restored." }), box("drill", "Trial restores", true, { path: at("drill"), help: "Once a day. The controller's machine needs an etcd that is as new as the cluster's." }));
 }
 
 const creation = (record) => ({ method: "POST", body: record, path: record.kind === "Secret" ? secretPath(record, "") : recordPath("etcdclusters", record.metadata.namespace) });

@@ -16,7 +16,7 @@ const names = { Transient: "Created and deleted" };
 /** What was created, changed and deleted in a period, from the change log. Chosen keys can be restored to its start. */
 export function periodPage(query, namespace, name) {
   const path = `${recordPath("etcdclusters", namespace, name)}/changes`;
-  const view = Object.fromEntries(["since", "until", "prefix"].map((key) => [key, query.get(key) ?? ""]));
+  const view = Object.fromEntries(["since", "until", "prefix", "kubernetesNamespace"].map((key) => [key, query.get(key) ?? ""]));
   const go = (change) => { location.hash = addressOf(namespace, name, "changes", { ...view, ...change }); };
   const tools = h("div.tools"), summary = h("p"), list = h("ul.changed"), end = h("div.empty", "Loading"), same = h("div"), buttons = h("span");
   const filter = h("input", { type: "search", "aria-label": "Filter the listed changes", placeholder: "Filter, such as: deleted shop", oninput: narrow });
@@ -47,7 +47,7 @@ export function periodPage(query, namespace, name) {
     const start = found.length;
     fill(end, "Reading the change log");
     try {
-      const page = await askKeys(path, { ...bounds(), prefix: encodeKey(keyBytes(view.prefix)), limit: pageSize, ...(start && { after: found.at(-1).key }) });
+      const page = await askKeys(path, { ...bounds(), prefix: encodeKey(keyBytes(view.prefix)), kubernetesNamespace: view.kubernetesNamespace, limit: pageSize, ...(start && { after: found.at(-1).key }) });
       period ??= page;
       found.push(...page.changes ?? []);
       hasMore = Boolean(page.hasMore);
@@ -65,7 +65,7 @@ export function periodPage(query, namespace, name) {
   /** The chosen keys; without any, the dialog asks for a selection. */
   function wish() {
     const keys = boxes().filter((box) => box.checked).map((box) => box.key);
-    return { point: { atTime: view.since }, ...(keys.length ? { keys } : { preset: { text: view.prefix } }) };
+    return { point: { atTime: view.since }, ...(keys.length ? { keys } : { preset: view.kubernetesNamespace ? { by: "kubernetes", text: view.kubernetesNamespace } : { text: view.prefix } }) };
   }
 
   function row(entry) {
@@ -100,8 +100,10 @@ export function periodPage(query, namespace, name) {
     const loggedFrom = Date.parse(feed.clusters.get(`${namespace}/${name}`)?.backup?.loggedFrom) || 0;
     view.since ||= instant(Math.max(now() - 3600e3, loggedFrom + 1000));
     fill(tools, timeField("Since (UTC)", view.since, "an hour ago", (since) => go({ since })), timeField("Until", view.until, "the end of the log", (until) => go({ until })),
-      h("label", h("span.aside", "Prefix"), h("input", { value: view.prefix, placeholder: "all keys", spellcheck: "false", onchange: ({ currentTarget }) => go({ prefix: currentTarget.value }) })));
-    fill(same, command(`lodestone changes ${name} --since ${quoted(view.since)}${view.until && ` --until ${quoted(view.until)}`}${view.prefix && ` ${quoted(view.prefix)}`}${scopeOf(namespace)}`));
+      [["prefix", "Prefix"], ["kubernetesNamespace", "Kubernetes namespace"]].map(([key, title]) => h("label", h("span.aside", title),
+        h("input", { value: view[key], size: 12, placeholder: "all", spellcheck: "false", onchange: ({ currentTarget }) => go({ [key]: currentTarget.value }) }))));
+    const options = [["--since ", view.since], ["--until ", view.until], ["--kubernetes-namespace ", view.kubernetesNamespace], ["", view.prefix]].filter(([, text]) => text);
+    fill(same, command(`lodestone changes ${name} ${options.map(([flag, text]) => flag + quoted(text)).join(" ")}${scopeOf(namespace)}`));
     load();
   }
   return { title: `Changes of ${name}`, node, update, follows: { namespace, cluster: name } };

@@ -42,6 +42,7 @@ export function propose({ title, action, facts, inputs = {}, name = "", steps, t
   let isPossible = false, isBusy = false, turn = 0, plan = null;
 
   function show() {
+    for (const [key, field] of Object.entries(inputs)) field.parentElement.hidden = !fill(field.previousSibling, titles(values())[key] ?? field.dataset.title ?? key).textContent;
     fill(submit, isLocked() ? "Unlock changes" : action);
     submit.className = word() ? "danger" : "primary";
     submit.disabled = isBusy || (!isLocked() && (!isPossible || (word() && typed.value !== word())));
@@ -50,7 +51,6 @@ export function propose({ title, action, facts, inputs = {}, name = "", steps, t
   /** Asks the controller what the change would do; nothing is changed. */
   async function examine() {
     const mine = turn += 1, chosen = values();
-    for (const [key, field] of Object.entries(inputs)) field.parentElement.hidden = !fill(field.previousSibling, titles(chosen)[key] ?? field.dataset.title ?? key).textContent;
     confirmation.hidden = !word();
     fill(question, "To confirm, type ", h("b", word()));
     fill(list, !obstacle(chosen) && facts(chosen).filter(Boolean).map((fact) => h("li", fact)));
