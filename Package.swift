@@ -79,7 +79,7 @@ let package = Package(
         library("Inspectors", ["Model"]),
         library("Observers", ["Model", "Transport", "Etcd", "Crypto"]),
         library("Report", ["Model"]),
-        library("LogAnalysis", ["Model", "Etcd"]),
+        library("LogAnalysis", ["Model", "Etcd", "Kubernetes"]),
 
         // Layer 4: machines that run members; reconciling in general, which knows nothing of etcd.
         library("Nodes", ["Model", "System", "Threads", "Crypto", "Transport", "Etcd", "Archive", "CPlatform"], quick),

@@ -60,7 +60,7 @@ extension [String] {
 
 extension Duration {
     /// The duration as a figure: `1.2ms`, `3.4s`.
-    var figure: String {
+    package var figure: String {
         let tenths = nanoseconds / 100_000
         if tenths >= 10_000 { return "\(tenths / 10_000).\(tenths / 1000 % 10)s" }
         return "\(tenths / 10).\(tenths % 10)ms"

@@ -14,6 +14,7 @@ public struct Program: Sendable {
         EndpointsCommand.self, EditCommand.self, DiffCommand.self, ScaleCommand.self, UpgradeCommand.self,
         EventsCommand.self, ExplainCommand.self, LogsCommand.self, KeysCommand.self, ValueCommand.self,
         ChangesCommand.self,
+        LogsAnalyzeCommand.self,
         RestartCommand.self, MoveLeaderCommand.self, RemoveMemberCommand.self,
         DefragCommand.self, CompactCommand.self, AlarmListCommand.self, AlarmDisarmCommand.self,
         BackupCommand.self, BackupPruneCommand.self, BackupVerifyCommand.self,

@@ -15,7 +15,8 @@ struct LogsCommand: Command {
     static let summary = "Show the logs of a cluster's members, sorted by time"
     static let discussion = """
         Without MEMBER the lines of all members are merged. At most the newest 8 MiB of each member are shown, also from
-        before its last start. Only Local clusters have logs here.
+        before its last start. Only Local clusters have logs here. To find slow requests and elections in logs, use
+        "lodestone logs analyze".
         """
     static let operands: [Operand<LogsCommand>] = [
         Operand("CLUSTER", \.cluster, completing: .records(EtcdCluster.kind), "Name of the EtcdCluster"),
@@ -51,7 +52,7 @@ struct LogsCommand: Command {
             query.path + "/log", parameters.compactMap { name, value in value.map { (name, $0) } })
         var rest: [UInt8] = []
         let chunks = stream.makeAsyncIterator()
-        while let chunk = try await next(of: chunks) {
+        while let chunk = try await Self.next(of: chunks) {
             rest += chunk
             guard let end = rest.lastIndex(of: UInt8(ascii: "\n")) else { continue }
             for line in rest[..<end].split(separator: UInt8(ascii: "\n")) {
@@ -73,7 +74,8 @@ struct LogsCommand: Command {
         return .success
     }
 
-    private func next(of chunks: HTTPClientStream.Iterator) async throws -> [UInt8]? {
+    /// The next bytes of the logs that the controller sends; nil at their end.
+    static func next(of chunks: HTTPClientStream.Iterator) async throws -> [UInt8]? {
         do throws(HTTPClientError) {
             return try await chunks.next()
         } catch {

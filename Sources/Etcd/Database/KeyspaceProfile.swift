@@ -84,7 +84,7 @@ public enum KeyGrouping: Sendable, Equatable {
     case kubernetes
 
     /// The lengths of a key's prefix and of its prefix with a namespace; 0 if it has none.
-    func prefixLengths(of key: UnsafeRawBufferPointer) -> (prefix: Int, namespace: Int) {
+    package func prefixLengths(of key: UnsafeRawBufferPointer) -> (prefix: Int, namespace: Int) {
         switch self {
         case .names(let count):
             var names = 0

@@ -8,14 +8,21 @@ struct LineSplitter {
     /// The beginning of a line whose end is in a later chunk.
     private var rest: [UInt8] = []
     private var isTooLong: Bool = false
+    /// The line feed, or the carriage return in a file that has only these; nil before the end of the first line.
+    private var separator: UInt8?
+
+    /// Whether no line has begun.
+    var isBetweenLines: Bool { rest.isEmpty && !isTooLong }
 
     /// Hands on each line that is complete now, without its line feed; nil stands for a line that is too long.
     mutating func add(_ chunk: UnsafeRawBufferPointer, _ take: (UnsafeRawBufferPointer?) -> Void) {
         guard var start = chunk.baseAddress else { return }
         let end = start + chunk.count
-        while start < end, let feed = memchr(start, 0x0A, end - start).map({ UnsafeRawPointer($0) }) {
+        separator = separator ?? [0x0A, 0x0D].first { memchr(start, Int32($0), chunk.count) != nil }
+        let separator = Int32(separator ?? 0x0A)
+        while start < end, let feed = memchr(start, separator, end - start).map({ UnsafeRawPointer($0) }) {
             let line = UnsafeRawBufferPointer(start: start, count: feed - start)
-            if rest.isEmpty, !isTooLong {
+            if isBetweenLines {
                 take(line.count > Self.longest ? nil : line)
             } else {
                 keep(line)
@@ -37,7 +44,8 @@ struct LineSplitter {
         isTooLong = false
     }
 
-    private mutating func keep(_ part: UnsafeRawBufferPointer) {
+    /// Adds bytes to the line that has begun.
+    mutating func keep(_ part: UnsafeRawBufferPointer) {
         isTooLong = isTooLong || rest.count + part.count > Self.longest
         if !isTooLong { rest.append(contentsOf: part) }
     }

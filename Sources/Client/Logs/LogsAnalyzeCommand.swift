@@ -1,0 +1,155 @@
+import Glibc
+import LogAnalysis
+public import Model
+import Threads
+import Transport
+
+/// `lodestone logs analyze`: shows slow and large requests, elections and slow disks from etcd's logs.
+struct LogsAnalyzeCommand: Command {
+    /// The format of the result.
+    enum Format: String, OptionValue, CaseIterable {
+        /// Text with tables.
+        case table
+        /// The report as JSON.
+        case json
+    }
+
+    var sources: [String] = []
+    var cluster: String?
+    var member: String?
+    var since: PastTime?
+    var until: PastTime?
+    var analysis: LogAnalyzer.Options = LogAnalyzer.Options()
+    var output: Format = .table
+    var connection: ConnectionOptions = ConnectionOptions()
+
+    static let name: String = "logs analyze"
+    static let summary: String = "Find slow and large requests, elections and slow disks in etcd's logs"
+    static let discussion: String = """
+        The command reads the logs of etcd 3.4 to 3.7, as text or JSON, also compressed with gzip. Lines can have the
+        prefixes of journald, syslog, Docker, containerd, CRI-O or "kubectl logs". Files need no controller. Of a Local
+        cluster, the command reads the newest 8 MiB of each member. Lines that cannot be read are counted.
+
+        etcd logs a request after 100 ms, and its client only after 300 ms (etcd 3.4: only with --log-level debug).
+        A request with several lines counts once for each member that logs it. Under heavy load etcd drops repeated
+        lines, so the figures are lower limits. Times without a zone are taken as UTC.
+
+        To show the logs of a cluster that has the name "analyze", run "lodestone logs -- analyze".
+        """
+    static let operands: [Operand<LogsAnalyzeCommand>] = [
+        Operand(
+            "SOURCE", \.sources, completing: .files,
+            "Log file, \"-\" for standard input, or the name of a Local cluster; standard input if not given")
+    ]
+    static let options: [CommandOption<LogsAnalyzeCommand>] =
+        [
+            CommandOption(
+                "cluster", \.cluster, placeholder: "NAME", completing: .records(EtcdCluster.kind),
+                "Local cluster whose logs are read, also if a file has its name"),
+            CommandOption("member", \.member, placeholder: "NAME", "Member of the cluster; all if not given"),
+            CommandOption(
+                "since", \.since, "Start of the period, such as 2026-11-21T14:00:00Z, or 10m for 10 minutes ago"),
+            CommandOption("until", \.until, "End of the period, in the same forms"),
+            CommandOption("slow", \.analysis.slow, "Duration from which a request is slow"),
+            CommandOption("large", \.analysis.large, "Size of request and response from which a request is large"),
+            CommandOption("sort", \.analysis.order, "Figure by which the tables are sorted"),
+            CommandOption("top", \.analysis.rows, "Number of rows of each table"),
+            CommandOption("events", \.analysis.events, "Number of newest events"),
+            CommandOption("output", short: "o", \.output, "Output format; use json in scripts"),
+        ] + ConnectionOptions.options.map { $0.within(\.connection) }
+    static let examples: [CommandExample] = [
+        CommandExample("lodestone logs analyze orders --since 1h", "Analyze the last hour of a Local cluster."),
+        CommandExample("lodestone logs analyze etcd.log etcd.log.1.gz --sort bytes", "Find the largest lists."),
+        CommandExample(
+            "lodestone logs analyze - -o json", "Read standard input, such as the output of journalctl or kubectl logs."
+        ),
+    ]
+    static let exitCodes: [ExitCode] = [.unreachable]
+
+    private static let mostRows: Int = 10_000
+
+    func complaint() -> String? {
+        guard (1...Self.mostRows).contains(analysis.rows) else { return "--top: use 1 to \(Self.mostRows)" }
+        guard (0...LogAnalyzer.mostEvents).contains(analysis.events) else {
+            return "--events: use 0 to \(LogAnalyzer.mostEvents)"
+        }
+        if let since, let until, until.time < since.time { return "--until: the time is before that of --since" }
+        if cluster != nil, !sources.isEmpty { return "\"--cluster\" cannot be used together with files" }
+        return nil
+    }
+
+    func run(in session: Session) async throws -> ExitCode {
+        var analysis = analysis
+        (analysis.since, analysis.until) = (since?.time, until?.time)
+        let reading: LogReading
+        if let cluster {
+            reading = try await read(cluster, analysis, in: session)
+        } else if let name = sources.first, sources.count == 1, Self.isCluster(name, in: session) {
+            reading = try await read(implied: name, analysis, in: session)
+        } else {
+            guard member == nil else { throw UsageError("\"--member\" needs a cluster", command: Self.name) }
+            guard !sources.isEmpty || isatty(STDIN_FILENO) != 1 else {
+                throw UsageError("SOURCE is missing: name a file or a cluster, or use a pipe", command: Self.name)
+            }
+            let files = (sources.isEmpty ? ["-"] : sources).map { LogFile(name: $0, path: session.path($0)) }
+            reading = try await BlockingTask.run { [analysis] in
+                try LogReading(files, LogAnalyzer(analysis, now: session.now()))
+            }
+        }
+        switch output {
+        case .json: try session.console.write(reading.report.document.prettyJSON + "\n")
+        case .table:
+            let text = LogReportText(report: reading.report, paint: session.console.paint)
+            for line in text.lines { try session.console.print(line) }
+        }
+        for warning in reading.warnings { try session.warnOnce(warning) }
+        guard reading.failures.isEmpty else { throw CommandFailure(reading.failures.joined(separator: "\n")) }
+        return .success
+    }
+
+    /// Whether an argument is not a file, and can be the name of a cluster.
+    private static func isCluster(_ name: String, in session: Session) -> Bool {
+        name != "-" && !InputFile.exists(session.path(name))
+            && name.allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "-") }
+    }
+
+    /// Reads a cluster whose name may also be a mistyped file.
+    private func read(
+        implied name: String, _ analysis: LogAnalyzer.Options, in session: Session
+    ) async throws -> LogReading {
+        do {
+            return try await read(name, analysis, in: session)
+        } catch  where !(error is CancellationError) {
+            try session.console.note("there is no file \"\(name)\", so it is taken as the name of a cluster")
+            throw error
+        }
+    }
+
+    private func read(_ cluster: String, _ analysis: LogAnalyzer.Options, in session: Session) async throws
+        -> LogReading
+    {
+        let connection = try await connection.connect(in: session)
+        let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
+        let stream = try await connection.client.open(query.path + "/log", member.map { [("member", $0)] } ?? [])
+        let analyzer = LogAnalyzer(analysis, now: session.now())
+        analyzer.begin(member ?? cluster)
+        let chunks = stream.makeAsyncIterator()
+        while let chunk = try await LogsCommand.next(of: chunks) { chunk.withUnsafeBytes { analyzer.add($0) } }
+        try Task.checkCancellation()
+        analyzer.end()
+        return LogReading(report: analyzer.report)
+    }
+}
+
+extension RequestOrder: OptionValue {}
+
+extension ByteCount: OptionValue {
+    /// Reads a size with or without a unit.
+    public init?(argument: String) { self.init(argument) }
+    /// A size.
+    public static var expectation: String { "a size such as 500Ki or 10Mi" }
+    /// The word for a size.
+    public static var placeholder: String { "SIZE" }
+    /// The size with its largest whole unit.
+    public var argument: String { description }
+}

@@ -1,0 +1,98 @@
+package import Model
+
+/// Reads etcd's logs in one pass and in constant memory, and reports slow and large requests, elections and slow disks.
+///
+/// Call `begin`, `add` and `end` for each file, and then `report`. One task at a time may use it.
+package final class LogAnalyzer {
+    /// What is counted and reported.
+    package struct Options: Sendable {
+        /// The duration from which a request is slow.
+        package var slow: Duration = .milliseconds(100)
+        /// The size of request and response from which a request is large.
+        package var large: ByteCount = .mebibytes(1)
+        /// The earliest time that counts; nil for no limit.
+        package var since: Timestamp?
+        /// The latest time that counts; nil for no limit.
+        package var until: Timestamp?
+        /// The number of rows of each table, at least 1.
+        package var rows: Int = 10
+        /// The number of events.
+        package var events: Int = 50
+        /// The figure by which tables are sorted.
+        package var order: RequestOrder = .time
+
+        /// Creates the default.
+        package init() {}
+
+        var slowNanoseconds: Int64 { slow.nanoseconds }
+
+        /// Whether a time is in the period; a line without a time always is.
+        func covers(_ time: Int64?) -> Bool {
+            guard let time else { return true }
+            return time >= since?.nanosecondsSinceEpoch ?? .min && time <= until?.nanosecondsSinceEpoch ?? .max
+        }
+    }
+
+    /// The largest value of `Options.events`.
+    package static let mostEvents: Int = Timeline.capacity
+
+    private var splitter: LineSplitter = LineSplitter()
+    private var reader: LineReader
+    private var counter: LineCounter
+    /// The first bytes of a file, until there are enough to show its encoding.
+    private var head: [UInt8]?
+    private var wideText: WideText?
+
+    /// Creates an analyzer; `now` gives the year to times that have none.
+    package init(_ options: Options, now: Timestamp) {
+        (reader, counter) = (LineReader(now: now), LineCounter(options))
+    }
+
+    /// Begins a file; its name is the source of all lines that name none.
+    package func begin(_ name: String) {
+        (splitter, head, wideText) = (LineSplitter(), [], nil)
+        counter.begin(name)
+    }
+
+    /// Reads the next bytes of the file.
+    package func add(_ chunk: UnsafeRawBufferPointer) {
+        guard var first = head else { return decode(chunk) }
+        first.append(contentsOf: chunk)
+        head = first.count < 4 ? first : nil
+        guard head == nil else { return }
+        wideText = WideText(head: first)
+        first.withUnsafeBytes { decode($0) }
+    }
+
+    /// Ends the file, and returns how many of its lines are etcd's and how many cannot be read.
+    @discardableResult
+    package func end() -> (readable: Int64, unreadable: Int64) {
+        head?.withUnsafeBytes { decode($0) }
+        head = nil
+        splitter.finish { Self.read($0, &reader, &counter) }
+        for _ in 0..<reader.finish() { counter.add(LineReader.Line(entry: .unreadable(.cut))) }
+        return counter.end()
+    }
+
+    /// The result for all files that have ended.
+    package var report: LogReport { counter.report }
+
+    private func decode(_ chunk: UnsafeRawBufferPointer) {
+        guard let text = wideText?.utf8(chunk) else { return Self.read(chunk, &splitter, &reader, &counter) }
+        text.withUnsafeBytes { Self.read($0, &splitter, &reader, &counter) }
+    }
+
+    private static func read(
+        _ text: UnsafeRawBufferPointer, _ splitter: inout LineSplitter, _ reader: inout LineReader,
+        _ counter: inout LineCounter
+    ) {
+        splitter.add(text) { read($0, &reader, &counter) }
+    }
+
+    private static func read(_ line: UnsafeRawBufferPointer?, _ reader: inout LineReader, _ counter: inout LineCounter)
+    {
+        counter.lineNumber += 1
+        guard let line else { return counter.add(LineReader.Line(entry: .unreadable(.tooLong))) }
+        if let bytes = Bytes(line) { reader.read(bytes) { counter.add($0) } }
+    }
+}
