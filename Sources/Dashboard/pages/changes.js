@@ -30,7 +30,7 @@ function difference(before, after) {
   if (after.text == null || before && before.text == null) return h("p.aside", after.masked ? "The values are masked." : "The value is not text; see Bytes.");
   const [old, now] = [before?.text ?? "", after.text].map((text) => text.replace(/\n$/, "").split("\n"));
   if (before?.next || after.next || Math.max(old.length, now.length) > mostLines) return h("p.aside", "The value is too long to be compared here.");
-  const lines = compare(old, now);
+  const lines = compare(before ? old : [], now);
   if (!lines.some(([sign]) => sign !== " ")) return h("p.aside", after.masked ? "Only masked values changed." : "The value did not change.");
   return diffLines(lines.map(([sign, line]) => `${sign} ${line}`));
 }

@@ -21,7 +21,7 @@ export function keysPage(query, namespace, name) {
     h("div.head", h("div.title", heading(namespace, name), place), h("div.tools", timeField("At (UTC)", point?.atTime, point ? pointText(point) : "now", (atTime) => { location.hash = address({ atTime }); }), field)),
     pageLinks(namespace, name, "keys"),
     point && h("div.past", h("p", h("b", `The keys ${pointText(point)}. `), origin), h("div.acts",
-      restoreButton("Restore keys…", namespace, name, () => ({ point, preset: shown ? { by: "key", text: shown } : { text: folder || prefix } })),
+      restoreButton("Restore keys…", namespace, name, () => ({ point, preset: shown && !folder ? { by: "key", text: shown } : { text: folder || prefix } })),
       point.atTime && h("a", { href: addressOf(namespace, name, "changes", { since: point.atTime }) }, "Changes since then"),
       h("button.quiet", { type: "button", onclick: () => { location.hash = address({}); } }, "Show the present"))),
     h("div.panes", { class: point ? "two" : "" }, !point && outline,
@@ -59,7 +59,7 @@ export function keysPage(query, namespace, name) {
       folder = text;
       return;
     }
-    shown = text;
+    [shown, folder] = [text, ""];
     remember();
     value.open(text);
   }

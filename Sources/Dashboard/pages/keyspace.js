@@ -1,5 +1,5 @@
 // What fills a cluster and what is written to it, as the last checkups found it.
-import { h } from "./h.js";
+import { h, fill } from "./h.js";
 import { age, duration } from "./time.js";
 import { bytes, command, count, num, size } from "./parts.js";
 import { keyName } from "./keytext.js";
@@ -35,7 +35,7 @@ function namespaces(report) {
 
 function keys(all, measure, report, open) {
   const most = Math.max(...all.map(measure), 1);
-  return [h("ul", all.map((one) => row(one.key, () => open("", one.key), measure(one) / most, [`${num(one.writes)}×`, bytes(weight(one))]))), h("p.aside", "Writes since the creation of the key, and size, ", origin(report))];
+  return [h("ul", all.map((one) => row(one.key, () => open("", one.key), measure(one) / most, [`${num(one.writes)}×`, bytes(weight(one))]))), h("p.aside", "Writes and size, ", origin(report))];
 }
 
 /** The prefixes with the most writes; without a count, the command that makes one. */
@@ -48,8 +48,20 @@ function writtenPrefixes(writes, counting, open) {
   })), h("p.aside", count(all, "write"), ` in ${tenths(seconds)} s, seen by ${writes.source || "a member"}, `, age(writes.time, { suffix: " ago" }))];
 }
 
-/** The titles of the lists that the user has folded. */
-const folded = new Set();
+/** The titles of the lists that the user wants to see whole. */
+const whole = new Set();
+
+/** A list with its first five rows, so that all lists are in sight. */
+function section(title, content) {
+  const node = h("div.top", { class: whole.has(title) ? "whole" : "" }, h("h2", title), content), length = node.querySelector(":scope > ul")?.children.length ?? 0;
+  const label = () => (whole.has(title) ? "Show fewer" : `Show all ${length}`);
+  if (length <= 5) return node;
+  node.firstChild.append(h("button.quiet", { type: "button", onclick: ({ currentTarget }) => {
+    node.classList.toggle("whole") ? whole.add(title) : whole.delete(title);
+    fill(currentTarget, label());
+  } }, label()));
+  return node;
+}
 
 /** The lists for the inspections of a cluster. `open(prefix, key)` shows keys, and `inspect(check)` returns the command that runs a check. */
 export function keyspace(inspections, prefix, open, inspect) {
@@ -62,5 +74,5 @@ export function keyspace(inspections, prefix, open, inspect) {
     ["Prefixes by size", report ? prefixes(report, prefix, open) : [h("p.aside", "Sizes appear after a checkup has analysed the keyspace."), hasCheckup && h("p", command(inspect("keyspace")))]],
     ["Kubernetes namespaces", report?.namespaceTotals && namespaces(report)],
     ["Most written prefixes", (writes || hasCheckup) && writtenPrefixes(writes, inspect("requests"), open)],
-  ].map(([title, content]) => content && h("details", { open: !folded.has(title), ontoggle: ({ currentTarget }) => (currentTarget.open ? folded.delete(title) : folded.add(title)) }, h("summary", h("h2", title)), content));
+  ].map(([title, content]) => content && section(title, content));
 }

@@ -53,7 +53,7 @@ export function keyValue(path, namespace, name, state) {
   function draw() {
     const { entry, revision } = first;
     const facts = [["Changed at", num(entry.modRevision)], ["Writes", num(entry.version)], ["Created at", num(entry.createRevision)], ["Lease", entry.lease || "none"], ["Size", bytes(first.size ?? 0)]];
-    fill(node, h("h2", key), h("dl.entry", facts.flatMap(([title, text]) => [h("dt", title), h("dd", text)])), first.masked && masked(namespace, name, () => { isRevealed = true; load(); }),
+    fill(node, h("h2", key), h("dl.entry", facts.map(([title, text]) => h("div", h("dt", title), h("dd", text)))), first.masked && masked(namespace, name, () => { isRevealed = true; load(); }),
       first.deleteRevision && h("p.problem", `This key was deleted at revision ${num(first.deleteRevision)}. The page shows its last value.`),
       h("div.tabs", { role: "tablist", onkeydown: turnTab }, tabs.map(([id, text]) => h("button", { type: "button", role: "tab", "aria-selected": String(id === tab), tabindex: id === tab ? 0 : -1, onclick: () => select(id) }, text))),
       body, h("p.aside", `${first.type}, at revision ${num(revision)}`));

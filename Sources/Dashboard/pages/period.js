@@ -70,7 +70,7 @@ export function periodPage(query, namespace, name) {
 
   function row(entry) {
     const key = keyText(decodeBytes(entry.key)), change = names[entry.change] ?? entry.change, isNew = ["Created", "Transient"].includes(entry.change), detail = h("div.detail", { hidden: true });
-    const box = h("input", { type: "checkbox", "aria-label": `Choose ${key}`, disabled: isNew, title: isNew && "The key did not exist at the start." });
+    const box = h("input", { type: "checkbox", "aria-label": `Choose ${key}`, disabled: isNew });
     box.key = key;
     const toggle = ({ currentTarget }) => {
       detail.hidden = !detail.hidden;
@@ -87,7 +87,7 @@ export function periodPage(query, namespace, name) {
     }
     const item = h("li", box, h("button", { type: "button", "aria-expanded": "false", onclick: toggle }, h("span.change", { class: entry.change.toLowerCase() }, change),
       entry.kind ? h("span.name", h("span.aside", entry.kind, " "), entry.namespace && `${entry.namespace}/`, entry.name) : keyName(key),
-      h("span.n", `${num(entry.writes)}×`), h("span.n", entry.time ? written(entry.time) : `revision ${num(entry.revision)}`)), detail);
+      h("span.n", entry.writes > 1 && count(entry.writes, "write")), h("span.n", entry.time ? written(entry.time) : `revision ${num(entry.revision)}`)), detail);
     item.text = `${change} ${entry.kind ?? ""} ${key}`.toLowerCase();
     return item;
   }
