@@ -11,7 +11,7 @@ struct FeatureCase: Hashable, Sendable, CustomTestStringConvertible {
     enum Beside: CaseIterable { case nothing, changeLog, standby, trialRestore }
     enum Operation: CaseIterable {
         case create, scale, upgrade, changePassword, rotateCertificates, replaceMember, fillQuota, recover, restore
-        case migrate
+        case migrate, restoreKeys
     }
 
     let operation: Operation
@@ -45,7 +45,7 @@ struct FeatureCase: Hashable, Sendable, CustomTestStringConvertible {
         case .changePassword: hasUsers
         case .rotateCertificates: hasTLS
         case .upgrade: newer != nil
-        case .create, .fillQuota, .restore, .migrate: true
+        case .create, .fillQuota, .restore, .migrate, .restoreKeys: true
         }
     }
 
@@ -69,6 +69,7 @@ struct FeatureCase: Hashable, Sendable, CustomTestStringConvertible {
         FeatureCase(.recover, .v3_5_30, .local, .nothing),
         FeatureCase(.restore, .v3_4, .imported, .trialRestore),
         FeatureCase(.migrate, .v3_5_30, .local, .changeLog),
+        FeatureCase(.restoreKeys, .v3_5_30, .imported, .nothing),
     ]
 
     /// All combinations that are possible with these versions.

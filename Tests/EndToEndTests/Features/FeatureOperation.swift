@@ -29,6 +29,7 @@ struct FeatureOperation {
         case .recover: try await recover()
         case .restore: try await restore()
         case .migrate: try await migrate()
+        case .restoreKeys: try await restoreKeys()
         }
     }
 
@@ -145,6 +146,16 @@ struct FeatureOperation {
         try await controller.succeed("backup", "orders", "--wait")
         try await controller.succeed("restore", "copy", "--source-cluster", "orders", "--latest", "--size", "1")
         try await moveClients()
+    }
+
+    private func restoreKeys() async throws {
+        let client = try client()
+        try await client.put("ballast", "kept")
+        try await controller.succeed("backup", "orders", "--name", "before", "--wait")
+        _ = try await client.delete(.key("ballast"))
+        try await controller.succeed(
+            "restore", "keys", "orders", "--key", "ballast", "--from-backup", "before", "--yes")
+        #expect(try await client.get("ballast")?.valueText == "kept")
     }
 
     /// A source with users cannot be frozen, so its clients stop before the cut-over.
