@@ -53,6 +53,8 @@ extension KeyspaceReport {
         }
         prefixes = profile.prefixes.prefix(Self.prefixCount).map { KeyspacePrefix($0, previous?.prefixes) }
         namespaces = profile.namespaces.prefix(Self.keyCount).map { KeyspacePrefix($0, previous?.namespaces) }
+        let totals = NamespaceTotals(profile.namespaces, after: previous?.namespaceTotals)
+        (namespaceTotals, namespaceCount) = (totals.entries, totals.count)
         largestKeys = profile.largest.map { KeyspaceKey($0, nil) }
         mostWrittenKeys = profile.mostWritten.map { KeyspaceKey($0, previous?.mostWrittenKeys) }
     }
@@ -62,6 +64,12 @@ extension KeyspaceReport {
         var before = self
         before.prefixes = prefixes.compactMap { prefix in prefix.previousBytes.map { prefix.with($0) } }
         before.namespaces = namespaces.compactMap { prefix in prefix.previousBytes.map { prefix.with($0) } }
+        before.namespaceTotals = namespaceTotals.compactMap { namespace in
+            var namespace = namespace
+            guard let bytes = namespace.previousBytes else { return nil }
+            namespace.bytes = bytes
+            return namespace
+        }
         before.mostWrittenKeys = mostWrittenKeys.compactMap { key in
             var key = key
             guard let writes = key.previousWrites else { return nil }

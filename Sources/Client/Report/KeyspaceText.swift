@@ -9,8 +9,25 @@ struct KeyspaceText {
     var lines: [String] {
         let head = "Read from \(report.source) at \(report.time), revision \(report.revision)"
         return [paint(.dim, head.printable)] + table(of: report.prefixes, "PREFIX")
-            + table(of: report.namespaces, "NAMESPACE") + table(of: report.largestKeys, "LARGEST KEYS")
-            + table(of: report.mostWrittenKeys, "MOST WRITTEN KEYS")
+            + namespaceTotals + table(of: report.namespaces, "PREFIX IN NAMESPACE")
+            + table(of: report.largestKeys, "LARGEST KEYS") + table(of: report.mostWrittenKeys, "MOST WRITTEN KEYS")
+    }
+
+    private var namespaceTotals: [String] {
+        guard !report.namespaceTotals.isEmpty else { return [] }
+        var table = TextTable(
+            ["NAMESPACE", "KEYS", "SIZE", "BEFORE", "SIZE OF VERSIONS", "LIST REQUESTS", "LARGEST LIST"],
+            rightAligned: [1, 2, 3, 4, 5])
+        for total in report.namespaceTotals {
+            let largest = total.largestList.isEmpty ? "-" : "\(total.largestListBytes.rounded) in \(total.largestList)"
+            table.add([
+                .init(total.name.isEmpty ? "(others)" : total.name), .init("\(total.keys)"), .init(total.bytes.rounded),
+                .init(total.previousBytes?.rounded ?? "-"), .init(total.versionBytes.rounded),
+                .init("\(total.listRequests)"), .init(largest),
+            ])
+        }
+        let note = "A list of all objects reads SIZE in LIST REQUESTS pages of 500 keys, also with a label selector."
+        return [""] + table.lines(paint) + [paint(.dim, note)]
     }
 
     private func table(of prefixes: [KeyspacePrefix], _ heading: String) -> [String] {
