@@ -50,6 +50,9 @@ final class TestMachine: MemberHost {
     func releasePorts(_ ports: [Int]) async throws { try answering().releasePorts(ports) }
     func retirePorts(_ ports: [Int]) async throws { try answering().retirePorts(ports) }
     func portsInUse(among ports: [Int]) async throws -> [Int] { try answering().portsInUse(among: ports) }
+    func connections(to urls: [String]) async throws -> [MemberConnections] {
+        try await answering().connections(to: urls)
+    }
     func ensureRunning(_ member: MemberSpec) async throws -> MemberState {
         called.withLock { $0.append(member.identity.member) }
         return try await answering().ensureRunning(member)

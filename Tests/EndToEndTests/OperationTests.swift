@@ -34,6 +34,11 @@ struct OperationTests {
             #expect(unknown.status == 1 && unknown.errors.contains("has no member \"orders-9\""), "\(unknown)")
             let log = try await fixture.succeed("logs", "orders", leader, "--tail", "5")
             #expect(log.split(separator: "\n").count == 5)
+            let analysis = try await fixture.succeed("logs", "analyze", "orders")
+            #expect(analysis.contains("(\(next)) is the leader") && analysis.contains("Defragmented"), "\(analysis)")
+            let skew = try await fixture.succeed("inspect", "orders", "skew")
+            #expect(skew.contains("CLIENT ADDRESS") && skew.contains("127.0.0.1"), "\(skew)")
+            #expect(try await fixture.succeed("describe", "ec", "orders").contains("CLIENT ADDRESS"))
             let operation = try await fixture.record(EtcdCluster.self, "orders")?.status.operation
             #expect(operation?.type == .compact && operation?.state == .succeeded)
         }

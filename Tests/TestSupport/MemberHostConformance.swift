@@ -81,6 +81,13 @@ public struct MemberHostConformance: Sendable {
         try require(examined?.identity != nil, "the IDs of a running member can be read")
         try require(await host.examine("team/other").isEmpty, "only members of the named cluster are examined")
 
+        let connections = try await withClient(of: member) { client in
+            _ = try await client.get("k")
+            return try await host.connections(to: [member.clientURL, "http://127.0.0.1:1"])
+        }
+        try require(connections.map { $0.clients.isEmpty } == [false, true], "the clients of a member are listed")
+        try require(connections[1].connections == nil, "the connections to a closed port are unknown")
+
         let log = try await host.log(of: member.identity, from: nil, limit: 100)
         try require(log.bytes.count == 100, "the end of the log is read up to the limit")
         let start = try await host.log(of: member.identity, from: 0, limit: 50)

@@ -58,6 +58,7 @@ struct InspectCommand: Command {
         CommandExample("lodestone inspect orders latency", "Find out what makes a cluster slow."),
         CommandExample("lodestone inspect orders keyspace", "Find out what fills the database."),
         CommandExample("lodestone inspect orders requests", "Find out which keys are written most."),
+        CommandExample("lodestone inspect orders skew", "Show who is connected to the members of a Local cluster."),
         CommandExample("lodestone inspect orders -o markdown", "Write a report for a ticket."),
     ]
     static let exitCodes = [ExitCode.findings, .unreachable, .timedOut]
@@ -127,6 +128,7 @@ struct InspectCommand: Command {
         (result.findings, result.checks) = (status.findings.filter { $0.check == name }, [check])
         if name == KeyspaceCheck().name { result.keyspace = status.keyspace }
         if name == RequestCheck().name { result.writes = status.writes }
+        if name == CheckCatalogue.checkOfConnections { result.connections = status.connections }
         if let format = OutputFormat(argument: output.rawValue), format.isDocument {
             try session.console.write(format.text(of: result.encoded))
         } else {

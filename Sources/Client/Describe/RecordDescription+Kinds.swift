@@ -26,10 +26,21 @@ extension RecordDescription {
         ]
         rows += optional.compactMap { name, value in value.flatMap { $0.isEmpty ? nil : (name, $0) } }
         let text = ClusterText(paint: paint, now: now)
-        return facts(rows) + section("Members", text.members(report.members) + memberNotes(status.members))
+        let checkup = inspections.first {
+            own($0.metadata, $0.spec.clusterRef) && !$0.spec.suspend && !$0.status.connections.isEmpty
+        }
+        let members =
+            section("Members", text.members(report.members) + memberNotes(status.members))
+            + (checkup.map { connections($0.status) } ?? [])
+        return facts(rows) + members
             + section("Inspections and backups", text.facts(report))
             + section("Trial restores", trialRestores(status.drill?.history ?? []))
             + [""] + text.findings(report.findings) + operations(status)
+    }
+
+    private func connections(_ status: EtcdInspectionStatus) -> [String] {
+        guard !status.connections.isEmpty, let time = status.lastRunTime else { return [] }
+        return section("Connections \(age(time)) ago", ConnectionText(members: status.connections, paint: paint).lines)
     }
 
     private func text(of operation: ClusterOperation) -> String {
@@ -114,6 +125,7 @@ extension RecordDescription {
         }
         if !status.evidence.isEmpty { lines += section("Evidence", evidence.lines(paint)) }
         lines += section("Checks", CheckedInspection.table(status.checks, paint))
+        lines += connections(status)
         if let keyspace = status.keyspace {
             lines += section("Keyspace", KeyspaceText(report: keyspace, paint: paint).lines)
         }

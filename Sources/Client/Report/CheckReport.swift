@@ -95,6 +95,8 @@ struct CheckedInspection: Structure {
     var keyspace: KeyspaceReport?
     /// Which keys are written.
     var writes: WriteReport?
+    /// The client connections of each member.
+    var connections: [MemberConnections] = []
 
     init() {}
 
@@ -116,6 +118,7 @@ struct CheckedInspection: Structure {
         Field("checks", \.checks, "The results of the checks of a Checkup."),
         Field("keyspace", \.keyspace, "What fills the database."),
         Field("writes", \.writes, "Which keys are written."),
+        Field("connections", \.connections, "The client connections of each member."),
     ]
 
     /// Returns the tables of what was read for a single check.
@@ -123,6 +126,7 @@ struct CheckedInspection: Structure {
         let tables = [
             keyspace.map { KeyspaceText(report: $0, paint: paint).lines },
             writes.map { WriteText(report: $0, paint: paint).lines },
+            connections.isEmpty ? nil : ConnectionText(members: connections, paint: paint).lines,
         ]
         return tables.compactMap(\.self).flatMap { [""] + $0 }
     }

@@ -290,7 +290,8 @@ public struct ControllerAssembly: Sendable {
     var observing: ClusterObserver {
         ClusterObserver(
             board: observations, background: observer, health: health, consistency: consistency, checkup: checkup,
-            store: store, wakeups: wakeups, noteFreeze: { [migrationBoard] in migrationBoard.noteFreeze($0) })
+            connections: ConnectionCounter(hosts: local.hosts), store: store, wakeups: wakeups,
+            noteFreeze: { [migrationBoard] in migrationBoard.noteFreeze($0) })
     }
 
     var inspectionReconciler: InspectionReconciler {

@@ -95,7 +95,7 @@ struct InspectionReader: Sendable {
         let hasEnded =
             switch type {
             case .health: await observer.observeMembers(target, named: key, timeout: timeout, for: record)
-            case .checkup: await observer.gatherEvidence(target, named: key, timeout: timeout, for: record)
+            case .checkup: await observer.gatherEvidence(target, of: cluster, named: key, timeout: timeout, for: record)
             case .consistency:
                 await observer.compareMembers(
                     target, named: key, timeout: timeout, for: record,

@@ -56,6 +56,10 @@ struct InspectionReconciler: Reconciler {
         for (index, before) in old.checks.enumerated() where quiet.checks.count == old.checks.count {
             Routine.keep(wordingOf: before.message, in: &quiet.checks[index].message)
         }
+        // The numbers of connections change all the time; why they are unknown is news.
+        if quiet.connections.map({ [$0.member, $0.message] }) == old.connections.map({ [$0.member, $0.message] }) {
+            quiet.connections = old.connections
+        }
         // Older entries do not change.
         if let newest = old.history.first, newest.since == quiet.history[0].since {
             quiet.history[0].until = newest.until

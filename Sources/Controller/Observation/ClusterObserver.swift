@@ -1,5 +1,6 @@
 import ControllerRuntime
 import Inspectors
+import Members
 import Model
 import Observers
 import Plans
@@ -14,6 +15,7 @@ struct ClusterObserver: Sendable {
     let health: HealthObserver
     let consistency: ConsistencyObserver
     let checkup: CheckupObserver
+    let connections: ConnectionCounter
     let store: RecordStore
     let wakeups: Wakeups
     /// Notes that a freeze was seen; returns the migration that made it, if it is known.
@@ -96,16 +98,19 @@ struct ClusterObserver: Sendable {
     ///
     /// - Parameters:
     ///   - target: How to reach the members.
+    ///   - cluster: The record, whose hosts count the connections of the members.
     ///   - key: The name under which the evidence is stored.
     ///   - timeout: How long the observation may take.
     ///   - record: The record to wake if the observation takes longer than a pass waits.
     /// - Returns: Whether the observation has finished. If not, the record is woken at its end.
     func gatherEvidence(
-        _ target: ClusterTarget, named key: String, timeout: Duration, for record: RecordID
+        _ target: ClusterTarget, of cluster: EtcdCluster, named key: String, timeout: Duration, for record: RecordID
     ) async -> Bool {
         await background.observe(Self.checkup(key), for: record) { [self] in
             let start = board.begin(key)
-            let seen = await checkup.observe(target, named: key, timeout: timeout)
+            async let counted = connections.connections(of: cluster)
+            var seen = await checkup.observe(target, named: key, timeout: timeout)
+            seen.connections = await counted
             guard !Task.isCancelled else { return }
             board.put(seen, from: start, at: key)
         }

@@ -89,12 +89,16 @@ struct SkewCheck: Check {
         guard !problems.isEmpty else { return CheckOpinion(message) }
         let members = peers.map(\.name).filter { name in problems.contains { $0.member == name } }
         let isByClients = problems.contains { $0.isOfClients }
+        let busiest = evidence.observation.connections.filter { members.contains($0.member) }.compactMap { member in
+            member.clients.first.map { "; \($0.connections) connections to \(member.member) come from \($0.address)" }
+        }
+        let cause = ": most clients use one member" + busiest.joined()
         return CheckOpinion(
             message,
             [
                 Finding(
                     .loadUneven, .info, members: members,
-                    problems.map(\.text).joined(separator: "; ") + (isByClients ? ": most clients use one member" : ""),
+                    problems.map(\.text).joined(separator: "; ") + (isByClients ? cause : ""),
                     remedy: isByClients
                         ? "Give the clients the URLs of all members."
                         : "Find the clients of \(members.listed) that open many watches or read many keys at once, and "

@@ -27,6 +27,9 @@ public enum CheckCatalogue {
     /// The findings of all checks that declared work on a cluster can cause.
     public static let causedByWork = Set(all.flatMap(\.causedByWork))
 
+    /// The name of the check with whose result the client connections of members are shown.
+    package static let checkOfConnections: String = SkewCheck().name
+
     /// The check of a name.
     public static func check(named name: String) -> (any Check)? { all.first { $0.name == name } }
 

@@ -1,3 +1,4 @@
+public import Model
 import Synchronization
 public import Transport
 
@@ -111,6 +112,9 @@ public final class LocalHost: MemberHost {
 
     /// The ports at which a process listens now.
     public func portsInUse(among ports: [Int]) -> [Int] { ports.filter { !self.ports.isFree($0) } }
+
+    /// The open connections to client URLs of members.
+    public func connections(to urls: [String]) async throws -> [MemberConnections] { try await SocketTable.read(urls) }
 
     // MARK: Processes
 

@@ -53,6 +53,11 @@ public protocol MemberHost: Sendable {
     /// The ports at which a process listens now.
     func portsInUse(among ports: [Int]) async throws -> [Int]
 
+    /// The open connections to client URLs of members, in the order of `urls` and without the members' names.
+    ///
+    /// - Throws: `NodeError` if the kernel's list cannot be read; `HostError` (`unsupported`) from an older agent.
+    func connections(to urls: [String]) async throws -> [MemberConnections]
+
     // MARK: Processes
 
     /// The changes of members' processes, for one consumer.

@@ -39,6 +39,9 @@ enum HostCalls {
     static let portsInUse = HostCall("ports-in-use") { (host: Host, ports: [Int]) in
         try await host.portsInUse(among: ports)
     }
+    static let connections = HostCall("connections") { (host: Host, urls: [String]) in
+        try await host.connections(to: urls)
+    }
 
     // MARK: Processes
 
@@ -159,7 +162,7 @@ enum HostCalls {
             log.route, homes.route, examine.route, isUntouched.route, handOver.route, quarantine.route, destroy.route,
             quarantined.route, takeBack.route, purgeQuarantine.route, receivedBytes.route, receive.route, stage.route,
             replay.route, requireRestoreTool.route, createData.route, verifyData.route, staged.route,
-            removeStaged.route, survey.route, changedKeys.route, extract.route,
+            removeStaged.route, survey.route, changedKeys.route, extract.route, connections.route,
         ]
         return Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })
     }()

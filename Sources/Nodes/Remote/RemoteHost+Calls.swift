@@ -44,6 +44,11 @@ extension RemoteHost: MemberHost {
         try await perform(HostCalls.portsInUse, ports)
     }
 
+    /// The open connections to client URLs of members.
+    public func connections(to urls: [String]) async throws -> [MemberConnections] {
+        try await perform(HostCalls.connections, urls)
+    }
+
     // MARK: Processes
 
     /// Starts the member if its process does not run, and keeps it running.

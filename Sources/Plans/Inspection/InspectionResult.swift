@@ -11,6 +11,8 @@ struct InspectionResult {
     var isPaused: Bool = false
     /// Whether differing keys are being read, which a requested run waits for.
     var isReading: Bool = false
+    /// The client connections of the members; none unless a checkup has observed them.
+    var connections: [MemberConnections] = []
 
     /// Judges a run and adds the readings that it calls for; nil if it has no result.
     init?(of inspection: EtcdInspection, _ run: InspectionRun, _ effects: inout [InspectionEffect], at now: Timestamp) {
@@ -44,6 +46,7 @@ struct InspectionResult {
             judgement = CheckupInspector(settings: spec.checks).inspect(
                 evidence, &memory, earlier: status.findings, isRequested: InspectionStep.isRequested(inspection))
             effects.append(.remember(memory))
+            connections = evidence.observation.connections
             (ended, excuseTime, isPaused) = (
                 evidence.observation.takenAt, evidence.observation.takenAt, memory.isPaused
             )

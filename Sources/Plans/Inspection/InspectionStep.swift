@@ -84,6 +84,7 @@ package enum InspectionStep {
             return step
         }
         step.record.status.lastDuration = .milliseconds((result.ended - run.began).nanoseconds / 1_000_000)
+        step.record.status.connections = result.connections
         show(result.judgement, &step, at: result.ended)
         let outcome = planNext(after: result, run, &step.record, at: now)
         step.next = outcome

@@ -33,6 +33,19 @@ struct CheckTests {
         }
     }
 
+    @Test("The finding of a member with most connections names its busiest client")
+    func busiestClient() {
+        var cluster = SimulatedCluster()
+        cluster.pass()
+        cluster.members[0].values[SkewCheck.files] = 200
+        var (evidence, member) = (cluster.evidence, MemberConnections())
+        member.member = evidence.observation.members[0].name
+        member.clients = [ClientConnections(address: "10.0.0.7", connections: 170)]
+        evidence.observation.connections = [member]
+        let message = SkewCheck().judge(evidence, CheckLimits(of: SkewCheck())).findings.first?.message
+        #expect(message?.hasSuffix("; 170 connections to \(member.member) come from 10.0.0.7") == true)
+    }
+
     private static let gibibyte: Int64 = 1 << 30
 
     private static let cases: [Case] = [

@@ -170,6 +170,7 @@ extension WireStructure {
 }
 
 extension EtcdHostStatus: WireStructure {}
+extension MemberConnections: WireStructure {}
 extension BackupManifest: WireStructure {}
 extension BackupManifest.Content: WireStructure {}
 
