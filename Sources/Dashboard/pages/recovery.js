@@ -6,6 +6,7 @@ import { restoreKeys, restoreObstacle } from "./keyrestore.js";
 import { instant, written } from "./past.js";
 import { addressOf, scopeOf } from "./places.js";
 import { act } from "./propose.js";
+import { missingRight } from "./rights.js";
 import { bytes, command, count, drawing, mark, num, size, ticks } from "./parts.js";
 
 const isLogBehind = ({ findings = [] }) => findings.some((finding) => finding.code === "LogBehind");
@@ -48,9 +49,9 @@ export function recovery() {
   picture.addEventListener("keydown", move);
   answer.setAttribute("for", "moment");
   const choice = h("div.moment", field, h("span.aside", "UTC"), answer);
-  const some = part("div.acts.some", (point, missing) => point && [
-    h("a.button", { href: addressOf(cluster.namespace, cluster.name, "keys", point) }, "Show the keys"),
-    point.atTime && h("a.button", { href: addressOf(cluster.namespace, cluster.name, "changes", { since: point.atTime }) }, "Show the changes since"),
+  const link = (label, missing, ...page) => (missing ? act(label, missing) : h("a.button", { href: addressOf(cluster.namespace, cluster.name, ...page) }, label));
+  const some = part("div.acts.some", (point, unreadable, missing) => point && [
+    link("Show the keys", unreadable, "keys", point), point.atTime && link("Show the changes since", unreadable, "changes", { since: point.atTime }),
     act("Restore keys…", missing, () => restoreKeys({ namespace: cluster.namespace, name: cluster.name, point }))]);
   const box = h("section.recovery", h("h2", "Recovery"), sentence, picture, choice, some, how);
 
@@ -99,8 +100,10 @@ export function recovery() {
     if (!refused && document.activeElement !== field) field.value = written(time);
     const say = (lead, text) => (refused ? answer.show("", refused) : answer.show(lead, text));
     const target = `lodestone restore ${cluster.name}-restored${scope(cluster)}`;
-    const point = instant(time), isLogged = any < last && time >= any;
-    some.show(isLogged ? { atTime: instant(Math.min(time, last)) } : before && { backup: before.name }, restoreObstacle(cluster.namespace, cluster.name));
+    // The log begins within its first second.
+    const point = instant(time), isLogged = any < last && time > any;
+    some.show(isLogged ? { atTime: instant(Math.min(time, last)) } : before && { backup: before.name },
+      missingRight(cluster.namespace, "get", "etcdclusters/keys", cluster.name), restoreObstacle(cluster.namespace, cluster.name));
     for (const [name, value] of Object.entries({ valuemin: first / 1000, valuemax: end / 1000, valuenow: time / 1000, valuetext: stamp(time) })) picture.setAttribute(`aria-${name}`, typeof value === "number" ? Math.round(value) : value);
     if (time > last) {
       say("Not stored yet.", ` The latest point in time is ${clock(last)}.`);
