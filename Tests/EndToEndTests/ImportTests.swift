@@ -36,11 +36,12 @@ struct ImportTests {
                 let failed = try await run("--storage-path", controller.file("file/backups"))
                 #expect(failed.status == 1 && failed.errors.contains("the first backup failed"), "\(failed.errors)")
                 #expect(failed.errors.contains("secret/shop-import and etcdcluster/shop exist;"))
+                #expect(!failed.errors.contains("warning:"), "\(failed.errors)")
 
                 let done = try await run("--storage-path", controller.file("backups"))
                 #expect(done.status == 0, "\(done.errors)")
                 #expect(done.output.contains("secret/shop-import unchanged\netcdcluster/shop configured\n"))
-                #expect(done.output.contains("with 1 keys: \(controller.file("backups"))"), "\(done.output)")
+                #expect(done.output.contains("holds revision 2: \(controller.file("backups"))"), "\(done.output)")
                 #expect(!(done.output + done.errors).contains("root:secret"))
                 let spec = try await controller.record(EtcdCluster.self, "shop")?.spec
 

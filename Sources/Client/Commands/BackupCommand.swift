@@ -58,6 +58,19 @@ struct BackupCommand: Command {
         return finished[path: "status", "phase"] == "Succeeded" ? .success : .failure
     }
 
+    /// Makes a backup for another command, and shows only its progress.
+    ///
+    /// - Throws: `CommandFailure` if the backup fails or is late.
+    func make(_ connection: Connection, in session: Session) async throws -> EtcdBackup {
+        let record = try await create(connection, session)
+        let name = record[path: "metadata", "name"]?.string ?? ""
+        let backup = try EtcdBackup(answer: try await follow(record, named: name, connection, session))
+        guard backup.status.phase == .succeeded else {
+            throw CommandFailure("the backup \(name) failed: \(backup.status.message)")
+        }
+        return backup
+    }
+
     private func create(_ connection: Connection, _ session: Session) async throws -> Value {
         let clusterQuery = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
         guard try await connection.client.find(clusterQuery) != nil else {

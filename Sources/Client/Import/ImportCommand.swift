@@ -81,7 +81,10 @@ struct ImportCommand: Command {
                 if output.isDocument { try session.console.write(output.text(of: stored.document)) }
                 return .success
             }
-            try await follow(stored, plan, health, connection, in: session)
+            let follower = ImportFollower(
+                connection: connection, clusterID: plan.clusterID, isServing: !health.servingMembers.isEmpty,
+                timeout: timeout)
+            try await follow(stored, after: writer.formerPolicy, with: follower, in: session)
         } catch {
             throw try unfinished(error, written: writer.written, connection, in: session)
         }
@@ -216,28 +219,27 @@ struct ImportCommand: Command {
     }
 
     private func follow(
-        _ stored: EtcdCluster, _ plan: ImportPlan, _ health: HealthObservation, _ connection: Connection,
-        in session: Session
+        _ stored: EtcdCluster, after former: BackupPolicy?, with follower: ImportFollower, in session: Session
     ) async throws {
-        let follower = ImportFollower(
-            connection: connection, clusterID: plan.clusterID, isServing: !health.servingMembers.isEmpty,
-            timeout: timeout)
-        var record = try await follower.reach(stored)
-        if stored.status.backup?.lastBackup.isEmpty ?? true {
-            try session.console.note("waiting for the first backup")
-            // The schedule would wait after a failure, or make no backup at all.
-            if stored.status.backup?.failures ?? 0 > 0 || stored.spec.paused || stored.spec.backup?.suspend == true {
-                var backup = BackupCommand()
-                (backup.cluster, backup.timeout, backup.connection) = (cluster, timeout, self.connection)
-                _ = try await backup.run(in: session.silent)
-                record = try await follower.noticeBackup(record)
-            }
+        let reached = try await follower.reach(stored)
+        let needsRequest = ImportFollower.needsRequest(stored, after: former)
+        if needsRequest || reached.status.backup?.lastSuccessTime == nil {
+            try session.console.note("waiting for the backup")
         }
-        try await follower.awaitBackup(record) { backup in
-            let status = backup.status
-            try session.console.state(
-                "etcdbackup/\(backup.metadata.name) holds revision \(status.revision ?? 0) with \(status.keys ?? 0) "
-                    + "keys: \(status.location)", besides: output)
+        let backup: EtcdBackup
+        if needsRequest {
+            var command = BackupCommand()
+            (command.cluster, command.timeout) = (cluster, timeout)
+            backup = try await command.make(follower.connection, in: session)
+        } else {
+            backup = try await follower.scheduledBackup(reached)
+        }
+        let status = backup.status
+        try session.console.state(
+            "etcdbackup/\(backup.metadata.name) holds revision \(status.revision ?? 0): \(status.location)",
+            besides: output)
+        try await follower.settle(cluster) {
+            try session.console.note("waiting for the change log and the inspections")
         }
     }
 

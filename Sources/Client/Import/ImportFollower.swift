@@ -66,31 +66,47 @@ struct ImportFollower: Sendable {
         }
     }
 
-    /// Waits for a good backup, and then a short time for change log and inspections.
+    /// Whether the command must request a backup, because the schedule makes none now or the last one proves nothing.
+    static func needsRequest(_ cluster: EtcdCluster, after former: BackupPolicy?) -> Bool {
+        let (policy, status) = (cluster.spec.backup, cluster.status.backup ?? ClusterBackupStatus())
+        // After a failure, the schedule waits up to half an hour.
+        guard status.failures == 0 else { return true }
+        guard !status.lastBackup.isEmpty else { return cluster.spec.paused || policy?.suspend == true }
+        return former?.storage != policy?.storage || former?.encryption != policy?.encryption
+    }
+
+    /// Waits for the first scheduled backup, and returns the newest good one.
     ///
-    /// - Parameters:
-    ///   - reached: The last state of the record.
-    ///   - show: Shows the backup as soon as it exists.
     /// - Throws: `CommandFailure` if the backup fails or is late.
-    func awaitBackup(_ reached: EtcdCluster, show: (EtcdBackup) throws -> Void) async throws {
+    func scheduledBackup(_ reached: EtcdCluster) async throws -> EtcdBackup {
         let cluster = try await wait(reached, timeout) { $0 != .backingUp && $0 != .connecting }
         switch state(of: cluster) {
         case .failed(let message): throw CommandFailure("the first backup failed: \(message)")
-        case .complete, .settling: break
+        case .complete, .settling:
+            let name = cluster.status.backup?.lastBackup
+            let query = RecordQuery(EtcdBackup.kind, namespace: connection.namespace, name: name)
+            return try EtcdBackup(answer: try await connection.client.get(query))
         default:
             throw CommandFailure(
                 "the first backup is not finished after \(timeout.goText), and continues: see "
                     + connection.command("get eb"), code: .timedOut)
         }
-        let query = RecordQuery(
-            EtcdBackup.kind, namespace: connection.namespace, name: cluster.status.backup?.lastBackup)
-        if let backup = try await connection.client.find(query) { try show(try EtcdBackup(answer: backup)) }
-        _ = try await wait(cluster, min(timeout, Self.patience)) { $0 == .complete }
     }
 
-    /// Waits until the record shows a backup that was made on request, so that its earlier failures no longer count.
-    func noticeBackup(_ cluster: EtcdCluster) async throws -> EtcdCluster {
-        try await wait(cluster, min(timeout, Self.patience)) { $0 == .settling || $0 == .complete }
+    /// Waits a short time until the change log and the inspections have a result for the report.
+    ///
+    /// - Parameters:
+    ///   - name: The name of the record.
+    ///   - announce: Is called if there is something to wait for.
+    /// - Throws: `APIError`, or `CommandFailure` if the record is deleted.
+    func settle(_ name: String, announce: () throws -> Void) async throws {
+        let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: name)
+        let cluster = try EtcdCluster(answer: try await connection.client.get(query))
+        guard state(of: cluster) != .complete, !cluster.spec.paused, cluster.spec.backup?.suspend != true else {
+            return
+        }
+        try announce()
+        _ = try await wait(cluster, min(timeout, Self.patience)) { $0 == .complete }
     }
 
     private func state(of cluster: EtcdCluster) -> State {

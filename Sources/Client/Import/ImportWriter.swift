@@ -8,6 +8,8 @@ struct ImportWriter {
     let show: (String) throws -> Void
     /// The records that are known to exist, as commands name them.
     private(set) var written: [String] = []
+    /// The backup policy that the record had before; nil for a new record.
+    private(set) var formerPolicy: BackupPolicy?
 
     private var query: RecordQuery {
         RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: plan.metadata.name)
@@ -22,6 +24,7 @@ struct ImportWriter {
     /// - Throws: `CommandFailure` if an existing record is in the way, and `APIError`.
     mutating func write(_ change: (inout EtcdCluster) -> Void) async throws -> EtcdCluster {
         let existing = try await connection.client.find(query).map { try EtcdCluster(answer: $0) }
+        formerPolicy = existing?.spec.backup
         let checked = try await store(existing, change, dryRun: true)
         if let name = checked.spec.backup?.encryption?.secretRef.name { try await demand(name, "--encryption-secret") }
         if let s3 = checked.spec.backup?.storage.s3 {
@@ -38,13 +41,15 @@ struct ImportWriter {
     private func store(
         _ existing: EtcdCluster?, _ change: (inout EtcdCluster) -> Void, dryRun: Bool
     ) async throws -> EtcdCluster {
+        // The check would warn of the Secret that is written next.
+        let client = dryRun ? connection.client.warning { _ in } : connection.client
         guard existing != nil else {
             var cluster = EtcdCluster()
             cluster.metadata = plan.metadata
             change(&cluster)
-            return try EtcdCluster(answer: try await connection.client.create(cluster.manifest, query, dryRun: dryRun))
+            return try EtcdCluster(answer: try await client.create(cluster.manifest, query, dryRun: dryRun))
         }
-        let answer = try await connection.client.change(query, dryRun: dryRun) { (cluster: inout EtcdCluster) in
+        let answer = try await client.change(query, dryRun: dryRun) { (cluster: inout EtcdCluster) in
             if let objection = plan.objection(to: cluster) { throw CommandFailure(objection) }
             change(&cluster)
         }

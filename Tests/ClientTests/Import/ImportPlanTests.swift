@@ -57,6 +57,22 @@ struct ImportPlanTests {
         #expect(ImportPlan.drillObstacle(version: "3.6.5", installed: ["3.5.30"])?.contains("need etcd 3.6") == true)
     }
 
+    @Test("A backup is requested if the schedule makes none now, or if the last one is in another storage")
+    func requests() {
+        var cluster = EtcdCluster()
+        let former = ProtectionOptions().policy(changing: nil, given: [])
+        (cluster.spec.backup, cluster.status.backup) = (former, ClusterBackupStatus())
+        #expect(!ImportFollower.needsRequest(cluster, after: nil))
+        cluster.spec.paused = true
+        #expect(ImportFollower.needsRequest(cluster, after: former))
+        cluster.status.backup?.lastBackup = "first"
+        #expect(!ImportFollower.needsRequest(cluster, after: former))
+        cluster.spec.backup?.storage.path = "/backups"
+        #expect(ImportFollower.needsRequest(cluster, after: former))
+        cluster.status.backup?.failures = 1
+        #expect(ImportFollower.needsRequest(cluster, after: cluster.spec.backup))
+    }
+
     @Test("The import is complete only with the same cluster, a backup, the change log and all inspections")
     func progress() {
         var cluster = EtcdCluster()

@@ -8,21 +8,99 @@ import Transport
     .timeLimit(.minutes(15)),
     .enabled(if: KubeadmNode.isAvailable, "put micromamba on the PATH and run scripts/fetch-companions"))
 struct KubeadmTests {
-    @Test("One command each imports the cluster, brings back a deleted namespace, and brings back the lost member")
+    private static let shop = "/api/v1/namespaces/shop"
+    private static let objects: [(collection: String, object: Value)] = [
+        ("\(shop)/configmaps", ["metadata": ["name": "web"], "data": ["colour": "green"]]),
+        ("\(shop)/secrets", ["metadata": ["name": "web"], "data": ["password": "c2VjcmV0"]]),
+        ("\(shop)/services", ["metadata": ["name": "web"], "spec": ["clusterIP": "None"]]),
+        ("/apis/rbac.authorization.k8s.io/v1/namespaces/shop/roles", ["metadata": ["name": "web"]]),
+    ]
+
+    @Test("One command each imports the cluster, restores a deleted namespace, and restores the lost member")
     func life() async throws {
         let node = try await KubeadmNode()
         let server = try await node.startAPIServer()
+        defer { server.stop() }
         try await server.create("before")
-        try await ControllerFixture.run(extraArguments: ["--etcd-dir", RealEtcd.Version.v3_5_30.directory ?? ""]) {
-            controller, _ in
-            let report = try await controller.succeed(all: ["import", "prod"] + node.options)
+        try await server.request("POST", "/api/v1/namespaces", ["metadata": ["name": "shop"]], accepting: [201, 409])
+        for (collection, object) in Self.objects {
+            try await server.request("POST", collection, object, accepting: [201, 409])
+        }
+        let etcd = ["--etcd-dir", RealEtcd.Version.v3_5_30.directory ?? ""]
+        try await ControllerFixture.run(extraArguments: etcd) { controller, _ in
+            let report = try await controller.succeed(all: ["import", "prod"] + node.options, timeout: .seconds(240))
             #expect(report.contains("etcdcluster/prod created") && report.contains(KubeadmNode.name), "\(report)")
             let imported = try #require(try await controller.record(EtcdCluster.self, "prod"))
-            #expect(imported.status.conditions[.backupReady]?.status == .true)
+            #expect(imported.status.backup?.lastSuccessTime != nil)
+
+            try await restoreNamespace(controller, server)
             try await controller.wait(for: EtcdCluster.self, "prod", until: "has passed a trial restore") {
                 $0.status.drill?.lastSuccess != nil
             }
+            try await restoreMember(controller, node, server)
         }
-        withExtendedLifetime((node, server)) {}
+    }
+
+    private func restoreNamespace(_ controller: ControllerFixture, _ server: KubernetesServer) async throws {
+        let paths = [Self.shop] + Self.objects.map { "\($0.collection)/web" }
+        var originals: [Value] = []
+        for path in paths { originals.append(try await server.request("GET", path)) }
+        let time = Timestamp.now.wholeSeconds + .seconds(1)
+        try await eventually("\(time) is in the past") { Timestamp.now > time + .seconds(1) }
+
+        let stream = try await server.watch("\(Self.shop)/configmaps?watch=true&timeoutSeconds=600")
+        // The steps of the namespace controller, which does not run here.
+        try await server.request("DELETE", Self.shop)
+        for (collection, _) in Self.objects { try await server.request("DELETE", collection) }
+        try await server.request("PUT", "\(Self.shop)/finalize", ["metadata": ["name": "shop"]], accepting: [200, 404])
+        for path in paths { try await server.request("GET", path, accepting: [404]) }
+        try await controller.wait(for: EtcdCluster.self, "prod", until: "has a change log up to \(time)") {
+            $0.status.backup?.log?.time.map { $0 > time } ?? false
+        }
+
+        try await controller.succeed(
+            "restore", "keys", "prod", "--at-time", "\(time)", "--kubernetes-namespace", "shop", "--yes")
+        var received: [UInt8] = []
+        for try await part in stream {
+            received += part
+            if received.count(where: { $0 == UInt8(ascii: "\n") }) >= 3 { break }
+        }
+        let events = try received.split(separator: UInt8(ascii: "\n")).map { try Value(json: Array($0))["type"] }
+        #expect(events == ["ADDED", "DELETED", "ADDED"])
+        for (path, var original) in zip(paths, originals) {
+            // This version selects the cache of kube-apiserver.
+            let restored = try await server.request("GET", "\(path)?resourceVersion=0")
+            original["metadata"]?["resourceVersion"] = restored[path: "metadata", "resourceVersion"]
+            #expect(restored == original)
+        }
+        try await server.request(
+            "POST", "\(Self.shop)/configmaps", ["metadata": ["name": "new"]], accepting: [201, 409])
+    }
+
+    private func restoreMember(_ controller: ControllerFixture, _ node: KubeadmNode, _ server: KubernetesServer)
+        async throws
+    {
+        try await server.create("kept")
+        let versions = try await server.waitForCache(["before", "kept"])
+        let revision = try #require(versions.compactMap { Int64($0) }.max())
+        // The cache keeps this ConfigMap unless the restore makes kube-apiserver list again.
+        try await server.create("lost")
+        try await server.waitForCache(["before", "kept", "lost"])
+        try await controller.wait(for: EtcdCluster.self, "prod", until: "has revision \(revision) in its change log") {
+            $0.status.backup?.log?.revision ?? 0 >= revision
+        }
+        try await node.killEtcd()
+        removeTree(node.dataDirectory)
+
+        try await controller.succeed(all: ["restore", "member", "prod", "--at-revision", "\(revision)"] + node.options)
+        try await node.startEtcd()
+        try await server.waitForCache(["before", "kept"])
+        try await server.create("after")
+        try await server.waitForCache(["after", "before", "kept"])
+        try await server.request("GET", "\(Self.shop)/secrets/web")
+
+        try await controller.succeed("recover", "prod", timeout: .seconds(240))
+        let recovered = try #require(try await controller.record(EtcdCluster.self, "prod"))
+        #expect(recovered.status.backup?.revision ?? 0 > revision + 1)
     }
 }
