@@ -3,7 +3,7 @@ import LogAnalysis
 /// The analysis of some logs, with the problems of their files.
 struct LogReading: Sendable {
     var report: LogReport
-    /// The files without a line of etcd.
+    /// The logs that are missing, shortened, or without a line of etcd.
     var warnings: [String] = []
     /// The files that could be read only in part.
     var failures: [String] = []

@@ -2,7 +2,6 @@ import Glibc
 import LogAnalysis
 public import Model
 import Threads
-import Transport
 
 /// `lodestone logs analyze`: shows slow and large requests, elections and slow disks from etcd's logs.
 struct LogsAnalyzeCommand: Command {
@@ -128,16 +127,8 @@ struct LogsAnalyzeCommand: Command {
     private func read(_ cluster: String, _ analysis: LogAnalyzer.Options, in session: Session) async throws
         -> LogReading
     {
-        let connection = try await connection.connect(in: session)
-        let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
-        let stream = try await connection.client.open(query.path + "/log", member.map { [("member", $0)] } ?? [])
-        let analyzer = LogAnalyzer(analysis, now: session.now())
-        analyzer.begin(member ?? cluster)
-        let chunks = stream.makeAsyncIterator()
-        while let chunk = try await LogsCommand.next(of: chunks) { chunk.withUnsafeBytes { analyzer.add($0) } }
-        try Task.checkCancellation()
-        analyzer.end()
-        return LogReading(report: analyzer.report)
+        let logs = ClusterLogs(cluster: cluster, member: member, connection: try await connection.connect(in: session))
+        return try await logs.read(into: LogAnalyzer(analysis, now: session.now()))
     }
 }
 

@@ -21,6 +21,14 @@ final class RequestMerger {
         var isRange: Bool = false
     }
 
+    /// The numbers of requests; they let a search skip the thousands of traces that an overloaded member writes.
+    private struct Links {
+        var forTrace: Int = -1
+        var forStats: Int = -1
+
+        subscript(stage: RequestLine.Stage) -> Int { stage == .trace ? forTrace : forStats }
+    }
+
     /// How many requests wait for further lines.
     static let capacity: Int = 4096
     /// Older versions of etcd write times in milliseconds.
@@ -33,11 +41,15 @@ final class RequestMerger {
     /// A ring with the newest requests.
     private let requests: UnsafeMutablePointer<Request> = .allocate(capacity: capacity)
     private let keys: UnsafeMutablePointer<UInt8> = .allocate(capacity: capacity * NameTable.longestName)
+    /// For each slot, the newest requests before it that a line can continue.
+    private let links: UnsafeMutablePointer<Links> = .allocate(capacity: capacity)
+    private var newest: Links = Links()
     private var added: Int = 0
 
     deinit {
         requests.deallocate()
         keys.deallocate()
+        links.deallocate()
     }
 
     /// Adds a line, and hands on the oldest request if the ring is full.
@@ -51,6 +63,9 @@ final class RequestMerger {
         let slot = found ?? added % Self.capacity
         if found == nil {
             if added >= Self.capacity { finish(requests[slot]) }
+            (links + slot).initialize(to: newest)
+            if line.stage == .apply { newest.forTrace = added }
+            if line.stage != .stats { newest.forStats = added }
             added += 1
         } else {
             let earlier = requests[slot]
@@ -69,14 +84,16 @@ final class RequestMerger {
     /// Hands on all requests.
     func flush(_ finish: (Request) -> Void) {
         for number in max(0, added - Self.capacity)..<added { finish(requests[number % Self.capacity]) }
-        added = 0
+        (added, newest) = (0, Links())
     }
 
     private func slot(continuedBy new: Request, applyDuration: Int64?) -> Int? {
         guard let end = new.time else { return nil }
         var (best, bestDistance): (Int?, Int64) = (nil, .max)
-        for number in (max(0, added - Self.capacity)..<added).reversed() {
+        var number = newest[new.stage]
+        while number >= max(0, added - Self.capacity) {
             let slot = number % Self.capacity
+            number = links[slot][new.stage]
             let old = requests + slot
             guard old.pointee.source == new.source, let oldEnd = old.pointee.time else { continue }
             // Goroutines do not write their lines exactly in the order of their times.

@@ -63,7 +63,11 @@ struct Timeline {
         return time >= first - LogTime.second && time <= last + pause
     }
 
-    private var sorted: [Entry] { entries.sorted { $0.first ?? .min < $1.first ?? .min } }
+    private var sorted: [Entry] {
+        // raft's text has whole seconds, within which the result of an election is last.
+        func place(_ entry: Entry) -> (Int64, Int) { (entry.first ?? .min, entry.line.kind == .leaderElected ? 1 : 0) }
+        return entries.sorted { place($0) < place($1) }
+    }
 
     /// Writes the newest events into a report, the oldest of them first.
     func fill(_ report: inout LogReport, count: Int, source name: (Int) -> String?) {

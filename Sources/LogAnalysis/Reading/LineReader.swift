@@ -79,7 +79,9 @@ struct LineReader {
         case .text: entry = TextMessage.entry(layout.content, requests)
         case .bare(let isOfEtcd):
             entry = TextMessage.entry(layout.content, requests)
-            if case .other = entry, !isOfEtcd { entry = .unreadable(.unknownFormat) }
+            // etcd 3.4 warns of its flags before it has a logger.
+            let isKnown = isOfEtcd || layout.content.after("[WARNING] Deprecated '--") != nil
+            if case .other = entry, !isKnown { entry = .unreadable(.unknownFormat) }
         }
         return Line(entry: entry, time: layout.time ?? layout.prefixTime(now: now), prefix: layout.prefix)
     }

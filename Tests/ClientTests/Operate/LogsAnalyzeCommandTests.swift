@@ -52,13 +52,17 @@ struct LogsAnalyzeCommandTests {
     func cluster() async throws {
         let controller = try await ControllerFixture {
             $0.logs = MemberLogs { selection in
-                let lines = (0..<2).map { "\(selection.cluster)-\($0) \(Self.line)\n" }.joined()
+                let count = selection.member == nil ? 2 : 0
+                let lines = (0..<count).map { "\(selection.cluster)-\($0) \(Self.line)\n" }.joined()
                 return .lines { write in _ = await write(Array(lines.utf8)) }
             }
         }
         try await controller.serving { _ in
             let report = try Value(json: try await controller.run("logs analyze orders -o json"))
             #expect(report[path: "bySource", "rows"]?.array?.map { $0["source"] } == ["orders-0", "orders-1"])
+            let session = controller.session()
+            #expect(await session.run("logs analyze --cluster orders --member orders-2") == .success)
+            #expect(session.errors.contains("the report has no line of orders-2"))
             #expect(try await controller.run("logs -- analyze").contains("analyze-0 warn apply request"))
         }
     }
