@@ -78,7 +78,9 @@ struct ImportCommand: Command {
                 try session.warnOnce(warning)
             }
             guard waits else {
-                if output.isDocument { try session.console.write(output.text(of: stored.document)) }
+                var printed = stored.manifest
+                printed["metadata"]?["managedFields"] = nil
+                if output.isDocument { try session.console.write(output.text(of: printed)) }
                 return .success
             }
             let follower = ImportFollower(
@@ -130,7 +132,7 @@ struct ImportCommand: Command {
         let count = health.members.count
         try session.console.state(
             "found etcd \(Self.version(health).inert), cluster \(health.clusterID.map { String($0, radix: 16) } ?? "")"
-                + ": \(health.servingMembers.count) of \(count) \(count == 1 ? "member serves" : "members serve")",
+                + ": \(health.servingMembers.count) of \(count) members serve",
             besides: isDryRun ? .yaml : output)
         return health
     }

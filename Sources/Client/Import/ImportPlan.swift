@@ -49,7 +49,6 @@ struct ImportPlan: Sendable {
     func connect(_ cluster: inout EtcdCluster) {
         let reference = LocalReference(name: secretName)
         cluster.spec.provider = .imported
-        cluster.spec.endpoints = target.endpoints
         // What somebody has added to the record stays, unless the command line replaces it.
         cluster.spec.endpointMap.removeAll { target.endpointMap[$0.advertised] != nil }
         for (advertised, reachable) in target.endpointMap {
@@ -58,6 +57,9 @@ struct ImportPlan: Sendable {
             cluster.spec.endpointMap.append(mapping)
         }
         if !target.endpointMap.isEmpty { cluster.spec.endpointMap.sort { $0.advertised < $1.advertised } }
+        cluster.spec.endpoints =
+            target.endpoints.map { url in cluster.spec.endpointMap.first { $0.advertised == url }?.reachable ?? url }
+            .distinct
         cluster.spec.metricsURLs = (cluster.spec.metricsURLs + target.metricsURLs).distinct
         cluster.spec.tls = target.tls.flatMap { options in
             var tls = ClusterTLS()
@@ -81,7 +83,9 @@ struct ImportPlan: Sendable {
         }
         guard existing.spec.provider == .imported else { return "\(record) is a Local cluster; \(other)" }
         let known = existing.metadata.annotations[EtcdCluster.acceptedClusterID] ?? existing.status.clusterID
-        let own = Self.addresses(existing.spec.endpoints + existing.status.members.map(\.endpoint))
+        let own = Self.addresses(
+            existing.spec.endpoints + existing.spec.endpointMap.map(\.advertised)
+                + existing.status.members.map(\.endpoint))
         let sharesAddress = !own.isDisjoint(with: Self.addresses(target.endpoints + target.endpointMap.keys))
         let places = existing.spec.endpoints.joined(separator: ", ")
         if !known.isEmpty, known != clusterID {

@@ -36,6 +36,22 @@ struct ImportPlanTests {
         #expect(remedy.map { objection?.contains($0) == true } ?? (objection == nil), "\(objection ?? "")")
     }
 
+    @Test("A second import keeps the translated addresses of a controller on another network")
+    func translation() throws {
+        var members = MemberOptions()
+        members.endpoints = ["http://inside:1"]
+        let target = try members.target(in: TestSession().session(), command: "import")
+        let plan = ImportPlan(metadata: ObjectMeta(name: "prod"), target: target, clusterID: "c1")
+        var (cluster, mapping) = (EtcdCluster(), EndpointMapping())
+        (mapping.advertised, mapping.reachable) = ("http://inside:1", "http://outside:1")
+        (cluster.spec.provider, cluster.status.clusterID) = (.imported, "c1")
+        (cluster.spec.endpoints, cluster.spec.endpointMap) = ([mapping.reachable], [mapping])
+        #expect(plan.objection(to: cluster) == nil)
+        let before = cluster.spec
+        plan.connect(&cluster)
+        #expect(cluster.spec == before)
+    }
+
     @Test("A second import changes only the backup settings on its command line")
     func policy() {
         var options = ProtectionOptions()
