@@ -35,6 +35,9 @@ struct LogsAnalyzeCommandTests {
             let cut = await run("cut.gz")
             #expect(cut.code == .failure && cut.output.contains("1 slow") && cut.errors.contains("ends too early"))
 
+            let empty = await run("/dev/null")
+            #expect(empty.code == .success && empty.errors.contains("/dev/null is empty"))
+
             try writeTextFile("\(directory)/notes.txt", "no log\n")
             try writeFile([0x28, 0xB5, 0x2F, 0xFD, 0], to: "\(directory)/c.zst")
             for (arguments, cause) in [
