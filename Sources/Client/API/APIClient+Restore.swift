@@ -15,10 +15,12 @@ extension APIClient {
     func manifests(
         _ request: KeyRestoreRequest, in cluster: RecordQuery, isRevealed: Bool
     ) async throws -> (objects: [Value], rest: KeyRestoreReport) {
-        var document = try await json(
+        let document = try await json(
             "POST", cluster.path + "/manifests", isRevealed ? [("reveal", "true")] : [], body: request.encoded)
-        document["entries"] = document["omitted"]
-        return (document["objects"]?.array ?? [], try report(in: document))
+        let rest: Value = [
+            "source": document["source"] ?? [:], "entries": document["omitted"] ?? [], "notes": document["notes"] ?? [],
+        ]
+        return (document["objects"]?.array ?? [], try report(in: rest))
     }
 
     private func report(in document: Value) throws -> KeyRestoreReport {
