@@ -4,7 +4,7 @@ import Testing
 @testable import Nodes
 
 struct SocketTableTests {
-    @Test("Only established connections to the address of a listening member count, by client, within a limit")
+    @Test("Only established connections to the address of a listening member count, once, by client, within a limit")
     func count() {
         let (any, own, mapped) = (String(repeating: "0", count: 32), "0500000A", "0000000000000000FFFF0000")
         let lines =
@@ -18,7 +18,7 @@ struct SocketTableTests {
                 "9: 000000FD000000000000000005000000:094C 000000FD000000000000000008000000:9001 01 0",
             ] + (10..<22).map { "\($0): \(own):094B \($0)01000A:9001 01 0" }
         var table = SocketTable(urls: ["https://10.0.0.5:2379", "http://[fd00::5]:2380", "http://10.0.0.5:2381"])
-        for line in lines { table.add(line) }
+        for line in lines + lines.suffix(3) { table.add(line) }
         let found = table.connections
         #expect(found.map(\.connections) == [15, 1, nil] && found.map(\.addresses) == [13, 1, nil])
         #expect(found[0].clients.count == MemberConnections.mostClients)

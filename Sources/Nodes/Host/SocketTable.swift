@@ -13,6 +13,8 @@ struct SocketTable {
         let port: Int
         var isListening: Bool = false
         var clients: [String: Int64] = [:]
+        /// The remote addresses with their ports; the kernel repeats lines if sockets change while its list is read.
+        var seen: Set<String> = []
     }
 
     /// The states `TCP_ESTABLISHED` and `TCP_LISTEN`.
@@ -71,7 +73,7 @@ struct SocketTable {
             let isThere = listeners[index].address == local || listeners[index].address.isEmpty
             if state == Self.listening, isThere || local == "0.0.0.0" || local == "::" {
                 listeners[index].isListening = true
-            } else if state == Self.established, isThere {
+            } else if state == Self.established, isThere, listeners[index].seen.insert(String(fields[1])).inserted {
                 listeners[index].clients[remote, default: 0] += 1
             }
         }
