@@ -15,7 +15,7 @@ struct LogsBenchmark {
     func run() async throws -> String {
         let file = "\(options.directory)/etcd-\(uniqueName()).log"
         defer { removeTree(file) }
-        let requests = options.givenKeys ?? 900_000
+        let requests = options.givenKeys ?? 800_000
         guard let stream = fopen(file, "w") else { throw BenchError("\(file) cannot be created") }
         let isWritten = (0..<requests).allSatisfy { fputs(Self.lines($0), stream) >= 0 }
         guard fclose(stream) == 0, isWritten else { throw BenchError("\(file) cannot be written") }
