@@ -25,7 +25,7 @@ package struct KubernetesManifest: Sendable {
             document = nil
             return
         }
-        var manifest = object.document
+        var manifest = ServedVersion.of(object)
         manifest.remove(["status"], at: [])
         manifest.remove(Self.assigned, at: ["metadata"])
         manifest.remove(Self.annotations, at: ["metadata", "annotations"])
@@ -61,6 +61,7 @@ extension Value {
         }
         guard var inner = self[first] else { return }
         inner.remove(names, at: path.dropFirst())
-        self[first] = ["labels", "annotations"].contains(first) && inner.isVacant ? nil : inner
+        self[first] = inner
+        if ["labels", "annotations"].contains(first), inner.isVacant { remove([first], at: []) }
     }
 }

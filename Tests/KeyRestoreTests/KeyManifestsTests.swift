@@ -45,7 +45,10 @@ struct KeyManifestsTests {
             ("PersistentVolume", ["claimRef": ["name": "c", "uid": "u"]], ["claimRef": ["name": "c"]]),
         ] as [(String, Value, Value)])
     func assigned(kind: String, stored: Value, printed: Value) {
-        let metadata: Value = ["deletionTimestamp": "2026-11-21T14:00:00Z", "finalizers": ["orphan", "mine"]]
+        let metadata: Value = [
+            "deletionTimestamp": "2026-11-21T14:00:00Z", "finalizers": ["orphan", "mine"],
+            "annotations": ["pv.kubernetes.io/bind-completed": "yes"],
+        ]
         let key = Keys.object("things/a/x", kind: kind, metadata: metadata, spec: stored)
         let object = KeyManifests(of: [key], registry: nil) { _ in false }.objects.first
         #expect(object?["spec"] == printed && object?["metadata"] == ["name": "x", "finalizers": ["mine"]])

@@ -1,7 +1,7 @@
 /// The kinds that few clusters have many of, in the notation of ``StorageFields``; the fields are those of
 /// Kubernetes 1.34.
 enum RareKinds {
-    /// The kinds by API version.
+    /// The kinds by API version; a release stores the beta version of a kind that has just become stable.
     static let kinds: String = """
         admissionregistration.k8s.io/v1 ValidatingAdmissionPolicy ValidatingAdmissionPolicyBinding
         autoscaling/v1 HorizontalPodAutoscaler:FirstAutoscaler
@@ -9,6 +9,10 @@ enum RareKinds {
         networking.k8s.io/v1 IPAddress ServiceCIDR
         resource.k8s.io/v1 DeviceClass ResourceClaim:DeviceResourceClaim ResourceClaimTemplate
         storage.k8s.io/v1 CSIStorageCapacity VolumeAttributesClass
+        admissionregistration.k8s.io/v1beta1 ValidatingAdmissionPolicy ValidatingAdmissionPolicyBinding
+        networking.k8s.io/v1beta1 IPAddress ServiceCIDR
+        resource.k8s.io/v1beta2 DeviceClass ResourceClaim:DeviceResourceClaim ResourceClaimTemplate
+        storage.k8s.io/v1beta1 VolumeAttributesClass
         """
 
     /// Their messages.

@@ -39,17 +39,19 @@ struct KubernetesManifestTests {
             #expect(masked.status == 3 && masked.errors.contains("left out /registry/secrets/shop/db"), "\(masked)")
             let namespaced = try await controller.succeed(
                 all: command + ["--kubernetes-namespace", "shop", "--reveal"])
-            let others = try await controller.succeed(all: command + ["--kind", "pc", "--name", "low"])
+            let others = try await controller.succeed(
+                all: command + ["--kind", "pc,crd", "--name", "low,widgets.example.com"])
             // Everything that an API server creates by itself is known too.
             try await controller.succeed(all: command + ["/registry/", "--reveal"])
             try writeTextFile(printed, "\(namespaced)---\n\(others)")
 
-            let kinds = Set(before.compactMap { $0["kind"]?.string }).subtracting(["Namespace", "PriorityClass"])
+            let kinds = Set(
+                before.filter { $0[path: "metadata", "namespace"] == "shop" }.compactMap { $0["kind"]?.string })
             try await kubectl("delete", "-n", "shop", kinds.joined(separator: ","), "--all", "--wait=false")
-            try await kubectl("delete", "pc", "low")
+            try await kubectl("delete", "pc/low", "crd/widgets.example.com")
             try await kubectl("apply", "-f", printed)
             let after = try await objects()
-            #expect(after.count == 17 && before.count == after.count)
+            #expect(after.count == 18 && before.count == after.count)
             for (old, new) in zip(before, after) { #expect(old == new, "\(old.json) became \(new.json)") }
         }
         withExtendedLifetime((node, server)) {}
@@ -61,7 +63,8 @@ struct KubernetesManifestTests {
         let metadata: Value = ["resourceVersion": nil, "creationTimestamp": nil, "annotations": nil]
         let isAssigned = object["kind"] == "Service" && object[path: "spec", "clusterIP"] != "None"
         let patch: Value = isAssigned ? ["spec": ["clusterIP": nil, "clusterIPs": nil]] : [:]
-        let text = object.merging(patch: ["metadata": metadata]).merging(patch: patch).json.replacing(uid, with: "uid")
+        let text = object.merging(patch: ["metadata": metadata, "status": nil]).merging(patch: patch).json.replacing(
+            uid, with: "uid")
         return (try? Value(json: text)) ?? object
     }
 
@@ -178,5 +181,21 @@ struct KubernetesManifestTests {
         metadata: {name: low}
         value: -10
         preemptionPolicy: Never
+        ---
+        apiVersion: apiextensions.k8s.io/v1
+        kind: CustomResourceDefinition
+        metadata: {name: widgets.example.com}
+        spec:
+          group: example.com
+          scope: Namespaced
+          names: {kind: Widget, plural: widgets}
+          versions:
+          - name: v1
+            served: true
+            storage: true
+            subresources: {status: {}}
+            additionalPrinterColumns: [{name: Size, type: string, jsonPath: .size}]
+            selectableFields: [{jsonPath: .size}]
+            schema: {openAPIV3Schema: {type: object, properties: {size: {type: string}}}}
         """#
 }
