@@ -24,10 +24,9 @@ extension DashboardTests {
         #expect(try await fixture.succeed("value", "orders", long) == "far away")
         #expect(try await fixture.succeed("value", "orders", "/empty").isEmpty)
         let history = try await fixture.succeed("value", "orders", "/gone", "--history")
-        #expect(
-            history.split(whereSeparator: \.isWhitespace).dropFirst(2) == [
-                "deleted", "\(written + 1)", "1", "\(written)",
-            ])
+        // A version has a time only once the change log has stored it.
+        let versions = history.split(separator: "\n").dropFirst().map { Array($0.split(separator: " ").prefix(2)) }
+        #expect(versions == [["deleted", "\(written + 1)"], ["1", "\(written)"]])
         try await browser.run("location.hash = '#/clusters/default/orders/keys?prefix=/long/&key=\(long)'")
         try await browser.wait(for: "far away")
         #expect(try await fixture.succeed("value", "orders", "/app/\(hostile)", "-o", "raw") == "limits: 2")
@@ -41,7 +40,8 @@ extension DashboardTests {
         try await browser.wait(for: "- limits: 1")
         #expect(try await browser.run("return window.hostile ?? 'unchanged'") == "unchanged")
 
-        try await browser.run("location.hash = '#/clusters/default/orders/keys?key=/registry/secrets/default/db'")
+        let folder = "/registry/secrets/default/"
+        try await browser.run("location.hash = '#/clusters/default/orders/keys?prefix=\(folder)&key=\(folder)db'")
         try await browser.wait(for: "This is a Secret")
         #expect(!(try await browser.text).contains(password))
         let answers = try await browser.run(

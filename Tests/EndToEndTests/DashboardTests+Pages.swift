@@ -87,7 +87,8 @@ extension DashboardTests {
         try await browser.run(
             """
             const history = [{ verdict: "Healthy", since: "2026-12-18T12:00:00Z", message: "fine again" },
-                { verdict: "Degraded", since: "2026-12-18T10:00:00Z", message: "the disk is slow" }];
+                { verdict: "Degraded", since: "2026-12-18T10:00:00Z", message: "the disk is slow" }]
+                .map((run) => ({ ...run, until: run.since }));
             window.answers["/etcdinspections?"] = [{ metadata: { name: "c" }, spec: { type: "Checkup" }, status: {
                 history, checks: [{ name: "raft", verdict: "Healthy", message: "0 writes wait" }],
                 connections: [{ member: "c000-0", message: "its machine is silent" }],
