@@ -10,7 +10,7 @@ struct StructuralSchemaTests {
         var kinds: [String] = []
         for (name, schema) in document[path: "components", "schemas"]?.members ?? [:] {
             guard name.hasPrefix("dev.lodestone."), !name.hasSuffix("List") else { continue }
-            // docs/kubectl.md names these two changes.
+            // docs/clients.md names these two changes.
             let definition = schema.merging(patch: [
                 "properties": ["metadata": ["allOf": nil, "description": nil, "type": "object"]],
                 "x-kubernetes-group-version-kind": nil,

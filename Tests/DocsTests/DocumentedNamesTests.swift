@@ -40,6 +40,48 @@ struct DocumentedNamesTests {
         }
     }
 
+    @Test("Links to headings lead to them")
+    func headings() async throws {
+        let docs = try await ProjectFiles.docs()
+        var targets: Set<String> = []
+        for file in docs {
+            for line in file.text.split(separator: "\n") where line.hasPrefix("#") {
+                let words = line.lowercased().filter { $0.isLetter || $0.isNumber || " -".contains($0) }
+                targets.insert("\(file.name)#\(words.split(separator: " ").joined(separator: "-"))")
+            }
+        }
+        for file in docs {
+            for link in file.text.matches(of: /\]\((?:[a-z.]+\/)?([A-Za-z.-]*)#([a-z0-9-]+)\)/) {
+                let target = "\(link.1.isEmpty ? file.name : link.1)#\(link.2)"
+                let exists = targets.contains(target)
+                #expect(exists, "\(file.path) links to \(target)")
+            }
+        }
+    }
+
+    @Test("Pages that the code names exist")
+    func pages() async throws {
+        let places = ["Sources", "Tests", "Makefile", "manifests", "packaging", "scripts"]
+        let found = try await ChildProcess.run(
+            "/usr/bin/grep", ["-rIohE", "docs/[a-z-]+[.]md"] + places.map { "\(ProjectFiles.root)/\($0)" })
+        let pages = Set(found.output.split(separator: "\n"))
+        #expect(pages.count > 5)
+        #expect(pages.filter { access("\(ProjectFiles.root)/\($0)", F_OK) != 0 } == [])
+    }
+
+    @Test("The manual has at most 22,000 words beside the generated sections")
+    func length() async throws {
+        var words = 0
+        for file in try await ProjectFiles.docs() where file.name != "CONTRIBUTING.md" {
+            var isGenerated = false
+            for line in file.text.split(separator: "\n") {
+                if line.hasPrefix("<!-- ") { isGenerated = line.hasSuffix(": from the code -->") }
+                if !isGenerated { words += line.split(separator: " ").count }
+            }
+        }
+        #expect(words <= 22_000)
+    }
+
     @Test("Options in the docs are in the code")
     func options() async throws {
         let sources = try await ProjectFiles.sources().map(\.text).joined()

@@ -9,6 +9,9 @@ enum ProjectFiles {
     struct File {
         let path: String
         let text: String
+
+        /// The last part of the path.
+        var name: Substring { path.split(separator: "/").last ?? "" }
     }
 
     /// The files below some paths with one of some endings.

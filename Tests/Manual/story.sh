@@ -11,6 +11,25 @@ start_etcd() {
     eventually prod get health
 }
 
+# Stands for systemd, with the controller as its only service.
+systemctl() { # start|stop|restart lodestone
+    [ "$2" = lodestone ]
+    [ "$1" = start ] || stop controller
+    if [ "$1" != stop ]; then
+        "$program" controller --data-dir /var/lib/lodestone --etcd-dir "$scratch/etcd" --upgrade-watch 1s \
+            >>"$scratch/controller.log" 2>&1 &
+        echo "$!" >"$scratch/controller.pid"
+    fi
+}
+
+# Stops etcd or the controller, and waits for its end.
+stop() { # NAME
+    local pid
+    pid=$(<"$scratch/$1.pid")
+    kill "$pid"
+    eventually test ! -e "/proc/$pid"
+}
+
 # Runs etcdctl at the kubeadm node.
 prod() {
     local pki=/etc/kubernetes/pki/etcd
@@ -45,8 +64,7 @@ etcd: {local: {imageTag: 3.5.30-0}}
 END
     "$companions/kubernetes/kubeadm" init phase certs all --config "$scratch/kubeadm.yaml"
     "$companions/kubernetes/kubeadm" init phase etcd local --config "$scratch/kubeadm.yaml"
-    "$program" controller --data-dir /var/lib/lodestone --etcd-dir "$scratch/etcd" --upgrade-watch 1s \
-        >"$scratch/controller.log" 2>&1 &
+    systemctl start lodestone
     start_etcd
     put_object namespaces/shop Namespace '"name":"shop"'
     date -u +%FT%T.%3NZ >"$scratch/time"
@@ -59,7 +77,10 @@ after_clusters_change_the_size_or_the_settings() { shows '"name": "orders-2"' lo
 
 after_clusters_upgrade_etcd() { shows '"version":"3.5.30"' etcdctl endpoint status -w json; }
 
-after_clusters_delete_a_cluster() { eventually shows 100 etcdctl get /app/limits; }
+after_clusters_delete_a_cluster() {
+    eval "$(lodestone endpoints orders --env --certificates orders-tls)"
+    eventually shows 100 etcdctl get /app/limits
+}
 
 after_migration_move_a_cluster() { shows 100 lodestone value orders2 /app/limits; }
 
@@ -83,6 +104,11 @@ after_monitoring_prometheus() {
 }
 
 after_running_back_up_the_controller() { shows ok sqlite3 /var/backups/lodestone/store.db 'PRAGMA integrity_check'; }
+
+after_running_change_the_key_of_secrets() {
+    lodestone wait --for ready --timeout 2m
+    shows tls.key lodestone get secret prod-import -o yaml
+}
 
 after_high_availability_set_up_three_machines() {
     openssl verify -CAfile tls/ca.crt -verify_ip 10.0.0.3 tls/10.0.0.3.crt

@@ -8,11 +8,13 @@ struct DocumentationTests {
 
     @Test("Every command line in the docs and in the help is valid")
     func commandLines() throws {
-        let pages = ["README.md"] + directoryEntries("\(Self.root)/docs").map { "docs/\($0)" }
+        let pages = ["README.md"] + directoryEntries("\(Self.root)/docs").map { "docs/\($0)" }.filter(Self.isWritten)
         var lines = Program.clientCommands.flatMap { command in command.examples.map { (command.name, $0.line) } }
         for page in pages {
             var isCode = false
-            for line in try #require(readTextFile("\(Self.root)/\(page)")).split(separator: "\n") {
+            let text = try #require(readTextFile("\(Self.root)/\(page)")).replacing("\\\n", with: "")
+            // Blocks in lists are indented.
+            for line in text.split(separator: "\n").map({ $0.drop { $0 == " " } }) {
                 if line.hasPrefix("```") { isCode.toggle() }
                 if isCode { lines.append((page, String(line))) }
             }
@@ -26,6 +28,9 @@ struct DocumentationTests {
             }
         }
     }
+
+    /// Whether people write a page; the generated one repeats the examples of the help.
+    private static func isWritten(_ page: String) -> Bool { page.hasSuffix(".md") && page != "docs/command-line.md" }
 
     /// Parses a command line without the name of the program.
     static func parse(_ line: Substring) throws { try parse(arguments: line.split(separator: " ").map(String.init)) }

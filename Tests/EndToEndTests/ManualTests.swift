@@ -1,0 +1,25 @@
+import Glibc
+import TestSupport
+import Testing
+
+/// The commands of the manual's task pages work as they are written; `Tests/Manual/run` describes how they run.
+struct ManualTests {
+    private static let script = "/" + #filePath.split(separator: "/").dropLast(2).joined(separator: "/") + "/Manual/run"
+    private static let isPossible =
+        Companions.kubeadm != nil && !Companions.kubectl.isEmpty && RealEtcd.isAvailable(.v3_5_30)
+
+    @Test("A reader can follow the task pages", .enabled(if: isPossible, "run scripts/fetch-companions"))
+    func taskPages() async throws {
+        try await withTemporaryDirectory { directory in
+            let log = "\(directory)/log"
+            let run = try await ChildProcess.start(Self.script, [ControllerFixture.executable, directory], output: log)
+            defer { run.signal(SIGKILL) }
+            let status = try await run.waitForExit(timeout: .seconds(1000))
+            let lines = (readTextFile(log) ?? "").split(separator: "\n")
+            // The runner of the suites shows only the last lines.
+            let step = lines.last { $0.hasPrefix("== ") } ?? ""
+            #expect(status == 0, "\(step)\n\(lines.suffix(45).joined(separator: "\n"))")
+            #expect(lines.last == "all pages passed")
+        }
+    }
+}
