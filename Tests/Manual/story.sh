@@ -11,6 +11,12 @@ start_etcd() {
     eventually prod get health
 }
 
+# The kubelet runs etcd while its manifest is there.
+mv() {
+    command mv "$@"
+    if [ -e /etc/kubernetes/manifests/etcd.yaml ]; then start_etcd; else stop etcd; fi
+}
+
 # Stands for systemd, with the controller as its only service.
 systemctl() { # start|stop|restart lodestone
     [ "$2" = lodestone ]
@@ -36,6 +42,8 @@ prod() {
     etcdctl --endpoints https://127.0.0.1:2379 --cacert $pki/ca.crt --cert $pki/healthcheck-client.crt \
         --key $pki/healthcheck-client.key --command-timeout 30s "$@"
 }
+
+revision() { prod get health -w fields | sed -n 's/^"Revision" : //p'; }
 
 # Writes an object of Kubernetes.
 put_object() { # KEY KIND METADATA
@@ -66,9 +74,45 @@ END
     "$companions/kubernetes/kubeadm" init phase etcd local --config "$scratch/kubeadm.yaml"
     systemctl start lodestone
     start_etcd
-    put_object namespaces/shop Namespace '"name":"shop"'
-    date -u +%FT%T.%3NZ >"$scratch/time"
+    touch "$scratch/time"
     lodestone wait --for ready --timeout 2m
+}
+
+before_import_check_first() { put_object namespaces/default Namespace '"name":"default"'; }
+
+after_import_import_a_kubeadm_cluster() { shows Succeeded lodestone get eb; }
+
+after_backups_set_up_backups() { compgen -G '/var/backups/etcd/default/prod/*/*-before-upgrade-*/snapshot.db.zst.sealed'; }
+
+# A namespace is created and deleted, and a key is overwritten. The time of the examples lies in between.
+before_restore_find_what_changed() {
+    put_object namespaces/shop Namespace '"name":"shop"'
+    put_object configmaps/shop/prices ConfigMap '"name":"prices","namespace":"shop"'
+    prod put /app/limits good
+    eventually shows good lodestone value prod /app/limits --at-revision "$(revision)"
+    date -u +%FT%T.%3NZ >"$scratch/time"
+    prod del /registry/configmaps/shop/prices
+    prod del /registry/namespaces/shop
+    prod put /app/limits wrong
+    eventually shows wrong lodestone value prod /app/limits --at-revision "$(revision)"
+}
+
+after_restore_restore_keys() { shows '"prices"' prod get /registry/configmaps/shop/prices; }
+
+after_restore_overwrite_keys_and_undo_it() { shows '"Version" : 4' prod get /app/limits -w fields; }
+
+after_restore_print_manifests_instead() { shows 'name: prices' cat shop.yaml; }
+
+# The members of prod are restored now.
+before_restore_restore_into_a_new_cluster() {
+    shows good prod get /app/limits
+    [ "$(revision)" -gt 1000000000 ]
+    shows verified lodestone snapshot verify snapshot.db
+}
+
+after_restore_restore_into_a_new_cluster() {
+    shows good lodestone value copy /app/limits
+    lodestone delete ec copy --unprotect
 }
 
 after_clusters_create_and_change_a_cluster() { shows 100 lodestone value orders /app/limits; }
@@ -102,6 +146,10 @@ after_monitoring_prometheus() {
     shows lodestone_member_up curl --silent --cacert /etc/prometheus/lodestone-ca.crt \
         --oauth2-bearer "$(</etc/prometheus/lodestone.token)" https://127.0.0.1:7420/metrics
 }
+
+before_slow_read_etcd_s_logs() { install -D "$scratch/etcd.log" /var/log/pods/kube-system_etcd-cp1_0a1b/etcd/0.log; }
+
+after_slow_write_an_archive_for_a_ticket() { shows index.txt tar -tf orders-*.tar.gz; }
 
 after_running_back_up_the_controller() { shows ok sqlite3 /var/backups/lodestone/store.db 'PRAGMA integrity_check'; }
 
