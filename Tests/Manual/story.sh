@@ -14,13 +14,13 @@ start_etcd() {
 # The kubelet runs etcd while its manifest is there.
 mv() {
     command mv "$@"
-    if [ -e /etc/kubernetes/manifests/etcd.yaml ]; then start_etcd; else stop etcd; fi
+    if [ -e /etc/kubernetes/manifests/etcd.yaml ]; then start_etcd; else stop etcd KILL; fi
 }
 
 # Stands for systemd, with the controller as its only service.
 systemctl() { # start|stop|restart lodestone
     [ "$2" = lodestone ]
-    [ "$1" = start ] || stop controller
+    [ "$1" = start ] || stop controller TERM
     if [ "$1" != stop ]; then
         "$program" controller --data-dir /var/lib/lodestone --etcd-dir "$scratch/etcd" --upgrade-watch 1s \
             >>"$scratch/controller.log" 2>&1 &
@@ -29,10 +29,10 @@ systemctl() { # start|stop|restart lodestone
 }
 
 # Stops etcd or the controller, and waits for its end.
-stop() { # NAME
+stop() { # NAME SIGNAL
     local pid
     pid=$(<"$scratch/$1.pid")
-    kill "$pid"
+    kill -s "$2" "$pid"
     eventually test ! -e "/proc/$pid"
 }
 
@@ -102,6 +102,14 @@ after_restore_restore_keys() { shows '"prices"' prod get /registry/configmaps/sh
 after_restore_overwrite_keys_and_undo_it() { shows '"Version" : 4' prod get /app/limits -w fields; }
 
 after_restore_print_manifests_instead() { shows 'name: prices' cat shop.yaml; }
+
+# The example has the backups of one incarnation, so the former one is hidden meanwhile.
+before_restore_without_a_controller() {
+    former=$(compgen -G '/var/backups/etcd/default/prod/*/*-before-upgrade-*')
+    mount -t tmpfs none "${former%/*}"
+}
+
+after_restore_without_a_controller() { umount "${former%/*}"; }
 
 # The members of prod are restored now.
 before_restore_restore_into_a_new_cluster() {
