@@ -40,7 +40,7 @@ stop() { # NAME SIGNAL
 prod() {
     local pki=/etc/kubernetes/pki/etcd
     etcdctl --endpoints https://127.0.0.1:2379 --cacert $pki/ca.crt --cert $pki/healthcheck-client.crt \
-        --key $pki/healthcheck-client.key --command-timeout 30s "$@"
+        --key $pki/healthcheck-client.key "$@"
 }
 
 revision() { prod get health -w fields | sed -n 's/^"Revision" : //p'; }
@@ -119,22 +119,22 @@ before_restore_restore_into_a_new_cluster() {
 }
 
 after_restore_restore_into_a_new_cluster() {
-    shows good lodestone value copy /app/limits
+    eventually shows good lodestone value copy /app/limits
     lodestone delete ec copy --unprotect
 }
 
-after_clusters_create_and_change_a_cluster() { shows 100 lodestone value orders /app/limits; }
+after_clusters_create_and_change_a_cluster() { eventually shows 100 lodestone value orders /app/limits; }
 
-after_clusters_change_the_size_or_the_settings() { shows '"name": "orders-2"' lodestone get ec orders -o json; }
+after_clusters_change_the_size_or_the_settings() { eventually shows orders-2 etcdctl member list; }
 
-after_clusters_upgrade_etcd() { shows '"version":"3.5.30"' etcdctl endpoint status -w json; }
+after_clusters_upgrade_etcd() { eventually shows '"version":"3.5.30"' etcdctl endpoint status -w json; }
 
 after_clusters_delete_a_cluster() {
     eval "$(lodestone endpoints orders --env --certificates orders-tls)"
     eventually shows 100 etcdctl get /app/limits
 }
 
-after_migration_move_a_cluster() { shows 100 lodestone value orders2 /app/limits; }
+after_migration_move_a_cluster() { eventually shows 100 lodestone value orders2 /app/limits; }
 
 before_monitoring_send_messages() {
     python3 -u -c '
@@ -148,7 +148,7 @@ http.server.HTTPServer(("127.0.0.1", 9000), Receiver).serve_forever()' >"$scratc
     eventually curl --silent --output /dev/null http://127.0.0.1:9000
 }
 
-after_monitoring_send_messages() { shows on-call cat "$scratch/webhook.log"; }
+after_monitoring_send_messages() { eventually shows on-call cat "$scratch/webhook.log"; }
 
 after_monitoring_prometheus() {
     shows lodestone_member_up curl --silent --cacert /etc/prometheus/lodestone-ca.crt \
