@@ -114,15 +114,15 @@ export function restoreKeys({ namespace, name, point, keys, preset, done }) {
       kinds: entry("Kinds, such as deployments, configmaps (empty: all)", ""), names: entry("Names (empty: all)", ""),
     }),
     existing: choice("Keys that exist with another value", [["leave", "Leave them"], ["overwrite", "Overwrite them (--overwrite)"]]),
-    leases: choice("Keys that had a lease", [["skip", "Leave them out"], ["keep", "Restore them if their lease still exists (--leases keep)"], ["drop", "Restore them without a lease (--leases drop)"]]),
-    encrypted: choice("Objects with an encryption key that is no longer in use", [["", "Leave them out"], ["allow", "Restore them (--allow-old-encryption)"]]),
+    leases: choice("Keys that had a lease", [["skip", "Leave them out"], ["keep", "Keep a lease that still exists (--leases keep)"], ["drop", "Drop the lease (--leases drop)"]]),
+    encrypted: choice("Objects with an old encryption key", [["", "Leave them out"], ["allow", "Restore them (--allow-old-encryption)"]]),
   };
   const at = point.atRevision ? { ...point, atRevision: Number(point.atRevision) } : point, saved = h("div.answer");
   const selected = (values) => ({ ...at, ...selectionOf(values, keys)[0] });
   const steps = planning(namespace, name, (values) => ({ ...selected(values), overwrite: values.existing === "overwrite", leases: values.leases, allowOldEncryption: Boolean(values.encrypted) }), done);
   let hasOldEncryption = false;
   propose({
-    title: `Restore keys of ${name}`, action: "Restore", inputs, preset, name: ({ existing }) => (existing === "overwrite" ? name : ""),
+    title: `Restore keys of ${name}`, action: "Restore", isWide: true, inputs, preset, name: ({ existing }) => (existing === "overwrite" ? name : ""),
     titles: ({ by, encrypted }) => ({ ...(by === "kubernetes" ? { text: "Kubernetes namespaces (empty: all)" } : { text: by === "key" ? "Key" : "Prefix", kinds: "", names: "" }),
       ...(!encrypted && !hasOldEncryption && { encrypted: "" }) }),
     obstacle: ({ by, text, kinds, names }) => (keys || (by === "kubernetes" ? listOf(`${text} ${kinds} ${names}`).length : text) ? "" : `Enter a ${by === "kubernetes" ? "namespace, a kind or a name" : by}.`),

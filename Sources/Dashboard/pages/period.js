@@ -30,6 +30,7 @@ export function periodPage(query, namespace, name) {
   const boxes = () => [...list.querySelectorAll("li:not([hidden]) input:enabled")];
 
   function narrow() {
+    if (!period) return;
     const wanted = filter.value.toLowerCase().split(/\s+/);
     for (const item of list.children) item.hidden = !wanted.every((word) => item.text.includes(word));
     const counts = new Map(), listed = found.filter((_, i) => !list.children[i].hidden);
@@ -37,14 +38,21 @@ export function periodPage(query, namespace, name) {
     fill(summary, h("b", listed.length < found.length && `${num(listed.length)} of `, hasMore && "the first ", count(found.length, "key")),
       [...counts].map(([change, number], i) => `${i ? "," : ":"} ${num(number)} ${(names[change] ?? change).toLowerCase()}`), ". ",
       h("span.aside", `From revision ${num(period.since.revision)} to ${num(period.until.revision)}`, period.until.time && `, ${written(period.until.time)} UTC`, ". "),
-      [...new Set([period.since.warning, period.until.warning])].map((text) => text && h("span.attention", text)));
+      [...new Set([period.since.warning, period.until.warning])].map((text) => text && h("span.attention", text)), again);
   }
+
+  const again = h("button.quiet", { type: "button", onclick: () => {
+    [period, found.length, all.checked] = [null, 0, false];
+    fill(list);
+    load();
+  } }, "Read again");
 
   /** All requests after the first one are about the same revisions. */
   const bounds = () => (period ? { sinceRevision: period.since.revision, untilRevision: period.until.revision, ...(period.since.incarnation && { incarnation: period.since.incarnation }) } : { since: view.since, ...(view.until && { until: view.until }) });
 
   async function load() {
     const start = found.length;
+    again.disabled = true;
     fill(end, "Reading the change log");
     try {
       const page = await askKeys(path, { ...bounds(), prefix: encodeKey(keyBytes(view.prefix)), kubernetesNamespace: view.kubernetesNamespace, limit: pageSize, ...(start && { after: found.at(-1).key }) });
@@ -60,6 +68,7 @@ export function periodPage(query, namespace, name) {
     } catch (error) {
       fill(end, h("span.problem", problemOf(error)), " ", error.status !== 403 && h("button", { type: "button", onclick: load }, "Try again"));
     }
+    again.disabled = false;
   }
 
   /** The chosen keys; without any, the dialog asks for a selection. */

@@ -24,18 +24,18 @@ function explain(button, text) {
  * title; name: what the user must type before a change that stops or removes something; steps(values): the requests,
  * of which the first is tried before; text(values): the same as a command; obstacle(values): why the values cannot be
  * chosen; preset: values of fields; titles(values): other titles of fields, "" hides one; done(record): called after
- * the change. The name can be a function of the values.
+ * the change. The name can be a function of the values. A wide dialog has two columns of fields.
  *
  * A change that is no record has no steps. Its tryOut(values) returns {content, isPossible, plan}, and its
  * perform(values, plan) carries out that plan.
  */
-export function propose({ title, action, facts, inputs = {}, name = "", steps, text, obstacle = () => "", preset = {}, titles = () => ({}), done = () => {}, tryOut = trial(steps), perform = writing(steps) }) {
+export function propose({ title, action, facts, inputs = {}, name = "", steps, text, obstacle = () => "", preset = {}, titles = () => ({}), done = () => {}, isWide = false, tryOut = trial(steps), perform = writing(steps) }) {
   for (const [key, field] of Object.entries(inputs)) if (preset[key]) field.value = preset[key];
   const values = () => Object.fromEntries(Object.entries(inputs).map(([key, field]) => [key, field.value]));
   const list = h("ul.facts"), answer = h("div.answer", { "aria-live": "polite" }), same = h("div");
   const typed = h("input", { autocomplete: "off", spellcheck: "false", oninput: show }), question = h("span"), confirmation = h("label", question, typed);
   const submit = h("button", { type: "submit" }), word = () => (typeof name === "function" ? name(values()) : name);
-  const box = h("dialog.propose", { "aria-label": title, onclose: () => box.remove() }, h("form", { onsubmit: carryOut }, h("h2", title), list,
+  const box = h("dialog.propose", { class: isWide ? "wide" : "", "aria-label": title, onclose: () => box.remove() }, h("form", { onsubmit: carryOut }, h("h2", title), list,
     Object.values(inputs).map((field) => h("label", h("span"), field)), answer,
     name && confirmation, text && h("details", h("summary", "The same as a command"), same),
     h("div.buttons", h("button", { type: "button", onclick: () => box.close() }, "Cancel"), submit)));
