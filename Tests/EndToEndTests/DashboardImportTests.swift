@@ -154,7 +154,8 @@ struct DashboardImportTests {
         try await DashboardTests.press("Close", browser)
 
         try await browser.run("location.hash = arguments[0]", .string("\(page)/keys?key=/app/shop/cart"))
-        try await DashboardTests.press("Changes", browser)
+        try await wait(for: "This key was deleted", in: ".value", browser)
+        try await browser.run("document.querySelectorAll('[role=tab]')[1].click()")
         try await wait(for: "deleted", in: ".versions", browser)
         try await browser.run("location.hash = arguments[0]", .string("\(page)/logs"))
         try await browser.wait(for: "does not have their logs")

@@ -44,7 +44,7 @@ export function checkList(status, isCurrent) {
 export function connectionList(members, time, isCurrent) {
   const clients = ({ connections = 0, clients: top = [] }) => {
     const rest = connections - top.reduce((sum, one) => sum + one.connections, 0);
-    return h("ul.clients", top.map((one) => h("li", one.address, " ", h("b", num(one.connections)))), rest > 0 && h("li", "others ", h("b", num(rest))));
+    return h("ul.clients", top.map((one) => h("li", one.address, h("span.aside", ` (${num(one.connections)})`))), rest > 0 && h("li", "others", h("span.aside", ` (${num(rest)})`)));
   };
   return members?.length > 0 && [h("h2", "Connections", h("span.aside", ", with those of the controller, ", age(time, { suffix: " ago", limit: isCurrent ? 0 : 1 }))),
     table("Connections", [["Member"], ["Connections", "n"], ["By client address", "long"]],
