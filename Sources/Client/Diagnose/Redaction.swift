@@ -2,9 +2,9 @@ import Model
 
 /// Removes values and credentials from records and from etcd's log, which leave the organisation with a ticket.
 ///
-/// etcd logs slow and failed requests in the text form of Protocol Buffers. It hides most values there, but not those of
-/// nested transactions and version 2, nor tokens and password hashes. It also logs rejected tokens, its command line and
-/// its environment. So a quoted field of a request stays only if it is known to be harmless, such as a key.
+/// etcd logs slow and failed requests in the text form of Protocol Buffers. What it hides there depends on the release:
+/// 3.5.1 shows the tokens of logins and the values of version 2. It also logs rejected tokens, its command line and its
+/// environment. So a quoted field of a request stays only if it is known to be harmless, such as a key.
 enum Redaction {
     /// The text in place of what was removed.
     static let mark: String = "[removed]"

@@ -55,6 +55,8 @@ package struct ProfileShelf: Sendable {
     /// - Throws: `StoreError` if a record cannot be read; `SystemError`.
     package func sweep(by store: RecordStore, at now: Timestamp) async throws {
         guard File.isDirectory(root) else { return }
+        // A controller that has not read the shared records yet may not know a cluster.
+        if let standing = store.standing, standing.age == nil { return }
         try await BlockingTask.run {
             try trim(at: now)
             for folder in try File.names(in: root) ?? [] {

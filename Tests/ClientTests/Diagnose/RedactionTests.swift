@@ -19,6 +19,7 @@ struct RedactionTests {
             (#"{"request":"auth_user_add:<name:\"app\" hashedPassword:\"S3\" > "}"#, #"name:\"app\""#),
             (#"{"request":"ID:1 Method:\"PUT\" Path:\"/1/a\" Val:\"S3\" "}"#, "/1/a"),
             (#"{"request":"put:<key:\"k\" field_of_tomorrow:\"S3\" >"}"#, #"key:\"k\""#),
+            (#"{"request":"authenticate:<name:root simple_token:S3>","response":"size:48"}"#, "size:48"),
             (#"{"msg":"invalid auth token","token":"S3.12"}"#, "invalid auth token"),
             (#"{"variable-name":"ETCD_ROOT_PASSWORD","variable-value":"S3"}"#, "ETCD_ROOT_PASSWORD"),
             (#"{"args":["etcd","--discovery-password","S3","--initial-cluster-token=S3","--name=a"]}"#, "--name=a"),
