@@ -41,7 +41,7 @@ struct MessageTests {
                 .replacing(#""trace[7] ""#, with: #""trace","trace_id":7,"operation":"delete_range""#),
         ])
         #expect(report.combined.texts == ["Delete events shop ? 1 301ms 20"])
-        #expect(report.slowest.map(\.key) == [#"/registry/events/shop/é\xff"#])
+        #expect(report.slowest.map(\.key) == [#"/registry/events/shop/\xc3\xa9\xff"#])
     }
 
     @Test(
@@ -55,7 +55,7 @@ struct MessageTests {
             (#"key:"/registry/example.com/widgets/shop/w""#, "Get widgets.example.com shop"),
             (#"key:"/service/pg/members/" range_end:"/service/pg/members0""#, "List /service/pg/ -"),
             (#"key:"\000" range_end:"\000""#, #"List \x00 -"#), (#"key:"a\033[31m""#, #"Get a\x1b[31m -"#),
-            (SampleLog.update("compact_rev_key"), "Txn compact_rev_key -"),
+            (#"compare:<key:"compact_rev_key" version:3 > success:<> failure:<>"#, "Txn compact_rev_key -"),
         ])
     func names(request: String, expected: String) {
         let report = SampleLog.report([SampleLog.apply(0...200, request, prefix: "read-only range ")])
