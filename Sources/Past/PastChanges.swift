@@ -42,7 +42,9 @@ struct PastChanges {
         defer { session.memory.changes = index }
         let found = try await KeyIndex.page(from: keys.firstKey ?? [], limit: keys.limit, of: subject, in: &index) {
             var window = KeyWindow<Item>(from: $0, budget: budget)
-            try await session.replay(segments, after: since.revision, through: until.revision) { event in
+            try await session.replay(
+                segments, .keys(with: prefix, from: window.start), after: since.revision, through: until.revision
+            ) { event in
                 guard query.isSingleKey ? event.isOf(prefix) : event.key.begins(with: prefix),
                     isWanted?(Array(event.key)) ?? true
                 else { return }
@@ -106,8 +108,10 @@ struct PastChanges {
         let last = segments.filter { name in
             present.contains { name.after < $0.revision && $0.revision <= name.through }
         }
-        try await session.replay(last, after: since.revision, through: answer.page.until.revision) { after.add($0) }
-        if !former.isEmpty { try await session.replay(since) { before.add($0) } }
+        try await session.replay(last, after.selection, after: since.revision, through: answer.page.until.revision) {
+            after.add($0)
+        }
+        if !former.isEmpty { try await session.replay(since, before.selection) { before.add($0) } }
         for (key, value) in before.window.sorted { answer.before[EtcdKey(key)] = value }
         for (key, value) in after.window.sorted { answer.after[EtcdKey(key)] = value }
         let ends = [before.window.end, after.window.end].compactMap(\.self)
@@ -125,18 +129,19 @@ struct PastChanges {
     /// The last values of some keys.
     private struct Values {
         var window: KeyWindow<[UInt8]>
-        private let keys: Set<[UInt8]>
-        private let last: [UInt8]
+        private let isWanted: @Sendable (UnsafeRawBufferPointer) -> Bool
+
+        var selection: LogSegment.Selection { LogSegment.Selection(isWanted) }
 
         init(of changes: [ChangedKey], budget: Int) {
-            (keys, last) = (Set(changes.map(\.key.bytes)), (changes.last?.key.bytes ?? []) + [0])
-            window = KeyWindow(from: changes.first?.key.bytes ?? [], budget: budget) { $0.count }
+            let keys = Set(changes.map(\.key.bytes))
+            let (first, end) = (changes.first?.key.bytes ?? [], (changes.last?.key.bytes ?? []) + [0])
+            isWanted = { $0.isBefore(end) && !$0.isBefore(first) && keys.contains(Array($0)) }
+            window = KeyWindow(budget: budget) { $0.count }
         }
 
         mutating func add(_ event: PastEvent) {
-            guard event.key.isBefore(last), !event.key.isBefore(window.start), keys.contains(Array(event.key)) else {
-                return
-            }
+            guard isWanted(event.key) else { return }
             window.update(event.key) { $0 = event.isDeletion ? nil : Array(event.value) }
         }
     }

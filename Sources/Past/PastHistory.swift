@@ -120,7 +120,7 @@ struct PastHistory {
             names.append(name)
             reached = name.after
         }
-        let (queue, floor) = (session.queue(names), catalog.usedTwice)
+        let (queue, floor) = (session.queue(names, .key(key)), catalog.usedTwice)
         while let segment = try await queue.next() {
             var found = Findings(key, limit: limit)
             for entry in segment.entries where entry.change.revision <= cursor && entry.change.revision > floor {

@@ -60,7 +60,7 @@ struct PastListing {
     > {
         var window = KeyWindow<Collected>(from: start, budget: budget)
         let (prefix, delimiter) = (query.prefix, query.delimiter)
-        try await session.replay(state) { event in
+        try await session.replay(state, .keys(with: prefix, from: start)) { event in
             guard event.key.begins(with: prefix) else { return }
             guard let delimiter, let last = event.key[prefix.count...].firstIndex(of: delimiter) else {
                 let key = Item.key(
@@ -91,14 +91,14 @@ struct PastListing {
         let bounds = ranges.map { (start: $0.start, end: $0.upperBound) }
         var window = KeyWindow<KeyValue>(budget: limit) { $0.value.count }
         var noted: [LogSegment.LeaseNote] = []
-        try await session.replay(state) {
+        let isInRange: @Sendable (UnsafeRawBufferPointer) -> Bool = { key in
+            bounds.contains { !key.isBefore($0.start) && $0.end.map(key.isBefore) ?? true }
+        }
+        try await session.replay(state, LogSegment.Selection(isInRange)) {
             noted += $0.filter { $0.timeToLive != nil }
         } _: { event in
-            let key = event.key
-            guard bounds.contains(where: { !key.isBefore($0.start) && $0.end.map(key.isBefore) ?? true }),
-                isWanted(Array(key))
-            else { return }
-            window.update(key) { $0 = event.write }
+            guard isInRange(event.key), isWanted(Array(event.key)) else { return }
+            window.update(event.key) { $0 = event.write }
         }
         guard window.end == nil else {
             throw KeyReadingError(

@@ -24,7 +24,7 @@ package final class PastReader: Sendable {
     /// The limits of a reader.
     package struct Limits: Sendable {
         /// The memory of the keys that one pass collects, in bytes.
-        package var window: Int = 12 << 20
+        package var window: Int = 8 << 20
         /// How long a history is searched.
         package var history: Duration = .seconds(5)
         /// How long an unpacked backup is kept after its last use.

@@ -95,8 +95,8 @@ final class PastSession {
     // MARK: Reading
 
     /// Reads segments in the given order.
-    func queue(_ names: some Sequence<LogSegmentName>) -> SegmentQueue {
-        SegmentQueue(names, of: place.log, objects: memory.objects)
+    func queue(_ names: some Sequence<LogSegmentName>, _ selection: LogSegment.Selection = .times) -> SegmentQueue {
+        SegmentQueue(names, of: place.log, objects: memory.objects, selecting: selection)
     }
 
     /// Begins to open a backup while the log is read.
@@ -140,22 +140,26 @@ final class PastSession {
     }
 
     /// Calls `body` with the events that lead to a state, in the order of their revisions.
+    ///
+    /// The selection saves copies of the log; `body` also gets the other events of the backup.
     func replay(
-        _ state: PastState, notes: ([LogSegment.LeaseNote]) -> Void = { _ in }, _ body: (PastEvent) -> Void
+        _ state: PastState, _ selection: LogSegment.Selection, notes: ([LogSegment.LeaseNote]) -> Void = { _ in },
+        _ body: (PastEvent) -> Void
     ) async throws {
         try await open(state.backup).forEachRecord { record in
             if record.revision.main <= state.revision { body(PastEvent(record)) }
         }
         try await replay(
-            state.segments, after: state.backup.content.revision, through: state.revision, notes: notes, body)
+            state.segments, selection, after: state.backup.content.revision, through: state.revision, notes: notes, body
+        )
     }
 
     /// Calls `body` with the events of some revisions of the log, each once, although segments can overlap.
     func replay(
-        _ segments: [LogSegmentName], after start: Int64, through end: Int64,
+        _ segments: [LogSegmentName], _ selection: LogSegment.Selection, after start: Int64, through end: Int64,
         notes: ([LogSegment.LeaseNote]) -> Void = { _ in }, _ body: (PastEvent) -> Void
     ) async throws {
-        let queue = queue(segments)
+        let queue = queue(segments, selection)
         var reached = start
         while let segment = try await queue.next() {
             for entry in segment.entries where entry.change.revision > reached && entry.change.revision <= end {

@@ -14,9 +14,9 @@ struct PastValue {
         var without: Set<LogSegmentName> = []
         var finder = StateFinder(session: session)
         finder.opensBackup = session.memory.value?.write.key != key
+        finder.selection = .key(key, keepsValues: false)
         finder.observe = { segment in
-            let hasKey = segment.entries.contains { $0.change.events.contains { $0.keyValue.key == key } }
-            if !hasKey { without.insert(segment.name) }
+            if segment.entries.allSatisfy(\.change.events.isEmpty) { without.insert(segment.name) }
         }
         let state = try await finder.state(at: point)
         var answer = StoredKey()
@@ -43,7 +43,7 @@ struct PastValue {
         func note(_ event: PastEvent) {
             if event.revision <= state.revision, event.isOf(key) { (found, isFound) = (event.write, true) }
         }
-        let queue = session.queue(state.segments.reversed().filter { !without.contains($0) })
+        let queue = session.queue(state.segments.reversed().filter { !without.contains($0) }, .key(key))
         while !isFound, let segment = try await queue.next() {
             for entry in segment.entries { PastEvent.forEach(in: entry.change, at: entry.time, note) }
         }

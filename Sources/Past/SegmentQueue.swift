@@ -1,5 +1,4 @@
 import Archive
-import Etcd
 
 /// Reads segments in a given order, a few ahead, because each read of a remote storage waits for the network.
 ///
@@ -10,13 +9,17 @@ final class SegmentQueue {
     private static let budget: Int = 3 << 20
 
     private let log: ChangeLog
+    private let selection: LogSegment.Selection
     private var waiting: ArraySlice<(name: LogSegmentName, key: ObjectKey)>
     private var running: [(revisions: Int, task: Task<LogSegment, any Error>)] = []
     /// The size of a revision in the last segment; unknown at first.
     private var bytesPerRevision: Int = SegmentQueue.budget
 
-    init(_ names: some Sequence<LogSegmentName>, of log: ChangeLog, objects: [LogSegmentName: ObjectKey]) {
-        self.log = log
+    init(
+        _ names: some Sequence<LogSegmentName>, of log: ChangeLog, objects: [LogSegmentName: ObjectKey],
+        selecting selection: LogSegment.Selection
+    ) {
+        (self.log, self.selection) = (log, selection)
         waiting = names.compactMap { name in objects[name].map { (name, $0) } }[...]
     }
 
@@ -37,11 +40,7 @@ final class SegmentQueue {
         } onCancel: {
             task.cancel()
         }
-        var bytes = 0
-        for entry in segment.entries {
-            for event in entry.change.events { bytes += event.keyValue.key.count + event.keyValue.value.count + 200 }
-        }
-        bytesPerRevision = bytes / max(segment.entries.count, 1)
+        bytesPerRevision = segment.byteCount / max(segment.entries.count, 1) + 100
         return segment
     }
 
@@ -51,7 +50,20 @@ final class SegmentQueue {
             let size = running.reduce(revisions) { $0 + $1.revisions } * bytesPerRevision
             guard running.isEmpty || size <= Self.budget else { return }
             waiting.removeFirst()
-            running.append((revisions, Task { [log] in try await log.read(name, at: key) }))
+            running.append(
+                (revisions, Task { [log, selection] in try await log.read(name, at: key, selecting: selection) }))
         }
+    }
+}
+
+extension LogSegment.Selection {
+    /// The events of one key.
+    static func key(_ wanted: [UInt8], keepsValues: Bool = true) -> Self {
+        Self(keepsValues: keepsValues) { $0.count == wanted.count && $0.begins(with: wanted) }
+    }
+
+    /// The events of the keys with a prefix from a position on, without values.
+    static func keys(with prefix: [UInt8], from start: [UInt8]) -> Self {
+        Self(keepsValues: false) { $0.begins(with: prefix) && !$0.isBefore(start) }
     }
 }

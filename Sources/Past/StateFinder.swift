@@ -12,6 +12,8 @@ struct StateFinder {
     let session: PastSession
     /// Whether the caller needs the backup, so that it is opened while the log is read.
     var opensBackup: Bool = true
+    /// The events that `observe` gets.
+    var selection: LogSegment.Selection = .times
     /// Receives each segment that is read in the search for a time.
     var observe: (LogSegment) -> Void = { _ in }
 
@@ -136,7 +138,7 @@ struct StateFinder {
         let chain = catalog.chain(from: start, through: end) ?? []
         // A known segment that lies on one side of the time need not be read again.
         let known = session.memory.times.filter { $0.value.latest <= time || $0.value.earliest > time }
-        let queue = session.queue(chain.filter { known[$0] == nil })
+        let queue = session.queue(chain.filter { known[$0] == nil }, selection)
         var search = RevisionAtTime(time, from: start)
         for name in chain {
             if let times = known[name] {

@@ -81,10 +81,17 @@ public struct ChangeLog: Sendable {
 
     /// Reads and verifies a segment.
     ///
+    /// A reader of a `selection` passes over hours of log. It relies on the checksum of the compression or the encryption
+    /// if there is one, because the SHA-256 would take most of its time.
+    ///
     /// - Throws: `ArchiveError` with the code `contradiction` if it is damaged or belongs to another cluster.
-    package func read(_ name: LogSegmentName, at key: ObjectKey) async throws -> LogSegment {
+    package func read(
+        _ name: LogSegmentName, at key: ObjectKey, selecting selection: LogSegment.Selection? = nil
+    ) async throws -> LogSegment {
         try await BlockingTask.run {
-            let segment = try LogSegment(bytes: try await plainBytes(at: key), as: name)
+            let segment = try LogSegment(
+                bytes: try await plainBytes(at: key), as: name, selecting: selection ?? .all,
+                isProven: selection != nil && [".zst", ".sealed"].contains(where: key.description.hasSuffix))
             guard segment.incarnation == cluster.incarnation else {
                 throw ArchiveError(
                     .contradiction, "segment \(name) of the change log",

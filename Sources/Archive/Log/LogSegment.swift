@@ -29,6 +29,24 @@ public struct LogSegment: Sendable, Equatable {
         var isCensus: Bool { id == 0 }
     }
 
+    /// Which events of a segment are copied; most readers of the past need few of them.
+    package struct Selection: Sendable {
+        let keepsValues: Bool
+        let keeps: @Sendable (UnsafeRawBufferPointer) -> Bool
+
+        /// All events with their values.
+        static let all: Selection = Selection { _ in true }
+        /// No event, but the revisions with their times.
+        package static let times: Selection = Selection { _ in false }
+
+        /// Selects the events of the keys that `keeps` accepts.
+        package init(keepsValues: Bool = true, _ keeps: @escaping @Sendable (UnsafeRawBufferPointer) -> Bool) {
+            (self.keepsValues, self.keeps) = (keepsValues, keeps)
+        }
+    }
+
+    /// The size of the plain segment in bytes.
+    package let byteCount: Int
     /// The revisions in the segment.
     public private(set) var name = LogSegmentName(after: 0, through: 0)
     /// The etcd cluster ID.
@@ -47,18 +65,26 @@ public struct LogSegment: Sendable, Equatable {
     /// - Throws: `ArchiveError` with the code `contradiction` if the bytes are not this segment, complete and
     ///   unchanged.
     public init(bytes: [UInt8], as wanted: LogSegmentName) throws(ArchiveError) {
+        try self.init(bytes: bytes, as: wanted, selecting: .all, isProven: false)
+    }
+
+    /// Reads some events of a segment; `isProven` says that another checksum has confirmed the bytes.
+    init(bytes: [UInt8], as wanted: LogSegmentName, selecting selection: Selection, isProven: Bool) throws(ArchiveError)
+    {
+        byteCount = bytes.count
         let subject = "segment \(wanted) of the change log"
         func fault(_ detail: String) -> ArchiveError { ArchiveError(.contradiction, subject, detail) }
         let end = bytes.count - SHA256.byteCount
         guard end >= LogSegmentWriter.magic.count, bytes.starts(with: LogSegmentWriter.magic) else {
             throw fault("it does not start with the header of a segment")
         }
-        guard SHA256.hash(Array(bytes[..<end])) == Array(bytes[end...]) else {
+        guard isProven || SHA256.hash(Array(bytes[..<end])) == Array(bytes[end...]) else {
             throw fault("its bytes do not match the SHA-256 at its end")
         }
+        let hasEmptyRevision: Bool
         do {
-            try bytes.span.withUnsafeBytes { all in
-                try read(UnsafeRawBufferPointer(rebasing: all[LogSegmentWriter.magic.count..<end]))
+            hasEmptyRevision = try bytes.span.withUnsafeBytes { all in
+                try read(UnsafeRawBufferPointer(rebasing: all[LogSegmentWriter.magic.count..<end]), selection)
             }
         } catch let error as ProtobufError {
             throw fault("it is not a valid protobuf message (\(error))")
@@ -71,12 +97,14 @@ public struct LogSegment: Sendable, Equatable {
         guard revisions == expected else {
             throw fault("its revisions do not match its name")
         }
-        guard entries.allSatisfy({ !$0.change.events.isEmpty }) else {
+        guard !hasEmptyRevision else {
             throw fault("it contains a revision without changes")
         }
     }
 
-    private mutating func read(_ bytes: UnsafeRawBufferPointer) throws(ProtobufError) {
+    /// Reads the messages, and returns whether a revision has no changes.
+    private mutating func read(_ bytes: UnsafeRawBufferPointer, _ selection: Selection) throws(ProtobufError) -> Bool {
+        var hasEmptyRevision = false
         var after: Int64 = 0
         var through: Int64 = 0
         var reader = ProtobufReader(bytes)
@@ -92,7 +120,10 @@ public struct LogSegment: Sendable, Equatable {
                     default: try header.skip(field)
                     }
                 }
-            case 2: entries.append(try Self.entry(try reader.bytes(field)))
+            case 2:
+                let (entry, isEmpty) = try Self.entry(try reader.bytes(field), selection)
+                entries.append(entry)
+                if isEmpty { hasEmptyRevision = true }
             case 3: leases.append(try Self.lease(try reader.bytes(field)))
             case 4:
                 var footer = ProtobufReader(try reader.bytes(field))
@@ -107,9 +138,13 @@ public struct LogSegment: Sendable, Equatable {
             }
         }
         name = LogSegmentName(after: after, through: through)
+        return hasEmptyRevision
     }
 
-    private static func entry(_ bytes: UnsafeRawBufferPointer) throws(ProtobufError) -> Entry {
+    private static func entry(
+        _ bytes: UnsafeRawBufferPointer, _ selection: Selection
+    ) throws(ProtobufError) -> (entry: Entry, isEmpty: Bool) {
+        var isEmpty = true
         var entry = Entry(change: RevisionChange(revision: 0, events: []), time: Timestamp(secondsSinceEpoch: 0))
         var reader = ProtobufReader(bytes)
         while let field = try reader.next() {
@@ -117,12 +152,16 @@ public struct LogSegment: Sendable, Equatable {
             case 1: entry.change.revision = try reader.int64(field)
             case 2: entry.time = moment(try reader.int64(field))
             case 3, 4:
-                let pair = KeyValue(try KeyValueView(decoding: try reader.bytes(field)))
+                var view = try KeyValueView(decoding: try reader.bytes(field))
+                isEmpty = false
+                guard selection.keeps(view.key) else { continue }
+                if !selection.keepsValues { view.value = UnsafeRawBufferPointer(start: nil, count: 0) }
+                let pair = KeyValue(view)
                 entry.change.events.append(WatchEvent(kind: field.number == 3 ? .put : .delete, keyValue: pair))
             default: try reader.skip(field)
             }
         }
-        return entry
+        return (entry, isEmpty)
     }
 
     private static func lease(_ bytes: UnsafeRawBufferPointer) throws(ProtobufError) -> LeaseNote {
