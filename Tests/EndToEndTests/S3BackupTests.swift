@@ -87,6 +87,8 @@ struct S3BackupTests {
                     try await fixture.records(EtcdBackup.self).count { $0.status.phase == .succeeded } >= 3
                 }
                 #expect(try await fixture.record(EtcdBackup.self, kept.metadata.name)?.status.phase == .succeeded)
+                let past = try await fixture.lodestone("keys", "held", "--from-backup", kept.metadata.name)
+                #expect(past.status == 0 && past.errors.contains("from the backup \(kept.metadata.name)"), "\(past)")
                 #expect(try await fixture.succeed("describe", "eb", kept.metadata.name).contains("Kept until"))
                 #expect(try await fixture.succeed("describe", "ec", "held").contains("is locked in its storage until"))
                 // Deleted by hand with its bytes, it waits for the lock and says so.
