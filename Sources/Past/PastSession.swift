@@ -28,7 +28,7 @@ struct SegmentTimes: Sendable {
     let covered: Timestamp
 
     init(_ segment: LogSegment) {
-        let times = segment.entries.lazy.map(\.time)
+        let times = segment.entries.map { $0.time }
         (earliest, latest, covered) = (times.min() ?? segment.time, times.max() ?? segment.time, segment.time)
     }
 }

@@ -16,7 +16,7 @@ struct PastValue {
         finder.opensBackup = session.memory.value?.write.key != key
         finder.selection = .key(key, keepsValues: false)
         finder.observe = { segment in
-            if segment.entries.allSatisfy(\.change.events.isEmpty) { without.insert(segment.name) }
+            if segment.entries.allSatisfy({ $0.change.events.isEmpty }) { without.insert(segment.name) }
         }
         let state = try await finder.state(at: point)
         var answer = StoredKey()

@@ -44,6 +44,8 @@ extension LogSegment {
 
     private static func decompress(_ stored: [UInt8], _ subject: String, _ limit: Int) throws -> [UInt8] {
         var plain: [UInt8] = []
+        // Growing would copy the bytes again and again; reserved pages that stay unused cost nothing.
+        plain.reserveCapacity(min(stored.count * 16, 16 << 20))
         let decompressor = ZstdDecompressor { bytes in
             try require(plain.count + bytes.count, limit, subject)
             plain.append(contentsOf: bytes)

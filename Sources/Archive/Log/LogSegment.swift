@@ -92,7 +92,7 @@ public struct LogSegment: Sendable, Equatable {
             throw fault("\(error)")
         }
         guard name == wanted else { throw fault("its content belongs to segment \(name)") }
-        let revisions = entries.map(\.change.revision)
+        let revisions = entries.map { $0.change.revision }
         let expected = (0..<max(0, wanted.through - wanted.after)).map { wanted.after + 1 + $0 }
         guard revisions == expected else {
             throw fault("its revisions do not match its name")
