@@ -25,6 +25,7 @@ struct RestoreObstacleTests {
             source, source == "old" ? "orders" : "new"
         )
         (migration.status.phase, migration.status.freezeTime) = (phase, isFrozen ? .now : nil)
+        migration.spec.cutover.freeze = .alarm
         let obstacle = RestoreObstacle.of(Self.cluster, migrations: [migration], alarms: [], space: nil, bytes: 1)
         #expect(words.map { obstacle?.contains($0) ?? false } ?? (obstacle == nil), "\(obstacle ?? "none")")
     }
