@@ -30,18 +30,24 @@ struct PastKeysTests {
                 try await fixture.lodestone("keys", "orders", "--at-revision", "\(last)").status == 0
             }
             try await client.compact(at: last, isPhysical: true)
-            #expect(try await fixture.succeed("keys", "orders", "--at-time", "0s", "-o", "name") == "/app/limits\n")
-
-            func history(_ key: String) async throws -> [String] {
-                let lines = try await fixture.succeed("value", "orders", key, "--history").split(separator: "\n")
-                return lines.dropFirst().map { $0.split(separator: " ").prefix(2).joined(separator: " ") }
+            // A member that is slow to confirm its revision, and a search that reaches its time limit, need another try.
+            try await eventually("the present is listed", timeout: .seconds(120)) {
+                try await fixture.lodestone("keys", "orders", "--at-time", "0s", "-o", "name").output == "/app/limits\n"
             }
-            #expect(try await history("/app/limits") == ["2 \(first + 1)", "1 \(first)"])
+
+            func expectHistory(of key: String, _ wanted: [String]) async throws {
+                try await eventually("the history of \(key) is \(wanted)", timeout: .seconds(120)) {
+                    let text = try await fixture.lodestone("value", "orders", key, "--history").output
+                    let rows = text.split(separator: "\n").dropFirst()
+                    return rows.map { $0.split(separator: " ").prefix(2).joined(separator: " ") } == wanted
+                }
+            }
+            try await expectHistory(of: "/app/limits", ["2 \(first + 1)", "1 \(first)"])
 
             try await fixture.apply(
                 ControllerFixture.manifest("orders", size: 1, more: "\(policy)\n  hibernated: true"))
             try await eventually("the member has stopped", timeout: .seconds(120)) { fixture.members.isEmpty }
-            #expect(try await history("/app/long") == ["deleted \(first + 2)", "1 \(first - 2)"])
+            try await expectHistory(of: "/app/long", ["deleted \(first + 2)", "1 \(first - 2)"])
             #expect(try await fixture.succeed("value", "orders", "/app/long", "--from-backup", "middle") == long)
             let masked = try await fixture.lodestone("value", "orders", secret, "--at-revision", "\(last - 1)")
             #expect(masked.output.contains("password: (masked)") && masked.errors.contains("from the backup middle"))

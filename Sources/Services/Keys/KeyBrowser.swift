@@ -43,7 +43,7 @@ public final class KeyBrowser: Sendable {
         return await withTaskGroup(of: Int64?.self) { group in
             for client in clients {
                 group.addTask {
-                    let header = try? await client.range(request, timeout: .seconds(1)).header
+                    let header = try? await client.range(request, timeout: .seconds(2)).header
                     return header.flatMap { String($0.clusterID, radix: 16) == id ? $0.revision : nil }
                 }
             }
