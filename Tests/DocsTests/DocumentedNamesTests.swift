@@ -84,13 +84,16 @@ struct DocumentedNamesTests {
 
     @Test("Options in the docs are in the code")
     func options() async throws {
-        let sources = try await ProjectFiles.sources().map(\.text).joined()
+        let literals = Set(
+            try await ProjectFiles.sources().flatMap { $0.text.utf8.split(separator: UInt8(ascii: "\"")) }.map(
+                Substring.init))
         for file in try await ProjectFiles.docs() {
             // Lines of other programs have options of their own.
             for line in file.text.split(separator: "\n") where line.contains(/\blodestone [a-z]/) {
                 let command = line.prefix { $0 != "|" && $0 != "#" }
                 for option in command.matches(of: /\s--([a-z][a-z0-9-]+)/) where option.1 != "help" {
-                    #expect(sources.contains("\"\(option.1)\""), "\(file.path) names --\(option.1): \(line)")
+                    let isKnown = literals.contains(option.1)
+                    #expect(isKnown, "\(file.path) names --\(option.1): \(line)")
                 }
             }
         }
