@@ -58,6 +58,7 @@ quickstart-stop:
 
 bench: setup
 	@scripts/bench
+	@scripts/bench snapshot restore --keys 3600000
 
 # PREFIX is the place, DESTDIR a directory in front of it for packages, BUILT an existing executable to install. Without
 # BUILT the program is built, unless it already is from this commit: root may have no compiler on its PATH.

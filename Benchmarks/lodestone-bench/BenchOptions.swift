@@ -1,4 +1,5 @@
 import Glibc
+import TestSupport
 
 /// What to measure, and how.
 struct BenchOptions: Sendable {
@@ -18,6 +19,8 @@ struct BenchOptions: Sendable {
     var valueSize = 1024
     /// What values are made of: `random` bytes, which nothing makes smaller, or `text`, as Kubernetes stores it.
     var values = "random"
+    /// The etcd of the database, and of the restores and their stock tools.
+    var etcd: RealEtcd.Version = .v3_4
     /// How many members a restored cluster has.
     var members = 1
     /// How many clusters there are in the fleet.
@@ -61,6 +64,12 @@ struct BenchOptions: Sendable {
             case "--values":
                 values = rest.popFirst() ?? ""
                 guard ["random", "text"].contains(values) else { throw BenchError("--values needs random or text") }
+            case "--etcd":
+                guard let version = rest.popFirst().flatMap(RealEtcd.Version.init), version.directory != nil else {
+                    let known = RealEtcd.Version.allCases.filter(RealEtcd.isAvailable).map(\.rawValue)
+                    throw BenchError("--etcd needs one of \(known.joined(separator: ", "))")
+                }
+                etcd = version
             case "--members": members = try number(word)
             case "--clusters": clusters = try number(word)
             case "--interval": interval = try number(word)
@@ -82,7 +91,7 @@ struct BenchOptions: Sendable {
         }
     }
 
-    /// Tells how far the benchmarks are.
+    /// Shows the progress of the benchmarks.
     func say(_ text: String) {
         Self.print("  \(text)", to: STDERR_FILENO)
     }

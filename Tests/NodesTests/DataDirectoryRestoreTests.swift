@@ -67,6 +67,24 @@ struct DataDirectoryRestoreTests {
         }
     }
 
+    @Test("Only a snapshot that has not changed since its verification skips the tool, and only a backup is moved")
+    func shortcut() async throws {
+        try await Self.withSnapshot { directory, snapshot in
+            let verified = VerifiedSnapshots()
+            #expect(verified.use(of: snapshot, isNeededElsewhere: false) == nil)
+            verified.note(snapshot, isBackup: false)
+            #expect(verified.use(of: snapshot, isNeededElsewhere: false) == .copy)
+            verified.note(snapshot, isBackup: true)
+            #expect(verified.use(of: snapshot, isNeededElsewhere: true) == .copy)
+            var restore = try await Self.restore(in: directory, of: snapshot)
+            restore.shortcut = verified.use(of: snapshot, isNeededElsewhere: false)
+            try await restore.run { _ in }
+            #expect(restore.spec.directory.holdsData && LocalFiles.size(snapshot) == nil)
+            try writeTextFile(snapshot, "another file")
+            #expect(verified.use(of: snapshot, isNeededElsewhere: false) == nil)
+        }
+    }
+
     @Test("A finished data directory that fails a later verification is created again from the snapshot")
     func damagedLater() async throws {
         try await Self.withSnapshot { directory, snapshot in

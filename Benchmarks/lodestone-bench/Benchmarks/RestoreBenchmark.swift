@@ -1,4 +1,5 @@
 import Glibc
+import Model
 import TestSupport
 
 /// A new cluster from a backup, until it serves: the controller's way with all its proofs, and the stock one.
@@ -10,6 +11,9 @@ struct RestoreBenchmark {
         self.options = options
         self.database = database
     }
+
+    /// The directory of etcd and its tools.
+    private var tools: String { options.etcd.directory ?? "/usr/bin" }
 
     /// Runs it and returns a table.
     func run() async throws -> String {
@@ -24,7 +28,7 @@ struct RestoreBenchmark {
         defer { removeTree(saved) }
         let size = try Database.mebibytes(saved)
         let ports = try FreePort.range(of: 20)
-        let arguments = ["--member-ports", "\(ports.lowerBound)-\(ports.upperBound)"]
+        let arguments = ["--member-ports", "\(ports.lowerBound)-\(ports.upperBound)", "--etcd-dir", tools]
         let table = try await Controller.with(in: data, options, arguments: arguments) { controller in
             try await prepare(controller)
             let contest = Contest(
@@ -32,13 +36,14 @@ struct RestoreBenchmark {
                 contenders: [
                     ours(controller, "plain", "Lodestone: fetched, proven, restored, proven fenced, serving", size),
                     ours(controller, "zstd", "the same of a compressed backup", size),
+                    try await member(controller, size),
                     stock(saved, size),
                 ])
             return try await contest.run(rounds: options.rounds, options).table
         }
         return
-            "A backup of \(Text.fixed(size, 0)) MiB, \(Text.grouped(options.keys)) keys; members: \(options.members). "
-            + "on the same disk. CPU and memory of Lodestone's are those of the command that waits.\n\n\(table.text)"
+            "A backup of \(Text.fixed(size, 0)) MiB, \(Text.grouped(options.keys)) keys; members: \(options.members), "
+            + "etcd \(options.etcd.number), on the same disk. CPU and memory of Lodestone's are those of the command that waits.\n\n\(table.text)"
     }
 
     /// Lets the controller back up the database in both forms.
@@ -69,38 +74,60 @@ struct RestoreBenchmark {
         Contest.Contender(name: name) { round in
             let copy = "\(backup)-\(round)"
             var usage = try await controller.client(
-                ["restore", copy, "--from-backup", backup, "--size", "\(options.members)", "--etcd-version", "3.4.23"])
+                [
+                    "restore", copy, "--from-backup", backup, "--size", "\(options.members)", "--etcd-version",
+                    options.etcd.number,
+                ])
             usage.work = size
             try await controller.client(["delete", "ec", copy, "--unprotect"])
+            removeTree("\(controller.directory)/members/quarantine")
             return usage
         }
     }
 
+    /// `lodestone restore member` from the compressed backup in its directory, and the start of etcd.
+    private func member(_ controller: Controller, _ size: Double) async throws -> Contest.Contender {
+        let backups = try await controller.records("eb")
+        let location = backups.first { $0[path: "metadata", "name"] == "zstd" }?[path: "status", "location"]?.string
+        return byHand(
+            "`lodestone restore member` of the compressed backup, `etcd`, `etcdctl endpoint health`",
+            #""$1" restore member --from "$2" --member "m$i""#, [options.lodestone, location ?? ""], size)
+    }
+
     /// What a person does by hand: nothing is proven, and the members serve as soon as they run.
     private func stock(_ saved: String, _ size: Double) -> Contest.Contender {
-        Contest.Contender(name: "`etcdctl snapshot restore`, `etcd`, `etcdctl endpoint health`") { round in
+        let tool = access("\(tools)/etcdutl", X_OK) == 0 ? "etcdutl" : "etcdctl"
+        return byHand(
+            "`\(tool) snapshot restore`, `etcd`, `etcdctl endpoint health`",
+            #""$1" snapshot restore "$2" --name "m$i" --initial-advertise-peer-urls "${peers[i]}""#, [tool, saved], size
+        )
+    }
+
+    /// Restores and starts the members in turn; `restore` finds `arguments` in `$1` and `$2`.
+    private func byHand(_ name: String, _ restore: String, _ arguments: [String], _ size: Double) -> Contest.Contender {
+        Contest.Contender(name: name) { round in
             let data = database.scratch("stock-\(round)")
             defer { removeTree(data) }
             let ports = try FreePort.next(options.members * 2).map { "\($0)" }
             var script = MeasuredCommand.script(
                 """
-                snapshot=$1 data=$2; shift 2; urls=() peers=() processes=()
+                given=("$1" "$2") data=$3 PATH=$4:$PATH; shift 4; urls=() peers=() processes=()
                 while [ $# -gt 0 ]; do urls+=(http://127.0.0.1:$1) peers+=(http://127.0.0.1:$2); shift 2; done
+                set -- "${given[@]}"
                 cluster=$(for i in "${!peers[@]}"; do printf 'm%s=%s,' "$i" "${peers[i]}"; done)
                 trap 'kill -9 "${processes[@]}"' EXIT
                 for i in "${!urls[@]}"; do
-                    etcdctl snapshot restore "$snapshot" --data-dir "$data/$i" --name "m$i" \
-                        --initial-cluster "${cluster%,}" --initial-advertise-peer-urls "${peers[i]}"
+                    \(restore) --data-dir "$data/$i" --initial-cluster "${cluster%,}"
                     etcd --name "m$i" --data-dir "$data/$i" --listen-client-urls "${urls[i]}" \
                         --advertise-client-urls "${urls[i]}" --listen-peer-urls "${peers[i]}" \
                         --initial-advertise-peer-urls "${peers[i]}" --initial-cluster "${cluster%,}" \
-                        --logger zap --log-outputs /dev/null &
+                        --quota-backend-bytes 8589934592 --logger zap --log-outputs /dev/null &
                     processes+=($!)
                 done
                 for url in "${urls[@]}"; do
                     until etcdctl --endpoints "$url" endpoint health >/dev/null 2>&1; do sleep 0.02; done
                 done
-                """, [saved, data] + ports)
+                """, arguments + [data, tools] + ports)
             script.work = size
             return try await script.run(in: database.etcd.scratchDirectory)
         }

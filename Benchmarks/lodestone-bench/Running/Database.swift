@@ -18,7 +18,7 @@ struct Database: Sendable {
     static func with(_ options: BenchOptions, _ body: (Database) async throws -> Void) async throws {
         options.say("loading \(options.keys) keys of \(options.valueSize) bytes")
         // The default quota is 2 GiB; every benchmark that writes does so to a server of its own.
-        try await withRealEtcd(quota: 8 << 30) { etcd in
+        try await withRealEtcd(version: options.etcd, quota: 8 << 30) { etcd in
             let loading = try await loader(etcd.endpoints[0], keys: options.keys, options).run(
                 in: etcd.scratchDirectory)
             options.say("loaded at \(Text.fixed(loading.rate, 0)) keys/s")

@@ -1,0 +1,117 @@
+import Etcd
+import Model
+import TestSupport
+import Testing
+
+@testable import Client
+
+struct RestoreMemberCommandTests {
+    private static func member(_ name: String, _ urls: String..., isLearner: Bool = false) -> EtcdMember {
+        EtcdMember(id: 1, name: name, peerURLs: urls, clientURLs: [], isLearner: isLearner)
+    }
+
+    private static func restoredID(from source: UInt64) -> String {
+        String(
+            RestoredCluster(members: [member("a", "http://a:1")], source: source, revision: 9, data: []).id, radix: 16)
+    }
+
+    @Test(
+        "Wrong lines are refused with the cause, and a cluster can still be named \"member\"",
+        arguments: [
+            ("member prod --data-dir d", nil), ("member --from-backup b --size 1", nil),
+            ("member --from-backup b", nil),
+            ("member prod", "\"--data-dir\""), ("member --data-dir d", "name the cluster"),
+            ("member prod --data-dir d --size 1", "unknown option --size"),
+            ("member prod --data-dir d --latest --at-revision 3", "\"--latest\" cannot"),
+            ("member prod --data-dir d --initial-cluster a=h:2380", "NAME=https://HOST:PORT"),
+            ("member prod --data-dir d --initial-cluster a=http://h", "NAME=https://HOST:PORT"),
+            ("member prod --data-dir d --initial-cluster a=http://h:1,b=http://h:1", "listed twice"),
+            ("member prod --data-dir d --initial-cluster a=http://[::1]:1,a=https://h:2", nil),
+            ("member prod --data-dir d --owner no-such-user", "a user of this machine"),
+        ] as [(String, String?)])
+    func lines(line: String, words: String?) async {
+        let session = TestSession(in: "/tmp")
+        // Without a kubeconfig, a valid line fails later.
+        let code = await session.run("restore \(line)")
+        #expect((code == .usage) == (words != nil), "\(session.errors)")
+        if let words { #expect(session.errors.contains(words), "\(session.errors)") }
+    }
+
+    @Test("The record decides the members, the backup adds further URLs, and learners are left out")
+    func members() throws {
+        let stored = [Self.member("a", "a1", "a2"), Self.member("b", "old"), Self.member("c", "c1", isLearner: true)]
+        let recorded = [Self.member("a", "a2"), Self.member("b", "new"), Self.member("d", "d1")]
+        #expect(
+            MemberChoice.list(try MemberChoice.members(recorded: recorded, stored: stored)) == "a=a1,a=a2,b=new,d=d1")
+        #expect(MemberChoice.list(try MemberChoice.members(recorded: [], stored: stored)) == "a=a1,a=a2,b=old")
+        for unusable in [[], [Self.member("", "x")], [Self.member("a", "x"), Self.member("a", "y")]] {
+            #expect(throws: CommandFailure.self) { try MemberChoice.members(recorded: [], stored: unusable) }
+        }
+        #expect(try MemberChoice.own(nil, among: recorded, host: "b") == "b")
+        #expect(try MemberChoice.own(nil, among: [recorded[0]], host: "b") == "a")
+        #expect(throws: CommandFailure.self) { try MemberChoice.own(nil, among: recorded, host: "x") }
+        #expect(throws: CommandFailure.self) { try MemberChoice.own("x", among: [recorded[0]], host: "a") }
+    }
+
+    @Test("The IDs depend on data, revision and members, but not on their order")
+    func identity() {
+        let (a, b) = (Self.member("a", "a1", "a2"), Self.member("b", "b1"))
+        let cluster = RestoredCluster(members: [a, b], source: 7, revision: 9, data: [1])
+        #expect(
+            cluster == RestoredCluster(members: [b, Self.member("a", "a2", "a1")], source: 7, revision: 9, data: [1]))
+        let others = [
+            RestoredCluster(members: [a], source: 7, revision: 9, data: [1]),
+            RestoredCluster(members: [a, b], source: 7, revision: 10, data: [1]),
+            RestoredCluster(members: [a, b], source: 7, revision: 9, data: [2]),
+        ]
+        #expect(Set((others + [cluster]).map(\.id)).count == 4 && Set(cluster.members.map(\.id)).count == 2)
+    }
+
+    @Test(
+        "A member takes the raise of running members only if the controller has not seen it among them",
+        arguments: [(5, 1_000_000_009, 1_000_000_000), (1_000_000_005, 1_000_000_009, nil), (5, 5, nil)]
+            as [(Int64, Int64, Int64?)])
+    func joining(own: Int64, other: Int64, bump: Int64?) {
+        var record = EtcdCluster()
+        record.status.incarnation = String(1_000_000_000, radix: 16)
+        record.status.members = [("own", own), ("other", other)].map { name, revision in
+            var member = MemberStatus()
+            (member.name, member.revision) = (name, revision)
+            return member
+        }
+        #expect(MemberChoice.bump(joining: record, as: "own", from: 5, upTo: 2_000_000_000) { UInt64($0) } == bump)
+        #expect(MemberChoice.bump(joining: record, as: "own", from: 5, upTo: 2_000_000_000) { _ in 1 } == nil)
+    }
+
+    @Test("A recovery accepts only a cluster that answers and was restored from the record's data")
+    func acceptance() {
+        var (record, member, backup) = (EtcdCluster(), MemberStatus(), EtcdBackup())
+        (member.phase, record.status.clusterID, backup.status.clusterID) = (.unhealthy, "a", "b")
+        record.status.members = [member]
+        let progress = ImportedProgress(of: record, backups: [backup])
+        let cases = [("a", false), ("c", false)] + [0xa, 0xb, 0xc].map { (Self.restoredID(from: $0), $0 != 0xc) }
+        for (id, isAccepted) in cases {
+            record.status.incarnation = id
+            #expect((progress.restoredID(of: record) == id) == isAccepted, "\(id)")
+        }
+        (record.status.incarnation, record.status.members[0].phase) = (Self.restoredID(from: 0xa), .unreachable)
+        #expect(progress.restoredID(of: record) == nil)
+    }
+
+    @Test("Former data is kept, other files stay, a second restore waits, and a failed one leaves nothing")
+    func directory() throws {
+        let place = try TemporaryDirectory("member")
+        try writeTextFile(place.file("config"), "of k3s")
+        for round in 0..<3 {
+            let directory = try DataDirectory(place.path, owner: nil)
+            #expect(throws: CommandFailure.self) { try DataDirectory(place.path, owner: nil) }
+            try writeTextFile("\(directory.draft)/snap/db", "\(round)")
+            let kept = try directory.replace(at: Timestamp(secondsSinceEpoch: 0))
+            #expect(kept.flatMap { readTextFile("\($0)/snap/db") } == (round == 0 ? nil : "\(round - 1)"))
+        }
+        _ = try DataDirectory(place.path, owner: nil)
+        let kept = "member.before-19700101000000"
+        #expect(directoryEntries(place.path).sorted() == ["config", "member", kept, "\(kept)-2"])
+        #expect(throws: CommandFailure.self) { try DataDirectory(place.file("member"), owner: nil) }
+    }
+}
