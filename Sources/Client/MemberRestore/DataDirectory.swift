@@ -88,7 +88,7 @@ final class DataDirectory: Sendable {
 
     /// Takes the lock that etcd holds on its database while it runs, also in a container; nil if there is no database.
     private func lockDatabase() throws -> FileLock? {
-        let remedy = "stop it first; for a static pod, move its manifest out of /etc/kubernetes/manifests"
+        let remedy = "stop it first; with kubeadm, move etcd.yaml from /etc/kubernetes/manifests to /etc/kubernetes"
         if let pid = processWithDeletedDatabase() {
             throw CommandFailure("etcd (process \(pid)) still runs on the deleted data of \(path); \(remedy)")
         }

@@ -24,6 +24,8 @@ struct RestoreMemberCommand: Command {
     static let discussion: String = """
         Use this command for a cluster that Lodestone does not run, such as that of kubeadm. Stop etcd on all members,
         run the command on each member's machine, and start etcd with its usual flags. No tool of etcd is needed.
+        To stop the etcd of kubeadm, move etcd.yaml from /etc/kubernetes/manifests to /etc/kubernetes, where --kubeadm
+        also finds it.
 
         The command verifies the backup, replays the change log, and replaces the subdirectory "member" of the data
         directory. The former one stays as "member.before-TIME". The command refuses while an etcd uses the directory.
@@ -98,12 +100,13 @@ struct RestoreMemberCommand: Command {
         let engine = HTTPEngine()
         defer { engine.shutdown() }
         var command = self
-        if let installed = try distribution.read(in: session) {
+        if let installed = try installedEtcd(in: session) {
             (command.member, command.dataDirectory) = (
                 member ?? installed.name, dataDirectory ?? installed.dataDirectory
             )
             guard command.dataDirectory != nil else {
-                throw CommandFailure("\(installed.file) names no data directory on this machine; use --data-dir")
+                throw CommandFailure(
+                    "\(installed.file) names no data directory; use --data-dir, or --manifest with that of etcd")
             }
         }
         do {
@@ -112,6 +115,17 @@ struct RestoreMemberCommand: Command {
         } catch  where SnapshotOptions.isDamage(error) {
             throw CommandFailure("\(error)", code: .findings)
         }
+    }
+
+    /// Reads the files of the distribution; a static pod is stopped by moving its manifest, usually one directory up.
+    private func installedEtcd(in session: Session) throws -> InstalledEtcd? {
+        var options = distribution
+        let directory = (options.root.map(session.path) ?? "") + "/etc/kubernetes"
+        if options.isKubeadm, options.manifest == nil {
+            options.manifest = ["manifests/etcd.yaml", "etcd.yaml"].map { "\(directory)/\($0)" }.first(
+                where: InputFile.exists)
+        }
+        return try options.read(in: session)
     }
 
     private func restore(_ engine: HTTPEngine, _ session: Session) async throws {

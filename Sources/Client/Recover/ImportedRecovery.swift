@@ -76,7 +76,7 @@ struct ImportedRecovery {
         let lines =
             [
                 "The backup \(plan.backup.name) and the change log give revision \(plan.revision).\(seen ?? "")", "",
-                "1. Stop etcd on all members. With kubeadm, move etcd.yaml out of /etc/kubernetes/manifests.",
+                "1. Stop etcd on all members. With kubeadm, move etcd.yaml from /etc/kubernetes/manifests to /etc/kubernetes.",
                 "2. On each member's machine, run its command:",
             ] + steps.map { "     \($0.1)" } + [
                 "   A machine that cannot reach the controller also needs --from \(ShellCommand(arguments: [plan.location]).line)"
