@@ -52,9 +52,15 @@ struct MemberRestoreTests {
                 try await etcd.waitUntilHealthy([0, 1])
                 try await etcd.etcdctl("put", "after", "the restore", endpoint: 0)
 
+                // A quorum is accepted and protected, while the command still waits for the last member.
+                try await fixture.wait(for: EtcdCluster.self, "prod", until: "has seen two restored members") {
+                    $0.status.members.count { $0.revision == Self.raise + 4 } == 2
+                }
+                let partial = try await fixture.lodestone("recover", "prod", "--timeout", "1s")
+                #expect(partial.status == 5, "\(partial)")
                 // By now the highest known revision is a raised one, and the last member must still get the same.
                 try await fixture.wait(for: EtcdCluster.self, "prod", until: "has a backup of the restored cluster") {
-                    $0.status.incarnation != $0.status.clusterID && $0.status.backup?.kept == 1
+                    $0.history?.highestRevision == Self.raise + 4 && $0.status.backup?.kept == 1
                 }
                 try await fixture.succeed(all: restore(2))
                 try await etcd.restart(2)

@@ -57,6 +57,9 @@ final class DataDirectory: Sendable {
     /// The latest revision of the present data; nil if there is none or it cannot be read.
     var revision: Int64? { try? BucketList(of: DatabaseFile(path: database)).latestRevision() }
 
+    /// The members in the present data; none if it cannot be read.
+    var members: [EtcdMember] { (try? DatabaseFile(path: database).storedMembers().members) ?? [] }
+
     /// Whether the present data has no write-ahead log here, as with etcd's `--wal-dir`.
     var lacksLog: Bool { InputFile.exists(database) && !File.isDirectory("\(member)/wal") }
 

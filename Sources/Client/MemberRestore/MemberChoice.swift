@@ -30,41 +30,40 @@ enum MemberChoice {
             && !parts[1].contains { $0 == "/" || $0.isWhitespace }
     }
 
-    /// The voting members of a record; none if the controller has not seen the name and the peer URL of each.
-    static func members(of record: EtcdCluster) -> [EtcdMember] {
+    /// The names of the voting members of a record; none if the controller has not seen the name of each.
+    static func names(of record: EtcdCluster) -> [String] {
         let voters = record.status.members.filter(\.isVoter)
         // A member whose name is unknown is listed with its address.
-        guard voters.allSatisfy({ !$0.id.isEmpty && !$0.peerURL.isEmpty && !$0.name.isEmpty && !$0.name.contains(":") })
-        else { return [] }
-        return voters.map { EtcdMember(id: 0, name: $0.name, peerURLs: [$0.peerURL], clientURLs: []) }
+        return voters.allSatisfy { !$0.id.isEmpty && !$0.name.contains(":") } ? voters.map(\.name) : []
     }
 
-    /// The members of the record, else the voting members in the backup.
+    /// The voting members with their peer URLs, which the record of an Imported cluster does not have.
     ///
-    /// A record has one peer URL of each member, so further ones come from the backup.
-    static func members(recorded: [EtcdMember], stored: [EtcdMember]) throws(CommandFailure) -> [EtcdMember] {
-        let voters = stored.filter { !$0.isLearner }
-        guard recorded.isEmpty else {
-            return recorded.map { own in
-                voters.first { $0.name == own.name && Set($0.peerURLs).isSuperset(of: own.peerURLs) } ?? own
-            }
+    /// They come from the backup. If the record shows that the members have changed since, they come from the former
+    /// data on this machine.
+    static func members(
+        named names: [String], stored: [EtcdMember], former: [EtcdMember]
+    ) throws(CommandFailure) -> [EtcdMember] {
+        let lists = (names.isEmpty ? [stored] : [stored, former]).map { $0.filter { !$0.isLearner } }
+        for voters in lists {
+            let own = Set(voters.map(\.name))
+            let isWhole = !own.isEmpty && own.count == voters.count && !own.contains("")
+            if isWhole, names.isEmpty || own == Set(names) { return voters }
         }
-        let names = Set(voters.map(\.name))
-        guard !voters.isEmpty, names.count == voters.count, !names.contains("") else {
-            throw CommandFailure(
-                "the backup does not have one name for each member (\(list(voters))); name the members with "
-                    + "--initial-cluster")
-        }
-        return voters
+        let problem =
+            names.isEmpty ? "each needs a name of its own" : "the record has \(names.sorted().joined(separator: ", "))"
+        throw CommandFailure(
+            "the backup has the members \(list(lists[0])), but \(problem); name all members with --initial-cluster")
     }
 
     /// The member of this machine: the named one, the only one, or the one with the machine's name.
-    static func own(_ name: String?, among members: [EtcdMember], host: String) throws(CommandFailure) -> String {
-        let names = members.map(\.name)
+    static func own(_ name: String?, among names: [String], host: String) throws(CommandFailure) -> String {
         if name == nil, names.count == 1 { return names[0] }
         if let found = names.first(where: { $0 == name ?? host }) { return found }
         let start = name.map { "\"\($0)\" is no member" } ?? "the member of this machine is unknown"
-        throw CommandFailure("\(start); name one of \(names.sorted().joined(separator: ", ")) with --member")
+        throw CommandFailure(
+            "\(start); name one of \(names.sorted().joined(separator: ", ")) with --member, or other members with "
+                + "--initial-cluster")
     }
 
     /// By how much the revision is raised, for a cluster that clients reach at the endpoints that they know.
@@ -81,9 +80,12 @@ enum MemberChoice {
     static func bump(
         joining record: EtcdCluster, as member: String, from revision: Int64, upTo limit: Int64, id: (Int64) -> UInt64
     ) -> Int64? {
-        stride(from: RevisionRaise.usual, through: limit, by: Int64.Stride(RevisionRaise.usual)).first { bump in
-            let seen = record.status.members.filter { $0.revision ?? 0 >= revision + bump }.map(\.name)
-            return !seen.isEmpty && !seen.contains(member) && record.status.incarnation == String(id(bump), radix: 16)
+        let members = record.status.members
+        guard let own = members.first(where: { $0.name == member }) else { return nil }
+        return stride(from: RevisionRaise.usual, through: limit, by: Int64.Stride(RevisionRaise.usual)).first { bump in
+            // A member that has run in that cluster is restored anew, with a higher revision.
+            own.revision ?? 0 < revision + bump && record.status.incarnation == String(id(bump), radix: 16)
+                && members.contains { $0.phase != .unreachable && $0.revision ?? 0 >= revision + bump }
         }
     }
 

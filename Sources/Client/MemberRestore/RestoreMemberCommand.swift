@@ -18,6 +18,8 @@ struct RestoreMemberCommand: Command {
     var isDryRun: Bool = false
     var distribution: DistributionOptions = DistributionOptions()
     var source: StateOptions = StateOptions()
+    /// The peer URLs in the files of the distribution.
+    private var peerURLs: [String] = []
 
     static let name: String = "restore member"
     static let summary: String = "Write the data directory of a member on this machine from a point in time"
@@ -36,8 +38,9 @@ struct RestoreMemberCommand: Command {
         to different states do not form a cluster. The command prints the exact commands for the other members. To
         replace one member while a quorum serves, remove and add that member instead.
 
-        The data comes through the controller, and the members are those of the record. This needs the rights "get" and
-        "reveal" on etcdclusters/values. With --from, no controller is needed, and the members are those in the backup.
+        The data comes through the controller, which needs the rights "get" and "reveal" on etcdclusters/values. With
+        --from, no controller is needed. Names and peer URLs are those in the backup. If the record shows that the
+        members have changed since, they are those in the former data.
         """
     static let operands: [Operand<RestoreMemberCommand>] = [
         Operand(
@@ -55,7 +58,7 @@ struct RestoreMemberCommand: Command {
             "Location that \"lodestone backup\" prints, a directory above it, or a snapshot file"),
         CommandOption(
             "initial-cluster", \.peers, placeholder: "NAME=URL",
-            "Names and peer URLs of all members, if they differ from those of the record or the backup"),
+            "Names and peer URLs of all members, if they differ from those in the backup"),
         CommandOption(
             "revision-bump", \.revisionBump, placeholder: "NUMBER",
             "Add this number to the revision instead of \(RevisionRaise.usual); 0 keeps the revision"),
@@ -104,6 +107,7 @@ struct RestoreMemberCommand: Command {
             (command.member, command.dataDirectory) = (
                 member ?? installed.name, dataDirectory ?? installed.dataDirectory
             )
+            command.peerURLs = installed.peerURLs
             guard command.dataDirectory != nil else {
                 throw CommandFailure(
                     "\(installed.file) names no data directory; use --data-dir, or --manifest with that of etcd")
@@ -131,18 +135,28 @@ struct RestoreMemberCommand: Command {
     private func restore(_ engine: HTTPEngine, _ session: Session) async throws {
         let (feed, record) = try await open(engine, session)
         let listed = try MemberChoice.members(listed: peers)
-        let recorded = record.map(MemberChoice.members(of:)) ?? []
+        let recorded = record.map(MemberChoice.names(of:)) ?? []
         // A wrong name is reported before the transfer, if the members are known.
-        if let known = [listed, recorded].first(where: { !$0.isEmpty }) {
+        if let known = [listed.map(\.name), recorded].first(where: { !$0.isEmpty }) {
             _ = try MemberChoice.own(member, among: known, host: Self.hostName)
         }
-        guard !isDryRun else { return try await preview(feed, listed.isEmpty ? recorded : listed, session) }
+        guard !isDryRun else { return try await preview(feed, listed, session) }
         let directory = try DataDirectory(session.path(dataDirectory ?? ""), owner: owner)
         let (plan, summary) = try await fetch(feed, to: "\(directory.draft)/snap/db", session)
-        let members = listed.isEmpty ? try MemberChoice.members(recorded: recorded, stored: summary.members) : listed
+        let members =
+            listed.isEmpty
+            ? try MemberChoice.members(named: recorded, stored: summary.members, former: directory.members) : listed
+        let name = try MemberChoice.own(member, among: members.map(\.name), host: Self.hostName)
+        if listed.isEmpty, !peerURLs.isEmpty,
+            let own = members.first(where: { $0.name == name && Set($0.peerURLs).isDisjoint(with: peerURLs) })
+        {
+            throw CommandFailure(
+                "the backup has the member \(MemberChoice.list([own])), but this machine advertises "
+                    + "\(peerURLs.joined(separator: ",")); name all members with --initial-cluster")
+        }
         let restore = MemberRestore(
             summary: summary, source: UInt64(plan.backup.cluster.id, radix: 16) ?? 0, members: members,
-            name: try MemberChoice.own(member, among: members, host: Self.hostName),
+            name: name,
             joined: revisionBump == nil ? record : nil)
         let outcome = try await restore.write(into: directory.draft, bump: bump(for: plan))
         if outcome.bump > 0, let former = directory.revision, former > plan.revision + outcome.bump {

@@ -6,19 +6,26 @@ struct ImportedProgress: Sendable {
     /// The IDs of the clusters whose data belongs to the record.
     private let sources: Set<UInt64>
 
+    /// How the status of a member of another cluster begins, before that cluster's ID.
+    private static let foreign: String = "belongs to cluster "
+
     init(of record: EtcdCluster, backups: [EtcdBackup]) {
         sources = Set(
             ([record.status.clusterID] + backups.map(\.status.clusterID)).compactMap { UInt64($0, radix: 16) })
     }
 
-    /// The ID of a cluster that answers instead of the record's, if it was restored from the record's data.
+    /// The ID of a cluster that was restored from the record's data, if most members answer for it instead.
     ///
     /// Any other cluster, such as that of members that started empty, is never accepted here.
     func restoredID(of record: EtcdCluster) -> String? {
-        // The incarnation of an Imported cluster is the ID of the cluster that last answered.
-        let id = record.status.incarnation
-        let answers = record.status.members.contains { $0.phase != .unreachable }
-        return answers && id != record.status.clusterID && isRestored(id) ? id : nil
+        let status = record.status
+        let voters = status.members.filter(\.isVoter)
+        // The incarnation follows another cluster when all members answer for it. Until then, each has a message.
+        let ids = voters.filter { $0.phase != .unreachable }.map { member in
+            member.message.hasPrefix(Self.foreign)
+                ? String(member.message.dropFirst(Self.foreign.count)) : status.incarnation
+        }
+        return ids.first { id in id != status.clusterID && ids.count { $0 == id } * 2 > voters.count && isRestored(id) }
     }
 
     /// Whether the record has accepted a restored cluster, which serves.

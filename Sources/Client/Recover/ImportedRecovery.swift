@@ -32,7 +32,7 @@ struct ImportedRecovery {
                 progress.restoredID(of: $0) == nil ? "no restored member answers" : nil
             }
         }
-        let id = record.status.incarnation
+        let id = progress.restoredID(of: record) ?? record.status.clusterID
         _ = try await connection.client.change(query) { (record: inout EtcdCluster) in
             record.metadata.annotations[EtcdCluster.acceptedClusterID] = id
         }
@@ -60,7 +60,7 @@ struct ImportedRecovery {
         source.past.backup = command.source
         let plan = try await StateFile.plan(of: source.feed(of: name, connection, isPlanOnly: true))
         let bump = MemberChoice.bump(from: plan.revision, highest: plan.highestRevision, wish: command.revisionBump)
-        let names = MemberChoice.members(of: record).map(\.name)
+        let names = MemberChoice.names(of: record)
         let steps = (names.isEmpty ? ["NAME"] : names).map { member in
             let own: ShellCommand = "--member \(member) --data-dir \(command.dataDirectory)"
             return (member, record.metadata.command("restore member \(name) \(own) \(plan.arguments(bump: bump))").line)

@@ -68,10 +68,17 @@ struct StateOptions: Sendable {
         var point = point
         point.incarnation = point.incarnation ?? location.point.incarnation
         if !isLatest { point.backup = point.backup ?? location.point.backup }
-        return StoredStates(
-            of: location.cluster, namespace: location.namespace, in: location.storage,
-            keys: try reading.keys(in: session)
-        ).feed(at: point, isPlanOnly: isPlanOnly)
+        let keys = try reading.keys(in: session)
+        let feed = StoredStates(of: location.cluster, namespace: location.namespace, in: location.storage, keys: keys)
+            .feed(at: point, isPlanOnly: isPlanOnly)
+        return { take in
+            do {
+                try await feed(take)
+            } catch let error as ArchiveError where error.code == .keyMissing && keys == nil {
+                throw ArchiveError(
+                    .keyMissing, error.subject, error.detail, remedy: "name their Secret's file with --key-file")
+            }
+        }
     }
 
     /// The options of this command line that another machine needs to read the same location.

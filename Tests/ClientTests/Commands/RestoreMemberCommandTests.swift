@@ -37,20 +37,22 @@ struct RestoreMemberCommandTests {
         if let words { #expect(session.errors.contains(words), "\(session.errors)") }
     }
 
-    @Test("The record decides the members, the backup adds further URLs, and learners are left out")
+    @Test("The members are those of the backup, or of the former data if the record shows a change; never learners")
     func members() throws {
-        let stored = [Self.member("a", "a1", "a2"), Self.member("b", "old"), Self.member("c", "c1", isLearner: true)]
-        let recorded = [Self.member("a", "a2"), Self.member("b", "new"), Self.member("d", "d1")]
-        #expect(
-            MemberChoice.list(try MemberChoice.members(recorded: recorded, stored: stored)) == "a=a1,a=a2,b=new,d=d1")
-        #expect(MemberChoice.list(try MemberChoice.members(recorded: [], stored: stored)) == "a=a1,a=a2,b=old")
-        for unusable in [[], [Self.member("", "x")], [Self.member("a", "x"), Self.member("a", "y")]] {
-            #expect(throws: CommandFailure.self) { try MemberChoice.members(recorded: [], stored: unusable) }
+        let stored = [Self.member("a", "a1", "a2"), Self.member("b", "b1"), Self.member("c", "c1", isLearner: true)]
+        let former = [Self.member("a", "a1"), Self.member("d", "d1")]
+        func list(_ names: [String], _ stored: [EtcdMember]) -> String? {
+            (try? MemberChoice.members(named: names, stored: stored, former: former)).map(MemberChoice.list)
         }
-        #expect(try MemberChoice.own(nil, among: recorded, host: "b") == "b")
-        #expect(try MemberChoice.own(nil, among: [recorded[0]], host: "b") == "a")
-        #expect(throws: CommandFailure.self) { try MemberChoice.own(nil, among: recorded, host: "x") }
-        #expect(throws: CommandFailure.self) { try MemberChoice.own("x", among: [recorded[0]], host: "a") }
+        #expect(list([], stored) == "a=a1,a=a2,b=b1" && list(["b", "a"], stored) == "a=a1,a=a2,b=b1")
+        #expect(list(["a", "d"], stored) == "a=a1,d=d1" && list(["a", "e"], stored) == nil)
+        for unusable in [[], [Self.member("", "x")], [Self.member("a", "x"), Self.member("a", "y")]] {
+            #expect(list([], unusable) == nil)
+        }
+        #expect(try MemberChoice.own(nil, among: ["a", "b"], host: "b") == "b")
+        #expect(try MemberChoice.own(nil, among: ["a"], host: "b") == "a")
+        #expect(throws: CommandFailure.self) { try MemberChoice.own(nil, among: ["a", "b"], host: "x") }
+        #expect(throws: CommandFailure.self) { try MemberChoice.own("x", among: ["a"], host: "a") }
     }
 
     @Test("The IDs depend on data, revision and members, but not on their order")
@@ -81,6 +83,7 @@ struct RestoreMemberCommandTests {
         }
         #expect(MemberChoice.bump(joining: record, as: "own", from: 5, upTo: 2_000_000_000) { UInt64($0) } == bump)
         #expect(MemberChoice.bump(joining: record, as: "own", from: 5, upTo: 2_000_000_000) { _ in 1 } == nil)
+        #expect(MemberChoice.bump(joining: record, as: "unlisted", from: 5, upTo: 2_000_000_000) { UInt64($0) } == nil)
     }
 
     @Test("A recovery accepts only a cluster that answers and was restored from the record's data")
@@ -96,6 +99,14 @@ struct RestoreMemberCommandTests {
         }
         (record.status.incarnation, record.status.members[0].phase) = (Self.restoredID(from: 0xa), .unreachable)
         #expect(progress.restoredID(of: record) == nil)
+
+        // One restored member beside two of the former cluster is a mistake.
+        var restored = member
+        (restored.message, record.status.incarnation) = ("belongs to cluster \(Self.restoredID(from: 0xa))", "a")
+        record.status.members = [restored, member, member]
+        #expect(progress.restoredID(of: record) == nil)
+        record.status.members = [restored, member, restored]
+        #expect(progress.restoredID(of: record) == Self.restoredID(from: 0xa))
     }
 
     @Test("Former data is kept, other files stay, a second restore waits, and a failed one leaves nothing")
