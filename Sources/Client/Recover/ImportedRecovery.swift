@@ -13,21 +13,24 @@ struct ImportedRecovery {
 
     func run() async throws -> ExitCode {
         let deadline = ContinuousClock.now + command.timeout
-        if !command.isDryRun { await observe() }
+        guard !command.isDryRun else {
+            try await showSteps(for: try EtcdCluster(answer: try await connection.client.get(query)))
+            return .success
+        }
+        await observe()
         var record = try EtcdCluster(answer: try await connection.client.get(query))
         let backups: [EtcdBackup] = try await connection.client.records(
             RecordQuery(EtcdBackup.kind, namespace: connection.namespace))
         let progress = ImportedProgress(of: record, backups: backups.filter { $0.spec.clusterRef.name == name })
         let isChosen = command.past.point != nil || command.past.incarnation != nil || command.source != nil
         let isConfirmed = progress.restoredID(of: record) != nil || !isChosen && progress.wasRestored(record)
-        if command.isDryRun || !isConfirmed {
-            guard command.isDryRun || isChosen || !ImportedProgress.serves(record) else {
+        if !isConfirmed {
+            guard isChosen || !ImportedProgress.serves(record) else {
                 throw CommandFailure(
                     "etcdcluster/\(name) has a quorum, so nothing was changed; to set it back, name a state with "
                         + "--at-time, --at-revision or --from")
             }
             try await showSteps(for: record)
-            guard !command.isDryRun else { return .success }
             record = try await wait(until: deadline) {
                 progress.restoredID(of: $0) == nil ? "no restored member answers" : nil
             }

@@ -111,18 +111,21 @@ struct RestoreMemberCommandTests {
 
     @Test("Former data is kept, other files stay, a second restore waits, and a failed one leaves nothing")
     func directory() throws {
-        let place = try TemporaryDirectory("member")
-        try writeTextFile(place.file("config"), "of k3s")
+        let temporary = try TemporaryDirectory("member")
+        defer { withExtendedLifetime(temporary) {} }
+        let place = temporary.file("etcd")
+        _ = try DataDirectory(place, owner: nil)
+        try writeTextFile("\(place)/config", "of k3s")
         for round in 0..<3 {
-            let directory = try DataDirectory(place.path, owner: nil)
-            #expect(throws: CommandFailure.self) { try DataDirectory(place.path, owner: nil) }
+            let directory = try DataDirectory(place, owner: nil)
+            #expect(throws: CommandFailure.self) { try DataDirectory(place, owner: nil) }
             try writeTextFile("\(directory.draft)/snap/db", "\(round)")
             let kept = try directory.replace(at: Timestamp(secondsSinceEpoch: 0))
             #expect(kept.flatMap { readTextFile("\($0)/snap/db") } == (round == 0 ? nil : "\(round - 1)"))
         }
-        _ = try DataDirectory(place.path, owner: nil)
+        _ = try DataDirectory(place, owner: nil)
         let kept = "member.before-19700101000000"
-        #expect(directoryEntries(place.path).sorted() == ["config", "member", kept, "\(kept)-2"])
-        #expect(throws: CommandFailure.self) { try DataDirectory(place.file("member"), owner: nil) }
+        #expect(directoryEntries(place).sorted() == ["config", "member", kept, "\(kept)-2"])
+        #expect(throws: CommandFailure.self) { try DataDirectory("\(place)/member", owner: nil) }
     }
 }
