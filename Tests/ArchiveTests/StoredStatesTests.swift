@@ -19,8 +19,11 @@ struct StoredStatesTests {
         let backups = [("old", 100), ("new", 200), ("new-unaccepted", 300)].map { name, second in
             var manifest = BackupManifest()
             (manifest.cluster.incarnation, manifest.finished) = (name, Timestamp(secondsSinceEpoch: Int64(second)))
+            manifest.content.revision = Int64(second)
             return manifest
         }
+        #expect(BackupChoice.incarnation(at: PastPoint(revision: 150), present: "new", among: backups) == "old")
+        #expect(BackupChoice.incarnation(at: PastPoint(revision: 250), present: nil, among: backups) == nil)
         let point = PastPoint(time: second.map { Timestamp(secondsSinceEpoch: $0) })
         #expect(BackupChoice.incarnation(at: point, present: present, among: backups) == expected)
     }

@@ -47,6 +47,10 @@ package enum BackupChoice {
             if earlier.contains(where: { $0.cluster.incarnation == present }) { return present }
             return earlier.max { $0.finished < $1.finished }?.cluster.incarnation
         }
+        // After a raise, lower revisions exist only in the incarnation before it.
+        let fitting = all.filter { $0.content.revision <= point.revision ?? .max }
+        let reaching = Set(fitting.map(\.cluster.incarnation))
+        if point.revision != nil, reaching.count == 1 { return reaching.first }
         let names = Set(all.map(\.cluster.incarnation))
         if let present { return names.contains(present) ? present : nil }
         return names.count == 1 ? names.first : nil

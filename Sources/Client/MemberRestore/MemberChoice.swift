@@ -83,7 +83,7 @@ enum MemberChoice {
         let members = record.status.members
         guard let own = members.first(where: { $0.name == member }) else { return nil }
         return stride(from: RevisionRaise.usual, through: limit, by: Int64.Stride(RevisionRaise.usual)).first { bump in
-            // A member that has run in that cluster is restored anew, with a higher revision.
+            // A member that has run in that cluster is restored again, with a higher revision.
             own.revision ?? 0 < revision + bump && record.status.incarnation == String(id(bump), radix: 16)
                 && members.contains { $0.phase != .unreachable && $0.revision ?? 0 >= revision + bump }
         }
