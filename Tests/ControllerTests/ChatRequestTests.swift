@@ -28,7 +28,7 @@ struct ChatRequestTests {
     /// Each text in a document, with the type of the element that has it.
     private static func texts(in value: Value, type: String = "") -> [(type: String, text: String)] {
         if let text = value.string { return [(type, text)] }
-        let own = (value["type"] ?? value["tag"] ?? value["msgtype"])?.string ?? type
+        let own = (value["tag"] ?? value["type"] ?? value["msgtype"])?.string ?? type
         return (value.array ?? value.members?.values ?? []).flatMap { texts(in: $0, type: own) }
     }
 

@@ -19,6 +19,7 @@ struct DiagnoseTests {
           size: 1
           version: 3.4.23
           tls: {automatic: true}
+          backup: {interval: 1h}
           auth: {enabled: true, secretRef: {name: root}}
           args: {enable-pprof: "true"}
         ---

@@ -31,7 +31,7 @@ enum Redaction {
     static func log(_ bytes: [UInt8]) -> [UInt8] {
         var result: [UInt8] = []
         for line in bytes.split(separator: UInt8(ascii: "\n")) {
-            let entry = line.first == UInt8(ascii: "{") ? try? Value(json: Array(line)) : nil
+            let entry = line.first == UInt8(ascii: "{") ? try? Value(exactJSON: Array(line)) : nil
             result += entry.map { document($0).jsonBytes } ?? text(Array(line))
             result.append(UInt8(ascii: "\n"))
         }
