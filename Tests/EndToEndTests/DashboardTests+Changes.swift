@@ -137,8 +137,10 @@ extension DashboardTests {
         try await browser.run("location.hash = '#/clusters/default/orders'")
         try await press("Back up", browser)
         try await browser.wait(for: "You need the right to create etcdbackups in the namespace default.")
-        try await press("Restore keys", browser)
-        try await browser.wait(for: "You need the right to create etcdclusters/restore in the namespace default.")
+        try await eventually("the timeline names the right to restore keys") {
+            try await browser.run("return document.querySelector('.some .act:last-of-type')?.title")
+                == "You need the right to create etcdclusters/restore in the namespace default."
+        }
         #expect(try await browser.run("return document.querySelector('dialog')") == .null)
     }
 }

@@ -219,8 +219,7 @@ extension DashboardTests {
             try await browser.run("report(150); return document.querySelector('.list')?.scrollTop") == 900
         }
         #expect(try await browser.run("return location.hash") == "#/?q=c")
-        try await browser.run("press('j')")
-        #expect(try await browser.run("return document.activeElement.innerText") == "c035")
+        #expect(try await browser.run("press('j'); return document.activeElement.innerText") == "c035")
         #expect(try await browser.run("return printListeners") == 0)
     }
 

@@ -39,7 +39,7 @@ export function list({ label, columns, rank, isTall, tone }) {
     const row = h("div.row", { role: "row", "aria-rowindex": i + 2, class: `${tone(cluster)} ${i < tall ? "tall" : "low"}`, style: { top: `${place(i)}px` } },
       columns.map(([id, , cell]) => h(`span.c-${id}`, { role: "cell" }, cell(cluster))));
     row.classList.toggle("current", i === current);
-    row.onclick = (event) => { remember(key(cluster)); if (!event.target.closest("a") && getSelection().isCollapsed) location.hash = link(cluster); };
+    row.onclick = (event) => { remember(selected = key(cluster)); if (!event.target.closest("a") && getSelection().isCollapsed) location.hash = link(cluster); };
     return Object.assign(row, { cluster, silent: feed.isSilent });
   }
 
