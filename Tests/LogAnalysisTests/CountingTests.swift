@@ -71,6 +71,13 @@ struct CountingTests {
         #expect(report.requests.count == 0 && report.otherRequests == 1)
     }
 
+    @Test("Damaged times that are centuries apart do not overflow")
+    func distantTimes() {
+        let trace = Log.trace(0...500, "range", "{}").replacing(#""start":"2027"#, with: #""start":"1900"#)
+        let lines = [trace, Log.stats(0...501, "KV/Range", Log.pods)].map { $0.replacing("2027-", with: "2199-") }
+        #expect(Log.report(lines).requests.count == 1)
+    }
+
     @Test("A full table says so, and loses no request")
     func overflow() {
         let count = RequestTables.mostNames + 50

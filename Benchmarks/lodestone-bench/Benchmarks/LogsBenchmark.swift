@@ -8,11 +8,13 @@ struct LogsBenchmark {
 
     init(_ options: BenchOptions) { self.options = options }
 
+    private static let jq: String = "/usr/bin/jq"
     /// `jq` only selects one message and two of its fields; sorting and adding them would take more time.
     private static let filter = #"select(.msg == "apply request took too long") | [.took, .request] | @tsv"#
 
     /// Runs it and returns a table; `--keys` is the number of requests, and the default gives 1 GB.
     func run() async throws -> String {
+        guard access(Self.jq, X_OK) == 0 else { throw BenchError("jq is not installed; run `apt install jq`") }
         let file = "\(options.directory)/etcd-\(uniqueName()).log"
         defer { removeTree(file) }
         let requests = options.givenKeys ?? 800_000
@@ -28,7 +30,7 @@ struct LogsBenchmark {
             unit: "MiB",
             contenders: [
                 contender("`lodestone logs analyze`", [options.lodestone, "logs", "analyze", file]),
-                contender("`jq`, one message and two fields", ["/usr/bin/jq", "-r", Self.filter, file]),
+                contender("`jq`, one message and two fields", [Self.jq, "-r", Self.filter, file]),
             ])
         let table = try await contest.run(rounds: options.rounds, options).table
         return "A log of \(Text.fixed(size, 0)) MiB with \(requests) slow requests, in the page cache.\n\n\(table.text)"

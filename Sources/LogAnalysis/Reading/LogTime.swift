@@ -11,11 +11,12 @@ enum LogTime {
 
     /// Reads a date with a time from the start: `2026-12-26T11:38:12.218Z` or `2026/12/26 11:38:12`.
     ///
-    /// The zone can be `Z`, `+0800` or `+08:00`. A time without a zone is taken as UTC.
+    /// The zone can be `Z`, `+0800` or `+08:00`. A time without a zone is taken as UTC. The limits of the year keep
+    /// differences in range.
     static func take(_ text: inout Bytes) -> Int64? {
         guard text.count >= 19, text[4] == text[7], text[4].isAscii("-") || text[4] == .slash,
             let century = pair(text, 0), let year = pair(text, 2), let month = pair(text, 5), let day = pair(text, 8),
-            (19...21).contains(century), (1...12).contains(month)
+            (1969...2199).contains(century * 100 + year), (1...12).contains(month)
         else { return nil }
         var rest = text.dropFirst(11)
         guard let clock = takeClock(&rest) else { return nil }
