@@ -132,17 +132,3 @@ struct ReportCommand: Command {
             clusters: clusters, inspections: inspections, backups: backups, migrations: migrations, findings: findings)
     }
 }
-
-extension Resource {
-    /// Reads a record from an answer of the controller.
-    ///
-    /// - Throws: `APIError.unintelligible` if this program does not know a part of the record.
-    init(answer document: Value) throws {
-        do {
-            try self.init(document: document)
-        } catch {
-            throw APIError.unintelligible(
-                "cannot read a record of the controller; compare both versions with \"lodestone version\" (\(error))")
-        }
-    }
-}

@@ -44,7 +44,7 @@ function writtenPrefixes(writes, counting, open) {
   const all = writes.writes ?? 0, seconds = duration(writes.duration) / 1000;
   return [h("ul", (writes.prefixes ?? []).map((one) => {
     const part = (one.writes ?? 0) / Math.max(all, 1);
-    return row(one.prefix || "(no prefix)", () => open(one.prefix ?? ""), part, [`${seconds ? tenths((one.writes ?? 0) / seconds) : "0"}/s`, `${Math.floor(100 * part)} %`]);
+    return row(one.prefix || "(no prefix)", () => open(one.prefix ?? ""), part, [seconds ? `${tenths((one.writes ?? 0) / seconds)}/s` : "rate unknown", `${Math.floor(100 * part)} %`]);
   })), h("p.aside", count(all, "write"), ` in ${tenths(seconds)} s, seen by ${writes.source || "a member"}, `, age(writes.time, { suffix: " ago" }))];
 }
 
