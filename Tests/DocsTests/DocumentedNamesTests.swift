@@ -11,11 +11,8 @@ struct DocumentedNamesTests {
 
     @Test("Types and values in the docs are in the code")
     func names() async throws {
-        var known: Set<Substring> = []
-        let places = ["Sources", "Tests", "Package.swift", "manifests"]
-        for file in try await ProjectFiles.files(below: places, endings: [".swift", ".yaml"]) {
-            known.formUnion(file.text.matches(of: /[A-Za-z_][A-Za-z0-9_]*/).map(\.0))
-        }
+        let known = try await ProjectFiles.matches(
+            of: "\\b[A-Z][A-Za-z0-9]+\\b", below: ["Sources", "Tests", "Package.swift", "manifests"])
         for file in try await ProjectFiles.docs() {
             for match in file.text.matches(of: /`([A-Z][a-z0-9]+[A-Z][A-Za-z0-9]*)(?:[`.+(])/)
             where !Self.foreign.contains(String(match.1)) {
@@ -62,9 +59,7 @@ struct DocumentedNamesTests {
     @Test("Pages that the code names exist")
     func pages() async throws {
         let places = ["Sources", "Tests", "Makefile", "manifests", "packaging", "scripts"]
-        let found = try await ChildProcess.run(
-            "/usr/bin/grep", ["-rIohE", "docs/[a-z-]+[.]md"] + places.map { "\(ProjectFiles.root)/\($0)" })
-        let pages = Set(found.output.split(separator: "\n"))
+        let pages = try await ProjectFiles.matches(of: "docs/[a-z-]+[.]md", below: places)
         #expect(pages.count > 5)
         #expect(pages.filter { access("\(ProjectFiles.root)/\($0)", F_OK) != 0 } == [])
     }
@@ -84,15 +79,14 @@ struct DocumentedNamesTests {
 
     @Test("Options in the docs are in the code")
     func options() async throws {
-        let literals = Set(
-            try await ProjectFiles.sources().flatMap { $0.text.utf8.split(separator: UInt8(ascii: "\"")) }.map(
-                Substring.init))
+        let literals = try await ProjectFiles.matches(of: "\"[a-z][a-z0-9-]+\"", below: ["Sources"])
         for file in try await ProjectFiles.docs() {
             // Lines of other programs have options of their own.
-            for line in file.text.split(separator: "\n") where line.contains(/\blodestone [a-z]/) {
+            for line in file.text.split(separator: "\n")
+            where line.contains(" --") && line.contains(/\blodestone [a-z]/) {
                 let command = line.prefix { $0 != "|" && $0 != "#" }
                 for option in command.matches(of: /\s--([a-z][a-z0-9-]+)/) where option.1 != "help" {
-                    let isKnown = literals.contains(option.1)
+                    let isKnown = literals.contains("\"\(option.1)\"")
                     #expect(isKnown, "\(file.path) names --\(option.1): \(line)")
                 }
             }

@@ -25,6 +25,15 @@ enum ProjectFiles {
         }
     }
 
+    /// The texts that match an extended regular expression in the files below some paths.
+    static func matches(of pattern: String, below paths: [String]) async throws -> Set<Substring> {
+        let script = #"grep -rIohE "$0" "$@" | sort -u"#
+        let found = try await ChildProcess.run(
+            "/bin/sh", ["-c", script, pattern] + paths.map { "\(root)/\($0)" }, timeout: .seconds(120))
+        try #require(found.errors.isEmpty, "\(found.errors)")
+        return Set(found.output.split(separator: "\n"))
+    }
+
     /// All Swift code of the product.
     static func sources() async throws -> [File] { try await files(below: ["Sources"], endings: [".swift"]) }
 

@@ -17,7 +17,8 @@ struct ReferenceTests {
         "The generated pages have commands, options, fields, checks, findings and metrics",
         arguments: [
             ("command-line", "\n## secrets-key rotate\n"), ("command-line", "| `--log-format text\\|json` | "),
-            ("command-line", "\n| 130 | interrupted |"), ("fields", "| `spec.backup.storage.s3.region` | `string` | "),
+            ("command-line", "\n| 130 | interrupted |"),
+            ("fields", "| `spec.backup.retention.keepLast` | `integer` | "),
             ("fields", "| `status.members.endpoint` | "), ("reference", "`fsyncMilliseconds: 128`"),
             ("reference", "| `QuorumLost` | "), ("reference", "| `lodestone_member_up` | "),
         ])
