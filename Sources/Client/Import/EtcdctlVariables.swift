@@ -1,8 +1,8 @@
 /// The environment variables with which etcdctl finds a cluster, with the meaning that they have for etcdctl.
 ///
-/// There are two differences, which keep command lines valid that have worked without the variables. An option replaces
-/// its variable, where etcdctl refuses both together. And no variable changes the meaning of an `--endpoints` without
-/// a scheme.
+/// Some differences keep command lines valid that have worked without the variables. An option replaces its variable,
+/// where etcdctl refuses both together. No variable changes the meaning of an `--endpoints` without a scheme, or turns
+/// off the check that `--cacert` asks for. And the user is not sent to other endpoints than those of the variables.
 struct EtcdctlVariables: Sendable {
     private let environment: [String: String]
     /// The names of the variables that were used.
@@ -25,7 +25,8 @@ struct EtcdctlVariables: Sendable {
     mutating func complete(_ options: inout MemberOptions) throws(UsageError) {
         guard Self.all.contains(where: { value($0) != nil }) || !options.endpoints.isEmpty else { return }
         guard options.endpoints.allSatisfy({ $0.contains("://") }) || options.usesTLS else { return }
-        if options.endpoints.isEmpty {
+        let named = options.endpoints
+        if named.isEmpty {
             guard value("DISCOVERY_SRV") == nil else {
                 throw UsageError("$ETCDCTL_DISCOVERY_SRV is not supported; name a member with \"--endpoints URL\"")
             }
@@ -45,7 +46,7 @@ struct EtcdctlVariables: Sendable {
             if isOpen { options.password = take("PASSWORD") }
             return
         }
-        guard let user = take("USER") else { return }
+        guard named.isEmpty || hasLogin(for: named), let user = take("USER") else { return }
         if let password = take("PASSWORD") {
             (options.user, options.password) = (user, password)
         } else if let colon = user.firstIndex(of: ":") {
@@ -58,7 +59,19 @@ struct EtcdctlVariables: Sendable {
         }
     }
 
+    /// Whether the variables have a user with a password, and name no other place than that of `--endpoints`.
+    private func hasLogin(for endpoints: [String]) -> Bool {
+        func places(_ urls: [String]) -> Set<Substring> {
+            Set(urls.compactMap { $0.split(separator: "/").last })
+        }
+        let own = places(InstalledEtcd.list(value("ENDPOINTS")))
+        let password = value("PASSWORD") ?? environment[MemberOptions.passwordVariable]
+        return (own.isEmpty || !own.isDisjoint(with: places(endpoints)))
+            && (password != nil || value("USER")?.contains(":") == true)
+    }
+
     private mutating func completeTLS(_ options: inout MemberOptions) throws(UsageError) {
+        let isDecided = options.skipsVerification || options.authority != nil || options.serverName != nil
         if options.authority == nil { options.authority = take("CACERT") }
         if options.certificate == nil {
             (options.certificate, options.key) = (take("CERT"), take("KEY"))
@@ -66,7 +79,7 @@ struct EtcdctlVariables: Sendable {
                 throw UsageError("$ETCDCTL_CERT and $ETCDCTL_KEY must be set together")
             }
         }
-        if !options.skipsVerification { options.skipsVerification = try flag("INSECURE_SKIP_TLS_VERIFY") ?? false }
+        if !isDecided { options.skipsVerification = try flag("INSECURE_SKIP_TLS_VERIFY") ?? false }
     }
 
     /// An empty variable is not set.

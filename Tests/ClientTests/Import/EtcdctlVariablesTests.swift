@@ -31,6 +31,11 @@ struct EtcdctlVariablesTests {
             ("ENDPOINTS=a:1 CACERT=ca CERT=c KEY=k", "--endpoints https://b:1 --cacert mine", "https://b:1 mine c k"),
             ("ENDPOINTS=a:1", "--cacert mine", "https://a:1 mine"),
             ("USER=root:secret", "--endpoints http://b:1 --user me --password-file f", "http://b:1 me"),
+            ("INSECURE_SKIP_TLS_VERIFY=true", "--endpoints https://b:1 --cacert mine", "https://b:1 mine"),
+            ("USER=root", "--endpoints http://b:1", "http://b:1"),
+            ("USER=root:secret", "--endpoints http://b:1", "http://b:1 root secret"),
+            ("ENDPOINTS=a:1 USER=root:secret", "--endpoints http://b:1", "http://b:1"),
+            ("ENDPOINTS=a:1,b:1 USER=root:secret", "--endpoints http://b:1/", "http://b:1/ root secret"),
             ("PASSWORD=secret", "--endpoints http://b:1 --user me", "http://b:1 me secret"),
             ("CACERT=ca USER=root:secret DISCOVERY_SRV=example.org", "--endpoints b:1", "b:1"),
         ])
