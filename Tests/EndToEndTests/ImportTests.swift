@@ -37,6 +37,7 @@ struct ImportTests {
                 #expect(failed.status == 1 && failed.errors.contains("the first backup failed"), "\(failed.errors)")
                 #expect(failed.errors.contains("secret/shop-import and etcdcluster/shop exist;"))
                 #expect(!failed.errors.contains("warning:"), "\(failed.errors)")
+                #expect(failed.errors.contains("undo the import"))
 
                 let done = try await run("--storage-path", controller.file("backups"))
                 #expect(done.status == 0, "\(done.errors)")

@@ -88,7 +88,7 @@ struct ImportCommand: Command {
                 timeout: timeout)
             try await follow(stored, after: writer.formerPolicy, with: follower, in: session)
         } catch {
-            throw try unfinished(error, written: writer.written, connection, in: session)
+            throw try unfinished(error, writer, in: session)
         }
         var report = ReportCommand()
         (report.clusters, report.output, report.connection) = ([cluster], output, self.connection)
@@ -246,13 +246,13 @@ struct ImportCommand: Command {
     }
 
     /// Adds to an error which records exist, and how to continue.
-    private func unfinished(
-        _ error: any Error, written: [String], _ connection: Connection, in session: Session
-    ) throws -> any Error {
+    private func unfinished(_ error: any Error, _ writer: ImportWriter, in session: Session) throws -> any Error {
+        let written = writer.written
         guard !written.isEmpty else { return error }
+        let undo = ", or undo the import with \(writer.connection.command("delete \(Array(written.reversed()))"))"
         let state =
             "\(written.joined(separator: " and ")) \(written.count == 1 ? "exists" : "exist"); run the command again "
-            + "to continue, or undo the import with \(connection.command("delete \(Array(written.reversed()))"))"
+            + "to continue\(writer.isRepeated ? "" : undo)"
         guard !Task.isCancelled else {
             try session.console.note(state)
             return error

@@ -8,6 +8,8 @@ struct ImportWriter {
     let show: (String) throws -> Void
     /// The records that are known to exist, as commands name them.
     private(set) var written: [String] = []
+    /// Whether the record existed before, so that deleting it would undo more than this command.
+    private(set) var isRepeated: Bool = false
     /// The backup policy that the record had before; nil for a new record.
     private(set) var formerPolicy: BackupPolicy?
 
@@ -24,7 +26,7 @@ struct ImportWriter {
     /// - Throws: `CommandFailure` if an existing record is in the way, and `APIError`.
     mutating func write(_ change: (inout EtcdCluster) -> Void) async throws -> EtcdCluster {
         let existing = try await connection.client.find(query).map { try EtcdCluster(answer: $0) }
-        formerPolicy = existing?.spec.backup
+        (isRepeated, formerPolicy) = (existing != nil, existing?.spec.backup)
         let checked = try await store(existing, change, dryRun: true)
         if let name = checked.spec.backup?.encryption?.secretRef.name { try await demand(name, "--encryption-secret") }
         if let s3 = checked.spec.backup?.storage.s3 {
