@@ -188,6 +188,8 @@ struct ConversionTests {
             try Converted(service, Self.kstone()).warnings.map(\.description) == [
                 "a.yaml:1: Service \"a\": this kind has no counterpart; left out"
             ])
+        let role = "apiVersion: rbac.authorization.k8s.io/v1\nkind: Role\nmetadata: {name: a}"
+        #expect(try Converted(role, Self.kstone()).warnings.count == 1)
         #expect(throws: ManifestError.self) { try Converted(service) }
         #expect(throws: ManifestError.self) {
             try Converted(Self.kstone(), "apiVersion: kstone.tkestack.io/v1alpha2\nkind: EtcdClustr")

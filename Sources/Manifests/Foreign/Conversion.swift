@@ -71,6 +71,8 @@ struct Conversion {
     /// An unknown kind in a group of Lodestone or of the operators is a mistake instead.
     private static func isOfKubernetes(_ document: Value) -> Bool {
         guard let apiVersion = document["apiVersion"]?.string, let kind = document["kind"]?.string else { return false }
+        // Kubernetes has a Role and a RoleBinding too.
+        if apiVersion.hasPrefix("rbac.authorization.k8s.io/") { return true }
         let groups = ["lodestone.dev/", "kstone.tkestack.io/", "operator.etcd.io/", "druid.gardener.cloud/"]
         return !groups.contains { apiVersion.hasPrefix($0) } && RegisteredKind.named(kind) == nil
     }
