@@ -112,10 +112,9 @@ public struct DataDirectoryRestore: Sendable {
         // The tool of etcd 3.4 finishes a pending compaction, whose records it has not seen here.
         restored.takeCompaction(of: original)
         try LocalFiles.removeTree(database)
-        switch use {
-        case .move: try LocalFiles.move(snapshot, to: database)
-        case .copy: try LocalFiles.copyFile(snapshot, to: database)
-        }
+        // A member can have a disk of its own, to which no file can be moved.
+        let isMoved = use == .move && (try? LocalFiles.move(snapshot, to: database)) != nil
+        if !isMoved { try LocalFiles.copyFile(snapshot, to: database) }
         try restored.write(into: database)
         return true
     }
