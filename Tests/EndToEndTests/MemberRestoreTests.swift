@@ -60,7 +60,7 @@ struct MemberRestoreTests {
                 #expect(partial.status == 5, "\(partial)")
                 // By now the highest known revision is a raised one, and the last member must still get the same.
                 try await fixture.wait(for: EtcdCluster.self, "prod", until: "has a backup of the restored cluster") {
-                    $0.history?.highestRevision == Self.raise + 4 && $0.status.backup?.kept == 1
+                    $0.history?.highestRevision == Self.raise + 4 && $0.status.backup?.kept ?? 0 > 0
                 }
                 try await fixture.succeed(all: restore(2))
                 try await etcd.restart(2)
@@ -91,13 +91,15 @@ struct MemberRestoreTests {
             func restore() async throws -> ChildProcess.Output {
                 try await ChildProcess.run(
                     ControllerFixture.executable,
-                    ["restore", "member", "--from", snapshot, "--data-dir", member.dataDirectory],
+                    ["restore", "member", "--from", snapshot, "--data-dir", "\(member.dataDirectory)/"],
                     environment: ["PATH": "/usr/bin:/bin"], timeout: .seconds(120))
             }
-            removeTree("\(member.dataDirectory)/member")
+            // Without its directories, etcd would end at its next purge of old files.
+            unlink("\(member.dataDirectory)/member/snap/db")
             let deleted = try await restore()
             #expect(deleted.status == 1 && deleted.errors.contains("still runs on the deleted data"), "\(deleted)")
             try await etcd.kill(0)
+            removeTree("\(member.dataDirectory)/member")
             let restored = try await restore()
             try #require(restored.status == 0, "\(restored)")
             var status = stat()

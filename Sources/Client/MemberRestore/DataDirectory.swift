@@ -106,7 +106,10 @@ final class DataDirectory: Sendable {
 
     /// etcd keeps running after its files were deleted, and later writes new ones into the directory.
     private func processWithDeletedDatabase() -> String? {
-        let wanted = Array("\(database) (deleted)".utf8)
+        // The kernel shows paths without links and without repeated slashes.
+        guard let real = realpath(path, nil) else { return nil }
+        defer { free(real) }
+        let wanted = Array("\(String(cString: real))/member/snap/db (deleted)".utf8)
         var target = [UInt8](repeating: 0, count: wanted.count + 1)
         // Processes that end meanwhile, and those of other users, cannot be read.
         return ((try? File.entries(of: "/proc")) ?? []).first { pid in
