@@ -36,6 +36,16 @@ struct PastCatalog: Sendable {
             backup.replaced == nil ? max(backup.content.compactRevision ?? 1, 1) : own, own)...reach(behind: backup)
     }
 
+    /// Whether the data was replaced by an older state after one backup and up to another.
+    ///
+    /// Only the first backups after a replacement record it, so all backups in between count.
+    func isReplaced(after first: BackupManifest, through last: BackupManifest) -> Bool {
+        backups.contains {
+            $0.replaced != nil && $0.replaced != first.replaced && first.isEarlier(than: $0)
+                && !last.isEarlier(than: $0)
+        }
+    }
+
     /// The segments that lead from one revision to another; nil if there is a gap.
     func chain(from start: Int64, through end: Int64) -> [LogSegmentName]? {
         LogSegmentName.chain(segments, from: start, through: end)

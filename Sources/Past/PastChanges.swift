@@ -78,7 +78,7 @@ struct PastChanges {
         }
         let catalog = session.catalog
         let isReplaced = until.backup.replaced != since.backup.replaced && since.revision < catalog.usedTwice
-        guard !isReplaced else {
+        guard !isReplaced, !catalog.isReplaced(after: since.backup, through: until.backup) else {
             throw KeyReadingError(
                 .compacted, "the data was replaced by an older state in between; list the changes before or after that")
         }

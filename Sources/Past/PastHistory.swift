@@ -33,7 +33,7 @@ struct PastHistory {
         var answer = known
         versions = known.history
         if let deleted = known.deleteRevision { versions.insert(Self.version(0, at: deleted, time: nil), at: 0) }
-        cursor = versions.last.map { $0.modRevision - 1 } ?? revision
+        cursor = versions.last.map { $0.modRevision - 1 } ?? min(revision, .max - 1)
         try await addTimes()
         let end = try await search()
         let missing = gaps.isEmpty ? "" : "the changes of \(PastCatalog.text(of: gaps.reversed())) are not stored"

@@ -44,5 +44,7 @@ struct PastCatalogTests {
         #expect(backups.map(catalog.revisions(from:)) == [8...20, 5...5, 23...30])
         #expect([6, 15, 21, 28].map { catalog.base(forRevision: $0)?.name } == [nil, "former", nil, "later"])
         #expect(catalog.coverage == "revisions 5, 8 to 20, 23 to 30")
+        #expect(backups.map { catalog.isReplaced(after: $0, through: backups[2]) } == [true, false, false])
+        #expect(!catalog.isReplaced(after: backups[0], through: backups[0]))
     }
 }

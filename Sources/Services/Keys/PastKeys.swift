@@ -93,7 +93,12 @@ public final class PastKeys: Sendable {
         var failure: KeyReadingError?
         do {
             if let place = try await findPlace(of: query.cluster, in: query.namespace, at: PastPoint()) {
+                // The cluster now uses the revisions of the log for other changes.
+                let cluster = try await store.find(EtcdCluster.self, named: query.cluster, in: query.namespace)
+                let apart = cluster?.history?.wentBack ?? false ? "the cluster went back to an older state" : nil
+                if let apart, case .success = live { throw KeyReadingError(.compacted, apart) }
                 var answer = try await reader.history(query, continuing: try? live.get(), in: place)
+                if let apart { answer.source?.warning = "\(apart) after these versions" }
                 if case .failure(let error) = live, error.reason == .unavailable {
                     answer.source?.warning = "the latest changes may be missing: \(error.message)"
                 }
