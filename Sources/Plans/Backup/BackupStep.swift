@@ -131,6 +131,11 @@ package struct BackupStep {
 
     private mutating func start(_ cluster: EtcdCluster, _ location: Result<String, any Error>) -> Outcome {
         guard Self.isSame(cluster, as: backup) else {
+            // A pass that accepts a restored cluster asks for a backup before it stores the new incarnation.
+            if status.location.isEmpty {
+                (status.phase, status.incarnation, status.attempts) = (.pending, "", max(0, status.attempts - 1))
+                return .again(after: .zero, because: "the cluster has a new incarnation, and nothing was transferred")
+            }
             return fail(
                 "EtcdCluster \"\(backup.spec.clusterRef.name)\" was created again since the backup started; make a "
                     + "new backup")
