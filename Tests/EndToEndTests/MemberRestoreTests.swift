@@ -56,8 +56,12 @@ struct MemberRestoreTests {
                 try await fixture.wait(for: EtcdCluster.self, "prod", until: "has seen two restored members") {
                     $0.status.members.count { $0.revision == Self.raise + 4 } == 2
                 }
-                let partial = try await fixture.lodestone("recover", "prod", "--timeout", "1s")
-                #expect(partial.status == 5, "\(partial)")
+                try await eventually("the quorum is accepted") {
+                    let partial = try await fixture.lodestone("recover", "prod", "--timeout", "1s")
+                    #expect(partial.status == 5, "\(partial)")
+                    let record = try await fixture.record(EtcdCluster.self, "prod")
+                    return record?.metadata.annotations[EtcdCluster.acceptedClusterID] != nil
+                }
                 // By now the highest known revision is a raised one, and the last member must still get the same.
                 try await fixture.wait(for: EtcdCluster.self, "prod", until: "has a backup of the restored cluster") {
                     $0.history?.highestRevision == Self.raise + 4 && $0.status.backup?.kept ?? 0 > 0
@@ -95,9 +99,14 @@ struct MemberRestoreTests {
                     environment: ["PATH": "/usr/bin:/bin"], timeout: .seconds(120))
             }
             // Without its directories, etcd would end at its next purge of old files.
-            unlink("\(member.dataDirectory)/member/snap/db")
-            let deleted = try await restore()
-            #expect(deleted.status == 1 && deleted.errors.contains("still runs on the deleted data"), "\(deleted)")
+            let (database, moved) = ("\(member.dataDirectory)/member/snap/db", "\(member.dataDirectory)/old/snap/db")
+            mkdir("\(member.dataDirectory)/old", 0o700)
+            mkdir("\(member.dataDirectory)/old/snap", 0o700)
+            for change in [{ rename(database, moved) }, { unlink(moved) }] {
+                try #require(change() == 0)
+                let refused = try await restore()
+                #expect(refused.status == 1 && refused.errors.contains("still runs on the deleted or"), "\(refused)")
+            }
             try await etcd.kill(0)
             removeTree("\(member.dataDirectory)/member")
             let restored = try await restore()

@@ -40,7 +40,8 @@ public struct MemberOptions: Sendable {
         With --kubeadm, --k3s or --rke2, the addresses and certificates come from the files on this node, which usually
         only root can read. Otherwise the variables of etcdctl apply: ETCDCTL_ENDPOINTS, ETCDCTL_CACERT, ETCDCTL_CERT,
         ETCDCTL_KEY, ETCDCTL_USER, ETCDCTL_PASSWORD, ETCDCTL_INSECURE_TRANSPORT and ETCDCTL_INSECURE_SKIP_TLS_VERIFY.
-        Options replace both. To use the variables together with --endpoints, write the URL with its scheme.
+        Options replace both. To use the variables together with --endpoints, write the URL with its scheme. They do
+        not apply if ETCDCTL_ENDPOINTS names only other members.
         """
 
     /// Creates options without any member.

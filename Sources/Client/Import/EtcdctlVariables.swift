@@ -2,7 +2,8 @@
 ///
 /// Some differences keep command lines valid that have worked without the variables. An option replaces its variable,
 /// where etcdctl refuses both together. No variable changes the meaning of an `--endpoints` without a scheme, or turns
-/// off the check that `--cacert` asks for. And the user is not sent to other endpoints than those of the variables.
+/// off the check that `--cacert` asks for. And neither user nor certificates apply to other endpoints than those
+/// of the variables.
 struct EtcdctlVariables: Sendable {
     private let environment: [String: String]
     /// The names of the variables that were used.
@@ -38,7 +39,8 @@ struct EtcdctlVariables: Sendable {
             }
         }
         // As in etcdctl, http:// wins over certificates.
-        if !options.endpoints.contains(where: { $0.lowercased().hasPrefix("http://") }) {
+        let isOwn = named.isEmpty || concerns(named)
+        if isOwn, !options.endpoints.contains(where: { $0.lowercased().hasPrefix("http://") }) {
             try completeTLS(&options)
         }
         guard options.user == nil else {
@@ -46,7 +48,7 @@ struct EtcdctlVariables: Sendable {
             if isOpen { options.password = take("PASSWORD") }
             return
         }
-        guard named.isEmpty || hasLogin(for: named), let user = take("USER") else { return }
+        guard isOwn, named.isEmpty || hasPassword, let user = take("USER") else { return }
         if let password = take("PASSWORD") {
             (options.user, options.password) = (user, password)
         } else if let colon = user.firstIndex(of: ":") {
@@ -59,15 +61,17 @@ struct EtcdctlVariables: Sendable {
         }
     }
 
-    /// Whether the variables have a user with a password, and name no other place than that of `--endpoints`.
-    private func hasLogin(for endpoints: [String]) -> Bool {
+    /// Whether the variables name no other place than that of `--endpoints`.
+    private func concerns(_ endpoints: [String]) -> Bool {
         func places(_ urls: [String]) -> Set<Substring> {
             Set(urls.compactMap { $0.split(separator: "/").last })
         }
         let own = places(InstalledEtcd.list(value("ENDPOINTS")))
-        let password = value("PASSWORD") ?? environment[MemberOptions.passwordVariable]
-        return (own.isEmpty || !own.isDisjoint(with: places(endpoints)))
-            && (password != nil || value("USER")?.contains(":") == true)
+        return own.isEmpty || !own.isDisjoint(with: places(endpoints))
+    }
+
+    private var hasPassword: Bool {
+        value("PASSWORD") ?? environment[MemberOptions.passwordVariable] != nil || value("USER")?.contains(":") == true
     }
 
     private mutating func completeTLS(_ options: inout MemberOptions) throws(UsageError) {

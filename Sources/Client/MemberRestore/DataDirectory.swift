@@ -92,8 +92,8 @@ final class DataDirectory: Sendable {
     /// Takes the lock that etcd holds on its database while it runs, also in a container; nil if there is no database.
     private func lockDatabase() throws -> FileLock? {
         let remedy = "stop it first; with kubeadm, move etcd.yaml from /etc/kubernetes/manifests to /etc/kubernetes"
-        if let pid = processWithDeletedDatabase() {
-            throw CommandFailure("etcd (process \(pid)) still runs on the deleted data of \(path); \(remedy)")
+        if let pid = processWithFormerDatabase() {
+            throw CommandFailure("etcd (process \(pid)) still runs on the deleted or moved data of \(path); \(remedy)")
         }
         do throws(SystemError) {
             return try FileLock(database, flags: O_RDWR)
@@ -104,19 +104,22 @@ final class DataDirectory: Sendable {
         }
     }
 
-    /// etcd keeps running after its files were deleted, and later writes new ones into the directory.
-    private func processWithDeletedDatabase() -> String? {
+    /// etcd keeps running after its files were deleted or moved, and later writes new ones into the directory.
+    private func processWithFormerDatabase() -> String? {
         // The kernel shows paths without links and without repeated slashes.
         guard let real = realpath(path, nil) else { return nil }
         defer { free(real) }
-        let wanted = Array("\(String(cString: real))/member/snap/db (deleted)".utf8)
-        var target = [UInt8](repeating: 0, count: wanted.count + 1)
+        let root = String(cString: real) + "/"
+        var target = [UInt8](repeating: 0, count: 4096)
         // Processes that end meanwhile, and those of other users, cannot be read.
         return ((try? File.entries(of: "/proc")) ?? []).first { pid in
             Int(pid) != nil
                 && ((try? File.entries(of: "/proc/\(pid)/fd")) ?? []).contains { descriptor in
-                    readlink("/proc/\(pid)/fd/\(descriptor)", &target, wanted.count + 1) == wanted.count
-                        && target.starts(with: wanted)
+                    let count = readlink("/proc/\(pid)/fd/\(descriptor)", &target, 4096)
+                    let file = String(decoding: target.prefix(max(0, count)), as: UTF8.self)
+                    guard file.hasPrefix(root), pid != String(getpid()) else { return false }
+                    let name = file.dropFirst(root.count).drop { $0 != "/" }
+                    return name == "/snap/db (deleted)" || name == "/snap/db" && file != root + "member/snap/db"
                 }
         }
     }
