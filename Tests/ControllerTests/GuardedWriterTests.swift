@@ -30,7 +30,12 @@ struct GuardedWriterTests {
         let others = writer.results.enumerated().filter { $0.element.outcome != .written }
         #expect(
             others.map { "\($0.offset) \($0.element.outcome)" } == ["30 notWritten", "50 notWritten", "70 conflict"])
-        let reader = PresentKeyReader(members: members, revision: try await client.latestRevision())
+        let latest = try await client.latestRevision()
+        await #expect(throws: KeyReadingError.self) {
+            try await PresentKeyReader(members: members, revision: latest, limit: 1 << 20)
+                .values(of: writes.map(\.entry.key.bytes))
+        }
+        let reader = PresentKeyReader(members: members, revision: latest, limit: 2 << 20)
         let stored = try await reader.values(of: writes.map(\.entry.key.bytes)).filter { $0.valueText != "newer" }
         let revisions = writer.results.map(\.revision).filter { $0 > 0 }
         #expect(stored.count == 97 && stored.map(\.modRevision) == revisions && revisions == revisions.sorted())

@@ -94,7 +94,7 @@ package struct KeyRestorer: Sendable {
                 try await restore(request, at: token?.point ?? request.point, cluster)
             }
         let revision = try await revision(of: cluster, members)
-        var plan = try await subject.plan(PresentKeyReader(members: members, revision: revision))
+        var plan = try await subject.plan(Self.reader(members, at: revision))
         var report = subject.report
         report.obstacle = try await obstacle(to: plan, cluster, members) ?? ""
         guard let token else {
@@ -173,7 +173,7 @@ package struct KeyRestorer: Sendable {
         -> KeyWritePlan
     {
         do {
-            let plan = try await subject.plan(PresentKeyReader(members: members, revision: token.revision))
+            let plan = try await subject.plan(Self.reader(members, at: token.revision))
             if plan.digest == token.digest { return plan }
         } catch let error as EtcdError where [.compacted, .futureRevision].contains(error.code) {
             // The plan cannot be proven any more.
@@ -183,6 +183,11 @@ package struct KeyRestorer: Sendable {
     }
 
     // MARK: The cluster
+
+    /// Its limit leaves room for the undo of the largest restore, which reads related objects too.
+    private static func reader(_ members: EtcdEndpoints, at revision: Int64) -> PresentKeyReader {
+        PresentKeyReader(members: members, revision: revision, limit: 2 * mostBytes)
+    }
 
     private func revision(of cluster: EtcdCluster, _ members: EtcdEndpoints) async throws -> Int64 {
         let header = try await members.perform(rounds: 2) { (client) throws(EtcdError) in

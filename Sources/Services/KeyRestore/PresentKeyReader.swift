@@ -1,6 +1,7 @@
 import Etcd
 import KeyRestore
 import Kubernetes
+import Model
 
 /// Answers the questions of a planner from a cluster, at one revision.
 struct PresentKeyReader: Sendable {
@@ -9,9 +10,11 @@ struct PresentKeyReader: Sendable {
 
     let members: EtcdEndpoints
     let revision: Int64
+    /// The largest size of the present values, in bytes; the plan and its undo record hold them in memory.
+    let limit: Int
 
     /// Reads what the plan of a restore needs.
-    func read(for planner: RestorePlanner) async throws(EtcdError) -> PresentKeys {
+    func read(for planner: RestorePlanner) async throws -> PresentKeys {
         var present = PresentKeys()
         for found in try await values(of: planner.neededKeys) { present.keys[found.key] = found }
         for prefix in planner.neededPrefixes {
@@ -34,7 +37,7 @@ struct PresentKeyReader: Sendable {
     }
 
     /// Reads what the plan of an undo needs.
-    func read(for planner: UndoPlanner) async throws(EtcdError) -> PresentKeys {
+    func read(for planner: UndoPlanner) async throws -> PresentKeys {
         var present = PresentKeys()
         for found in try await values(of: planner.neededKeys) { present.keys[found.key] = found }
         for prefix in planner.inhabitedPrefixes {
@@ -51,20 +54,29 @@ struct PresentKeyReader: Sendable {
     }
 
     /// The keys that exist, with their values.
-    func values(of keys: [[UInt8]]) async throws(EtcdError) -> [KeyValue] {
-        var (rest, step, found) = (keys[...], Self.step, [KeyValue]())
+    ///
+    /// - Throws: `EtcdError`, or `KeyReadingError` if the values are too large.
+    func values(of keys: [[UInt8]]) async throws -> [KeyValue] {
+        var (rest, step, found, size) = (keys[...], Self.step, [KeyValue](), 0)
         while !rest.isEmpty {
             let reads = Transaction(then: rest.prefix(step).map { .range(RangeRequest(.key($0), revision: revision)) })
             do throws(EtcdError) {
                 let answer = try await members.perform(rounds: 2) { (client) throws(EtcdError) in
                     try await client.commit(reads)
                 }
-                for case .range(let range) in answer.results { found += range.keyValues }
+                for case .range(let range) in answer.results {
+                    found += range.keyValues
+                    size += range.keyValues.reduce(0) { $0 + $1.value.count }
+                }
                 rest = rest.dropFirst(step)
             } catch {
                 // The cluster may have a lower --max-txn-ops.
                 guard error.code == .tooManyOperations, step > 1 else { throw error }
                 step /= 2
+            }
+            guard size <= limit else {
+                throw KeyReadingError(
+                    .invalid, "the present values of these keys exceed \(ByteCount(Int64(limit))); select fewer keys")
             }
         }
         return found
