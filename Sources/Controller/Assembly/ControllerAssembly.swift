@@ -268,7 +268,7 @@ public struct ControllerAssembly: Sendable {
             reader: ScheduleReader(store: store, archives: archives, chores: chores, logs: logs),
             executor: ScheduleExecutor(
                 store: store, access: access, connections: connections, archives: archives, origins: origins,
-                chores: chores, logs: logs, events: events))
+                chores: chores, logs: logs, events: events, wakeups: wakeups))
     }
 
     /// Creates the reconciler of backups, with the one limit of their verifications.

@@ -66,6 +66,7 @@ struct ScheduleExecutor: EffectExecutor {
     let chores: JobBoard<Never, RetentionListing>
     let logs: JobBoard<ChangeLogPlan.Progress, Int64>
     let events: EventRecorder
+    let wakeups: Wakeups
 
     func perform(_ effect: ScheduleEffect, for cluster: EtcdCluster) async throws {
         switch effect {
@@ -80,7 +81,7 @@ struct ScheduleExecutor: EffectExecutor {
             let recording = ChangeLogRecording(
                 id: Self.id(cluster.acceptedIncarnation, of: cluster), incarnation: cluster.status.incarnation,
                 place: place, policy: policy, known: known, secrets: access.secrets(of: cluster), store: store,
-                connections: connections, archives: archives, origins: origins)
+                connections: connections, archives: archives, origins: origins, wakeups: wakeups)
             await logs.start(recording, for: cluster)
         case .stopRecording: await logs.cancel(ChangeLogRecording.name, for: cluster)
         case .endLog: _ = await logs.forget(cluster)

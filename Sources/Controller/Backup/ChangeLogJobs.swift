@@ -4,6 +4,7 @@ import Etcd
 import Model
 import Plans
 import Store
+import Synchronization
 
 /// Records every revision between backups, in segments that are never overwritten.
 struct ChangeLogRecording: Job {
@@ -25,6 +26,7 @@ struct ChangeLogRecording: Job {
     let connections: ClusterConnections
     let archives: BackupArchives
     let origins: BackupOrigins
+    let wakeups: Wakeups
 
     var name: String { Self.name }
 
@@ -57,8 +59,11 @@ struct ChangeLogRecording: Job {
         let recorder = ChangeLogRecorder(
             changes, of: members.endpoints, clusterID: members.clusterID, options: options, reopen: { try await open() }
         )
+        let hasReported = Atomic(false)
         try await recorder.run(after: after) {
             handle.report(ChangeLogPlan.Progress(revision: $0.revision, time: $0.time, problem: $0.problem))
+            // Commands wait for the log to begin. Later progress can wait for the next pass.
+            if !hasReported.exchange(true, ordering: .relaxed) { wakeups.wake(cluster) }
         }
         return after
     }
