@@ -76,6 +76,10 @@ struct ImportedRecovery {
         let seen = record.history.flatMap { history in
             history.seenTime.map { " The controller last saw revision \(history.highestRevision) at \($0)." }
         }
+        let extras: [String?] = [
+            plan.location.hasPrefix("s3://") ? " with --s3-endpoint" : nil,
+            plan.backup.stored.encryption == nil ? nil : " and --key-file",
+        ]
         let lines =
             [
                 "The backup \(plan.backup.name) and the change log give revision \(plan.revision).\(seen ?? "")", "",
@@ -83,7 +87,7 @@ struct ImportedRecovery {
                 "2. On each member's machine, run its command:",
             ] + steps.map { "     \($0.1)" } + [
                 "   A machine that cannot reach the controller also needs --from \(ShellCommand(arguments: [plan.location]).line)"
-                    + (plan.backup.stored.encryption == nil ? "" : " and --key-file"),
+                    + extras.compactMap(\.self).joined(),
                 "3. Start etcd on all members with its usual flags.",
             ]
         for line in lines { try session.console.print(line) }
