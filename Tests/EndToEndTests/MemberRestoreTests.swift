@@ -108,7 +108,7 @@ struct MemberRestoreTests {
                 #expect(refused.status == 1 && refused.errors.contains("still runs on the deleted or"), "\(refused)")
             }
             try await etcd.kill(0)
-            removeTree("\(member.dataDirectory)/member")
+            for name in ["member", "old"] { removeTree("\(member.dataDirectory)/\(name)") }
             let restored = try await restore()
             try #require(restored.status == 0, "\(restored)")
             var status = stat()
