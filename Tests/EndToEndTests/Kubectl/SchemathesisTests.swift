@@ -29,12 +29,12 @@ struct SchemathesisTests {
                 readTextFile(fixture.data + "/kubeconfig")?.split(separator: "\n")
                     .first { $0.contains("server: ") }?.split(separator: " ").last)
             let token = try #require(readTextFile(fixture.data + "/api/admin.token")).filter { !$0.isWhitespace }
-            // These read from clusters, and the cluster above does not answer.
+            // These read from clusters and their storages, and the cluster above does not answer.
             try writeTextFile(
                 fixture.data + "/schemathesis.toml",
                 """
                 [[operations]]
-                include-path-regex = "/(keys|value)$"
+                include-path-regex = "/(keys|value|metrics|profiles|restore|changes|manifests)$"
                 checks.not_a_server_error.expected-statuses = ["2xx", "3xx", "4xx", 503]
                 """)
             let examples = Soak.rounds(10, long: 400)
