@@ -99,13 +99,13 @@ struct CertificateFollowerTests {
 
             party.switchLink(to: "set1")
             try await eventually("the API uses the other certificate") {
-                try await party.ask(server, trusting: 1).status == 0
+                try await party.ask(server, trusting: 1, as: 1).answer.hasSuffix(" 200")
             }
             #expect(try await party.ask(server, trusting: 0).status == 60)
-            #expect(try await party.ask(server, trusting: 1, as: 1).answer.hasSuffix(" 200"))
             #expect(try await party.ask(server, trusting: 1, as: 0).answer.hasSuffix(" 401"))
-            #expect(
-                try await party.metric("lodestone_serving_certificate_reloads_total", server, trusting: 1) == 1)
+            // If the link changes between two reads of one check, authorities and certificate are replaced in turn.
+            let reloads = try await party.metric("lodestone_serving_certificate_reloads_total", server, trusting: 1)
+            #expect(reloads == 1 || reloads == 2)
             let kubeconfig = readTextFile(party.credentials.kubeconfigPath) ?? ""
             let served = readTextFile(party.directory.file("set1/tls.crt")) ?? ""
             #expect(kubeconfig.contains(Base64.encode(Array(served.utf8))))
