@@ -149,7 +149,7 @@ package final class PastReader: Sendable {
     private func keep(_ memory: PastMemory, as name: String) {
         state.withLock { state in
             state.busy -= 1
-            let expiry = Task.detached { [weak self, idle = limits.idle] in
+            let expiry = Task { [weak self, idle = limits.idle] in
                 // A cancelled sleep means that the memory was taken or dropped.
                 try? await Task.sleep(for: idle)
                 self?.state.withLock { state in state.idle.removeAll { $0.name == name && !Task.isCancelled } }

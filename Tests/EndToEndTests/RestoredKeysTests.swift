@@ -7,7 +7,7 @@ import Transport
 /// `lodestone restore keys` through the whole program, with encrypted backups.
 @Suite(.timeLimit(.minutes(10)))
 struct RestoredKeysTests {
-    @Test("Keys come back, overwriting is undone after a restart and a compaction, and an alarm stops a restore")
+    @Test("Keys return, overwriting is undone after a restart and a compaction, and an alarm stops a restore")
     func life() async throws {
         try await ControllerFixture.run { fixture, controller in
             try await fixture.apply(try await fixture.succeed("backup", "key", "new"))

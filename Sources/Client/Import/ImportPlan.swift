@@ -49,7 +49,7 @@ struct ImportPlan: Sendable {
     func connect(_ cluster: inout EtcdCluster) {
         let reference = LocalReference(name: secretName)
         cluster.spec.provider = .imported
-        // What somebody has added to the record stays, unless the command line replaces it.
+        // Other settings of the record stay, unless the command line replaces them.
         cluster.spec.endpointMap.removeAll { target.endpointMap[$0.advertised] != nil }
         for (advertised, reachable) in target.endpointMap {
             var mapping = EndpointMapping()

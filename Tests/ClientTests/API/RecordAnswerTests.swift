@@ -20,7 +20,9 @@ struct RecordAnswerTests {
 
     @Test(
         "A new field of the spec, and a new value, are not",
-        arguments: [cluster(spec: ["version": "3.4.23", "added": 1]), cluster(status: ["phase": "Added", "added": 1])])
+        arguments: [
+            cluster(spec: ["version": "3.4.23", "added": 1]), cluster(status: ["phase": "Added", "added": 1]),
+        ])
     func others(document: Value) {
         #expect(throws: APIError.self) { try EtcdCluster(answer: document) }
     }
