@@ -5,8 +5,18 @@ public struct Decoding: Sendable {
     /// The problems found so far.
     public private(set) var problems: [FieldProblem] = []
 
+    /// Whether unknown fields are left out, as between programs whose versions can differ.
+    public private(set) var ignoresUnknownFields: Bool = false
+
     /// Starts at the root of a record.
     public init() {}
+
+    /// Starts at the root of a document from another program of Lodestone, which may be newer.
+    public static var ignoringUnknownFields: Decoding {
+        var decoding = Decoding()
+        decoding.ignoresUnknownFields = true
+        return decoding
+    }
 
     /// Adds a problem of the value at the present path.
     public mutating func problem(_ reason: FieldProblem.Reason, _ message: String) {

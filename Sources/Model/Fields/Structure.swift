@@ -33,7 +33,7 @@ extension Structure {
         }
         let before = decoding.problems.count
         let fields = Self.fields
-        for key in members.keys where !fields.contains(where: { $0.name == key }) {
+        for key in members.keys where !decoding.ignoresUnknownFields && !fields.contains(where: { $0.name == key }) {
             // Suggestions take time, and a user does not read more of them than this.
             let isHelped = decoding.problems.count < 100
             decoding.within(key) {

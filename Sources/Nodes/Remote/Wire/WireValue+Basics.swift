@@ -154,16 +154,12 @@ protocol WireStructure: WireValue, Structure {}
 
 extension WireStructure {
     static func read(_ value: Value?) throws(WireError) -> Self {
-        guard var value else { throw WireError(expected: "an object", found: nil) }
-        while true {
-            var decoding = Decoding()
-            if let result = decode(value, &decoding) { return result }
-            let unknown = decoding.problems.filter { $0.reason == .unknown }
-            guard !unknown.isEmpty else {
-                throw WireError(decoding.problems.first?.description ?? "the object cannot be read")
-            }
-            for problem in unknown { value = value.removing(problem.path.steps[...]) }
+        guard let value else { throw WireError(expected: "an object", found: nil) }
+        var decoding = Decoding.ignoringUnknownFields
+        guard let result = decode(value, &decoding) else {
+            throw WireError(decoding.problems.first?.description ?? "the object cannot be read")
         }
+        return result
     }
 
     var written: Value { encoded }
@@ -173,18 +169,6 @@ extension EtcdHostStatus: WireStructure {}
 extension MemberConnections: WireStructure {}
 extension BackupManifest: WireStructure {}
 extension BackupManifest.Content: WireStructure {}
-
-extension Value {
-    /// This value without the field at a path.
-    fileprivate func removing(_ path: ArraySlice<FieldPath.Step>) -> Value {
-        switch (self, path.first) {
-        case (.object(var members), .member(let name)):
-            members[name] = path.count == 1 ? nil : members[name]?.removing(path.dropFirst())
-            return .object(members)
-        case (.array(var elements), .element(let index)) where elements.indices.contains(index):
-            elements[index] = elements[index].removing(path.dropFirst())
-            return .array(elements)
-        default: return self
-        }
-    }
-}
+extension GatewayConfiguration: WireStructure {}
+extension GatewayOrder: WireStructure {}
+extension GatewayReport: WireStructure {}

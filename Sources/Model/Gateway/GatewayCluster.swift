@@ -1,0 +1,59 @@
+/// The cluster behind a gateway.
+public struct GatewayCluster: Structure {
+    /// The name of its record.
+    public var name: String = ""
+    /// Its ID in hexadecimal; a member that answers with another one gets no requests. Empty if it is not known.
+    public var clusterID: String = ""
+    /// Counts the changes of the cluster behind the gateway.
+    ///
+    /// An instance keeps its cluster if a configuration has a lower epoch, so that a late call cannot send clients back.
+    public var epoch: Int64 = 0
+    /// Whether the cluster has the revisions of the one before; if not, watches end as compacted at the change.
+    public var continuesHistory: Bool = false
+    /// The voting members.
+    public var members: [GatewayMember] = []
+    /// The certificate for clients without a user of their own; it has no common name. Nil without TLS.
+    public var tls: GatewayCertificate?
+    /// The certificates for clients that etcd knows by the common name of theirs, by that name.
+    public var users: [String: GatewayCertificate] = [:]
+    /// Whether etcd's authentication is enabled.
+    public var hasUsers: Bool = false
+    /// The quota of the database; nil if it is not known.
+    public var quota: ByteCount?
+
+    /// Creates an empty value.
+    public init() {}
+
+    /// The fields.
+    public static let fields: [Field<GatewayCluster>] = [
+        Field("name", \.name, "The name of the cluster's record."),
+        Field("clusterID", \.clusterID, "The ID of the cluster."),
+        Field("epoch", \.epoch, "Counts the changes of the cluster behind the gateway."),
+        Field("continuesHistory", \.continuesHistory, "Whether the cluster has the revisions of the one before."),
+        Field("members", \.members, "The voting members."),
+        Field("tls", \.tls, "The certificate for clients without a user of their own."),
+        Field("users", \.users, "The certificates for clients that etcd knows by their common name."),
+        Field("hasUsers", \.hasUsers, "Whether etcd's authentication is enabled."),
+        Field("quota", \.quota, "The quota of the database."),
+    ]
+}
+
+/// A member behind a gateway.
+public struct GatewayMember: Structure {
+    /// The name of the member.
+    public var name: String = ""
+    /// Its client URL; the host may be a DNS name.
+    public var endpoint: String = ""
+
+    /// Creates an empty value.
+    public init() {}
+
+    /// Creates a member.
+    public init(name: String, endpoint: String) { (self.name, self.endpoint) = (name, endpoint) }
+
+    /// The fields.
+    public static let fields: [Field<GatewayMember>] = [
+        Field("name", \.name, "The name of the member."),
+        Field("endpoint", \.endpoint, "The client URL of the member.", required: true),
+    ]
+}

@@ -1,0 +1,89 @@
+/// Everything that one instance of a gateway needs to serve, also while no controller answers.
+///
+/// The instance stores it in its directory, and starts from it again. It contains private keys.
+public struct GatewayConfiguration: Structure {
+    /// The name of the instance on its host: the uid of the record, a hyphen and the number of the replica.
+    public var instance: String = ""
+    /// The record as `namespace/name`.
+    public var gateway: String = ""
+    /// The IP address at which the instance listens.
+    public var address: String = "127.0.0.1"
+    /// The port at which the instance listens.
+    public var port: Int = 0
+    /// The client URLs of all instances; they replace those of the members in answers.
+    public var endpoints: [String] = []
+    /// The certificate for clients, and the authorities that it trusts; nil without TLS.
+    public var tls: GatewayCertificate?
+    /// Whether a client must show a certificate.
+    public var requiresClientCertificate: Bool = true
+    /// Which members get requests.
+    public var routing: GatewayRouting = .leader
+    /// The limits of a hold.
+    public var hold: GatewayHoldLimits = GatewayHoldLimits()
+    /// The cluster behind the gateway.
+    public var cluster: GatewayCluster = GatewayCluster()
+
+    /// Creates an empty configuration.
+    public init() {}
+
+    /// The fields.
+    public static let fields: [Field<GatewayConfiguration>] = [
+        Field("instance", \.instance, "The name of the instance on its host.", required: true),
+        Field("gateway", \.gateway, "The record as namespace/name."),
+        Field("address", \.address, "The IP address at which the instance listens."),
+        Field("port", \.port, "The port at which the instance listens.", required: true, .range(1...65535)),
+        Field("endpoints", \.endpoints, "The client URLs of all instances."),
+        Field("tls", \.tls, "The certificate for clients, and the authorities that the instance trusts."),
+        Field("requiresClientCertificate", \.requiresClientCertificate, "Whether a client must show a certificate."),
+        Field("routing", \.routing, "Which members get requests."),
+        Field("hold", \.hold, "The limits of a hold."),
+        Field("cluster", \.cluster, "The cluster behind the gateway.", required: true),
+    ]
+}
+
+/// Which members get the requests of a gateway.
+public enum GatewayRouting: String, Choice {
+    /// The leader gets all of them.
+    case leader = "Leader"
+    /// Followers get linearizable ranges and watches, and the leader the rest.
+    case balanced = "Balanced"
+}
+
+/// How long and how many requests wait in a gateway while it cannot send them.
+public struct GatewayHoldLimits: Structure {
+    /// The longest time that one request waits.
+    public var maxWait: Duration = .seconds(10)
+    /// The size of all requests that wait.
+    public var maxBytes: ByteCount = ByteCount(64 << 20)
+
+    /// Creates the default.
+    public init() {}
+
+    /// The fields.
+    public static let fields: [Field<GatewayHoldLimits>] = [
+        Field(
+            "maxWait", \.maxWait, "The longest time that a request waits for a leader or for the end of a cut-over.",
+            .between(.milliseconds(100), .seconds(3600))),
+        Field("maxBytes", \.maxBytes, "The size of all requests that wait in one instance."),
+    ]
+}
+
+/// A certificate with its key, and the authorities that its owner trusts, as PEM.
+public struct GatewayCertificate: Structure {
+    /// The authorities of the other side; empty for those of the system.
+    public var authorities: String = ""
+    /// The own certificate; empty if there is none.
+    public var certificate: String = ""
+    /// The key of the certificate.
+    public var key: String = ""
+
+    /// Creates an empty value.
+    public init() {}
+
+    /// The fields.
+    public static let fields: [Field<GatewayCertificate>] = [
+        Field("authorities", \.authorities, "The authorities of the other side."),
+        Field("certificate", \.certificate, "The own certificate."),
+        Field("key", \.key, "The key of the certificate."),
+    ]
+}

@@ -1,0 +1,80 @@
+/// What one instance of a gateway says about itself, after it has performed an order.
+public struct GatewayReport: Structure {
+    /// Why the order was not performed; empty if it was.
+    public var refusal: String = ""
+    /// The version of `lodestone` that runs the instance.
+    public var version: String = ""
+    /// When its process started.
+    public var startTime: Timestamp?
+    /// The name of the cluster that gets the requests.
+    public var cluster: String = ""
+    /// The epoch of that cluster.
+    public var epoch: Int64 = 0
+    /// The name of the leader; empty if the instance reaches none.
+    public var leader: String = ""
+    /// The names of the members that answer.
+    public var reachable: [String] = []
+    /// Why a member does not answer, by its name.
+    public var problems: [String: String] = [:]
+    /// The number of clients' connections.
+    public var connections: Int = 0
+    /// The number of watches.
+    public var watches: Int = 0
+    /// The last hold.
+    public var hold: GatewayPause?
+    /// The last drain.
+    public var drain: GatewayPause?
+
+    /// Creates an empty report.
+    public init() {}
+
+    /// The fields.
+    public static let fields: [Field<GatewayReport>] = [
+        Field("refusal", \.refusal, "Why the order was not performed."),
+        Field("version", \.version, "The version of lodestone that runs the instance."),
+        Field("startTime", \.startTime, "When the process started."),
+        Field("cluster", \.cluster, "The cluster that gets the requests."),
+        Field("epoch", \.epoch, "The epoch of that cluster."),
+        Field("leader", \.leader, "The leader, if the instance reaches one."),
+        Field("reachable", \.reachable, "The members that answer."),
+        Field("problems", \.problems, "Why a member does not answer."),
+        Field("connections", \.connections, "The number of clients' connections."),
+        Field("watches", \.watches, "The number of watches."),
+        Field("hold", \.hold, "The last hold."),
+        Field("drain", \.drain, "The last drain."),
+    ]
+}
+
+/// A hold or a drain in one instance of a gateway.
+public struct GatewayPause: Structure {
+    /// How far it is.
+    public enum Phase: String, Choice {
+        /// Calls that were sent before are still under way.
+        case beginning = "Beginning"
+        /// No write is under way, or no call at the drained members.
+        case complete = "Complete"
+        /// The instance uses the new cluster, and writes still wait.
+        case switched = "Switched"
+        /// The controller has ended it.
+        case released = "Released"
+        /// It has ended by itself.
+        case expired = "Expired"
+    }
+
+    /// The name that the controller gave it.
+    public var id: String = ""
+    /// How far it is.
+    public var phase: Phase = .beginning
+    /// The number of requests that wait.
+    public var waiting: Int = 0
+
+    /// Creates an empty value.
+    public init() {}
+
+    /// The fields.
+    public static let fields: [Field<GatewayPause>] = [
+        Field("id", \.id, "The name that the controller gave it."),
+        Field("phase", \.phase, "How far it is."),
+        Field("waiting", \.waiting, "The number of requests that wait."),
+    ]
+}
