@@ -16,6 +16,10 @@ public struct GatewayCluster: Structure {
     public var tls: GatewayCertificate?
     /// The certificates for clients that etcd knows by the common name of theirs, by that name.
     public var users: [String: GatewayCertificate] = [:]
+    /// The host name in the members' certificates; empty if it is the host of their URLs.
+    public var serverName: String = ""
+    /// Whether any certificate of a member is accepted.
+    public var skipsVerification: Bool = false
     /// Whether etcd's authentication is enabled.
     public var hasUsers: Bool = false
     /// The quota of the database; nil if it is not known.
@@ -33,6 +37,8 @@ public struct GatewayCluster: Structure {
         Field("members", \.members, "The voting members."),
         Field("tls", \.tls, "The certificate for clients without a user of their own."),
         Field("users", \.users, "The certificates for clients that etcd knows by their common name."),
+        Field("serverName", \.serverName, "The host name in the members' certificates."),
+        Field("skipsVerification", \.skipsVerification, "Whether any certificate of a member is accepted."),
         Field("hasUsers", \.hasUsers, "Whether etcd's authentication is enabled."),
         Field("quota", \.quota, "The quota of the database."),
     ]

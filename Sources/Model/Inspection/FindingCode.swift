@@ -134,6 +134,19 @@ public struct FindingCode: OpenName {
     /// The last successful trial restore is too old.
     public static let drillOverdue: FindingCode = "DrillOverdue"
 
+    // MARK: Gateways
+
+    /// No instance of a gateway serves.
+    public static let gatewayDown: FindingCode = "GatewayDown"
+    /// An instance of a gateway does not serve, or cannot be placed or configured.
+    public static let gatewayDegraded: FindingCode = "GatewayDegraded"
+    /// The state of a gateway is unknown.
+    public static let gatewayUnknown: FindingCode = "GatewayUnknown"
+    /// A certificate of a gateway expires soon or has expired.
+    public static let gatewayCertificateExpires: FindingCode = "GatewayCertificateExpires"
+    /// Instances of a gateway exist on a machine, but no record exists for them.
+    public static let orphanGateways: FindingCode = "OrphanGateways"
+
     // MARK: The controller and the machines
 
     /// A machine that runs members does not answer.

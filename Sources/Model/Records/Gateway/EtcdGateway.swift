@@ -1,0 +1,191 @@
+/// One address in front of a cluster: its desired and its observed state.
+public struct EtcdGateway: SpecifiedResource {
+    /// The description that `kubectl explain` shows.
+    public static let summary: String =
+        "A stable address in front of one cluster. Its instances run on Lodestone's machines, outlive the controller, "
+        + "and hide restarts, replacements and migrations from clients."
+    /// The kind.
+    public static let kind: Kind = Kind("EtcdGateway", plural: "etcdgateways", shortNames: ["eg"], reportsReady: true)
+    /// Standard object metadata.
+    public var metadata: ObjectMeta = ObjectMeta()
+    /// The desired state.
+    public var spec: EtcdGatewaySpec = EtcdGatewaySpec()
+    /// The observed state, written by the controller.
+    public var status: EtcdGatewayStatus = EtcdGatewayStatus()
+
+    /// Creates an empty record.
+    public init() {}
+
+    /// The fields.
+    public static let fields: [Field<EtcdGateway>] = [
+        Field("metadata", \.metadata, "Standard object metadata."),
+        Field("spec", \.spec, "The desired state of the gateway.", required: true),
+        Field("status", \.status, "The observed state of the gateway, written by the controller."),
+    ]
+
+    /// The columns of lists.
+    public static let columns: [Column<EtcdGateway>] = [
+        Column("Cluster", "The cluster that gets the requests.") { record in .string(record.clusterName) },
+        Column("State", "The reason of the condition Ready; Unknown if the status is old.") { record, now in
+            .string(record.isStale(at: now) ? "Unknown" : record.status.conditions[.ready]?.reason ?? "")
+        },
+        Column("Ready", "The number of serving and of wanted instances.") { record in
+            .string("\(record.status.readyInstances)/\(record.spec.replicas)")
+        },
+        Column("Endpoints", "The URLs for clients.") { record in
+            .string(record.status.endpoints.joined(separator: ","))
+        },
+        .age,
+        Column("Routing", "Which members get requests.", wide: true) { record in .string(record.spec.routing.rawValue)
+        },
+        Column("Machines", "The machines of the instances.", wide: true) { record in
+            .string(record.status.instances.map(\.host).joined(separator: ","))
+        },
+        Column("Message", "The message of the condition Ready.", wide: true) { record in
+            .string(record.status.conditions[.ready]?.message ?? "")
+        },
+    ]
+
+    /// The name of the cluster that gets the requests, which a migration may have changed.
+    public var clusterName: String { route?.cluster ?? spec.clusterRef.name }
+
+    /// The newest route: that of a switch which the status does not show yet, or else that of the status.
+    public var route: GatewayRoute? {
+        guard let asked = metadata.annotations[GatewayRoute.key].flatMap(GatewayRoute.init(annotation:)),
+            asked.epoch > status.route?.epoch ?? -1
+        else { return status.route }
+        // An annotation that was copied to a new record belongs to the instances of the old one.
+        return asked.gatewayUID == metadata.uid ? asked : status.route
+    }
+
+    /// The name of an instance on its host.
+    public func key(of instance: GatewayInstanceStatus) -> String { "\(metadata.uid)-\(instance.number)" }
+
+    /// Whether the controller has not asked the instances for so long that their state is unknown.
+    public func isStale(at now: Timestamp) -> Bool {
+        // A status without news is stored once a minute.
+        status.observedTime.map { now - $0 > .seconds(180) } ?? false
+    }
+
+    /// Checks the rules that involve several fields.
+    public func validate() -> [FieldProblem] {
+        var problems: [FieldProblem] = []
+        for (index, url) in spec.advertisedURLs.enumerated() where !EtcdClusterSpec.isURL(url) {
+            problems.append(
+                FieldProblem(
+                    FieldPath("spec.advertisedURLs").appending(index), .invalid,
+                    "\"\(url)\" is not a client URL; write it like \"https://etcd.example.com:2379\""))
+        }
+        for (index, host) in (spec.tls?.hosts ?? []).enumerated() {
+            let isIPv6 = host.count { $0 == ":" } > 1 && host.allSatisfy { $0.isHexDigit || $0 == ":" }
+            guard !isIPv6, !ObjectMeta.isSubdomain(host) else { continue }
+            problems.append(
+                FieldProblem(
+                    FieldPath("spec.tls.hosts").appending(index), .invalid,
+                    "\"\(host)\" is not a host; write a DNS name in lower case or an IP address, without a port"))
+        }
+        if spec.hold.maxBytes.bytes < 2 << 20 {
+            problems.append(
+                FieldProblem("spec.hold.maxBytes", .invalid, "must be at least 2Mi, so that the largest request fits"))
+        }
+        return problems
+    }
+}
+
+/// The desired state of a gateway.
+public struct EtcdGatewaySpec: Structure {
+    /// The cluster behind the gateway.
+    public var clusterRef: LocalReference = LocalReference()
+    /// The port of all instances; nil for one from the range of members.
+    public var port: Int?
+    /// The number of instances.
+    public var replicas: Int = 1
+    /// Which members get requests.
+    public var routing: GatewayRouting = .leader
+    /// The limits of a hold.
+    public var hold: GatewayHoldLimits = GatewayHoldLimits()
+    /// On which machines the instances run.
+    public var placement: GatewayPlacement?
+    /// The URLs for clients, if they reach the instances through a name or a load balancer.
+    public var advertisedURLs: [String] = []
+    /// Certificates that the cluster's authority cannot give.
+    public var tls: GatewayTLS?
+
+    /// Creates the default.
+    public init() {}
+
+    /// The fields.
+    public static let fields: [Field<EtcdGatewaySpec>] = [
+        Field(
+            "clusterRef", \.clusterRef,
+            "The cluster behind the gateway. A migration switches it. After another change, clients must read again. "
+                + "A cluster that the gateway has left is ignored here, so an old manifest cannot send clients back.",
+            required: true),
+        Field(
+            "port", \.port,
+            "The port of all instances; each then needs a machine of its own. By default, each instance gets a free "
+                + "port and keeps it. Needs rights in all namespaces.", .range(1...65535)),
+        Field("replicas", \.replicas, "The number of instances. Clients list the addresses of all.", .range(1...9)),
+        Field(
+            "routing", \.routing,
+            "Leader: the leader gets all requests. Balanced: followers get linearizable ranges and watches."),
+        Field("hold", \.hold, "How long and how many requests wait while the gateway cannot send them."),
+        Field("placement", \.placement, "On which machines the instances run."),
+        Field(
+            "advertisedURLs", \.advertisedURLs,
+            "The URLs for clients, if they reach the instances through a DNS name or a load balancer.", .atMost(16)),
+        Field(
+            "tls", \.tls,
+            "Certificates that the cluster's authority cannot give. The gateway has TLS if its cluster has."),
+    ]
+}
+
+/// On which machines the instances of a gateway run.
+public struct GatewayPlacement: Structure {
+    /// The labels that a machine must have.
+    public var hostSelector: [String: String] = [:]
+    /// How long a machine may be away before its instance moves; nil if instances keep their addresses.
+    public var replaceAfter: Duration?
+
+    /// Creates the default.
+    public init() {}
+
+    /// The fields.
+    public static let fields: [Field<GatewayPlacement>] = [
+        Field("hostSelector", \.hostSelector, "The labels that a machine must have to run an instance."),
+        Field(
+            "replaceAfter", \.replaceAfter,
+            "How long a machine may be away before its instance moves to another one. If set, instances also leave "
+                + "drained machines. By default they stay, because a move changes the address that clients know.",
+            .between(.seconds(10), .seconds(7 * 86400))),
+    ]
+}
+
+/// The certificates of a gateway that its cluster's authority cannot give.
+public struct GatewayTLS: Structure {
+    /// A Secret with the certificate that clients see.
+    public var secretRef: LocalReference?
+    /// More names and addresses for the certificate that Lodestone issues.
+    public var hosts: [String] = []
+    /// Secrets with the certificates with which the gateway connects to members.
+    public var clientSecretRefs: [LocalReference] = []
+
+    /// Creates the default.
+    public init() {}
+
+    /// The fields.
+    public static let fields: [Field<GatewayTLS>] = [
+        Field(
+            "secretRef", \.secretRef,
+            "A Secret with tls.crt and tls.key, which clients see. Its ca.crt, if any, verifies clients in place of "
+                + "the cluster's authorities. Needed if Lodestone does not have the key of the cluster's authority."),
+        Field(
+            "hosts", \.hosts, "More DNS names and IP addresses for the certificate that Lodestone issues.", .atMost(64)
+        ),
+        Field(
+            "clientSecretRefs", \.clientSecretRefs,
+            "Secrets with tls.crt and tls.key for connections to the members. A client uses the certificate with its "
+                + "own common name; a certificate without a common name serves all others. Needed for a cluster with "
+                + "users if Lodestone does not have the key of its authority.", .atMost(100)),
+    ]
+}

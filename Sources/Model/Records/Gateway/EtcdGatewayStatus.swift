@@ -1,0 +1,101 @@
+/// The observed state of a gateway.
+public struct EtcdGatewayStatus: Structure {
+    /// The generation of the spec that was last fully applied.
+    public var observedGeneration: Int64?
+    /// The cluster that gets the requests; nil until it has served once.
+    public var route: GatewayRoute?
+    /// The URLs for clients.
+    public var endpoints: [String] = []
+    /// The number of instances that serve.
+    public var readyInstances: Int = 0
+    /// The instances.
+    public var instances: [GatewayInstanceStatus] = []
+    /// When the instances were last asked.
+    public var observedTime: Timestamp?
+    /// When the first of the gateway's certificates expires.
+    public var certificateExpires: Timestamp?
+    /// The problems of the gateway and of its traffic.
+    public var findings: [Finding] = []
+    /// The conditions of the gateway.
+    public var conditions: [Condition] = []
+
+    /// Creates an empty status.
+    public init() {}
+
+    /// The fields.
+    public static let fields: [Field<EtcdGatewayStatus>] = [
+        Field("observedGeneration", \.observedGeneration, "The generation of the spec that was last fully applied."),
+        Field("route", \.route, "The cluster that gets the requests, and those that the gateway has left."),
+        Field("endpoints", \.endpoints, "The URLs for clients."),
+        Field("readyInstances", \.readyInstances, "The number of instances that serve."),
+        Field("instances", \.instances, "The instances."),
+        Field("observedTime", \.observedTime, "When the instances were last asked."),
+        Field("certificateExpires", \.certificateExpires, "When the first of the gateway's certificates expires."),
+        Field("findings", \.findings, "The problems of the gateway and of its traffic."),
+        Field("conditions", \.conditions, "The conditions of the gateway.", .keyed(by: "type")),
+    ]
+}
+
+/// The observed state of one instance of a gateway.
+public struct GatewayInstanceStatus: Structure {
+    /// The phase of an instance.
+    public enum Phase: String, Choice {
+        /// It has a machine and a port, but has not answered yet.
+        case pending = "Pending"
+        /// It answers and reaches the leader.
+        case serving = "Serving"
+        /// It answers, but reaches no leader of its cluster.
+        case noLeader = "NoLeader"
+        /// Its machine cannot start it, or it does not answer there.
+        case failed = "Failed"
+        /// Its machine does not answer; the instance may still serve.
+        case unknown = "Unknown"
+    }
+
+    /// The name: that of the gateway with the number.
+    public var name: String = ""
+    /// The number, which no other present instance has.
+    public var number: Int = 0
+    /// The machine; `local` is the controller's.
+    public var host: String = ""
+    /// The IP address at which it listens.
+    public var address: String = ""
+    /// The port at which it listens.
+    public var port: Int = 0
+    /// Its URL.
+    public var endpoint: String = ""
+    /// Its phase.
+    public var phase: Phase = .pending
+    /// Why it is being removed; empty if it stays.
+    public var leaving: String = ""
+    /// The version of `lodestone` that runs it.
+    public var version: String = ""
+    /// When its process started; nil if it has never answered.
+    public var startTime: Timestamp?
+    /// The number of clients' connections; nil if it is unknown.
+    public var connections: Int?
+    /// The number of watches; nil if it is unknown.
+    public var watches: Int?
+    /// The reason for the phase.
+    public var message: String = ""
+
+    /// Creates an empty status.
+    public init() {}
+
+    /// The fields.
+    public static let fields: [Field<GatewayInstanceStatus>] = [
+        Field("name", \.name, "The name of the instance."),
+        Field("number", \.number, "The number of the instance."),
+        Field("host", \.host, "The machine that runs the instance; \"local\" is the controller's machine."),
+        Field("address", \.address, "The IP address at which the instance listens."),
+        Field("port", \.port, "The port at which the instance listens."),
+        Field("endpoint", \.endpoint, "The URL of the instance."),
+        Field("phase", \.phase, "The phase of the instance."),
+        Field("leaving", \.leaving, "Why the instance is being removed."),
+        Field("version", \.version, "The version of lodestone that runs the instance."),
+        Field("startTime", \.startTime, "When the process started."),
+        Field("connections", \.connections, "The number of clients' connections."),
+        Field("watches", \.watches, "The number of watches."),
+        Field("message", \.message, "The reason for the phase."),
+    ]
+}

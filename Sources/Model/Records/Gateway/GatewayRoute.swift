@@ -1,0 +1,70 @@
+/// The cluster to which a gateway sends its clients, and those that it has left.
+public struct GatewayRoute: Structure {
+    /// The annotation with which a migration or a user switches a gateway; its value is a route in JSON.
+    ///
+    /// It counts only if its epoch is higher than that of the status.
+    public static let key: String = "lodestone.dev/route"
+
+    /// The name of the cluster.
+    public var cluster: String = ""
+    /// Identifies the data of the cluster, which a restore replaces; empty until the controller has seen it.
+    public var history: String = ""
+    /// Counts the switches.
+    public var epoch: Int64 = 0
+    /// Whether the cluster has the revisions of the one before.
+    public var continuesHistory: Bool = false
+    /// The clusters that the gateway has left, the latest last.
+    public var formerClusters: [String] = []
+    /// Why the gateway was last switched.
+    public var cause: String = ""
+    /// The uid of the gateway's record; only in the annotation.
+    public var gatewayUID: String = ""
+
+    /// Creates an empty route.
+    public init() {}
+
+    /// Reads the value of the annotation; nil if it is invalid.
+    public init?(annotation: String) {
+        var decoding = Decoding()
+        guard let value = try? Value(json: annotation), let route = Self.decode(value, &decoding) else { return nil }
+        self = route
+    }
+
+    /// The fields.
+    public static let fields: [Field<GatewayRoute>] = [
+        Field("cluster", \.cluster, "The cluster that gets the requests.", required: true, .nonEmpty),
+        Field("history", \.history, "Identifies the data of the cluster; a restore changes it."),
+        Field("epoch", \.epoch, "The number of switches.", .range(0...1_000_000_000)),
+        Field("continuesHistory", \.continuesHistory, "Whether the cluster has the revisions of the one before."),
+        Field(
+            "formerClusters", \.formerClusters, "The clusters that the gateway has left; spec.clusterRef cannot return."
+        ),
+        Field("cause", \.cause, "Why the gateway was last switched."),
+        Field("gatewayUID", \.gatewayUID, "The uid of the gateway's record; only in the annotation."),
+    ]
+
+    /// The route that follows this one.
+    public func next(to cluster: String, continuesHistory: Bool, cause: String) -> GatewayRoute {
+        var next = GatewayRoute()
+        (next.cluster, next.epoch, next.continuesHistory, next.cause) = (cluster, epoch + 1, continuesHistory, cause)
+        let left = formerClusters.filter { $0 != self.cluster } + [self.cluster]
+        next.formerClusters = Array(left.filter { $0 != cluster && !$0.isEmpty }.suffix(32))
+        return next
+    }
+}
+
+extension EtcdGateway {
+    /// Sends the clients to another cluster once the record is stored, also to one that the gateway has left.
+    ///
+    /// - Parameters:
+    ///   - cluster: The name of the cluster.
+    ///   - epoch: The epoch that the instances have for it; nil for the next one.
+    ///   - continuesHistory: Whether the cluster has the revisions of the present one.
+    ///   - cause: What switches the gateway, such as `migration orders-move`.
+    public mutating func point(to cluster: String, epoch: Int64? = nil, continuesHistory: Bool, cause: String) {
+        var next = (route ?? GatewayRoute()).next(to: cluster, continuesHistory: continuesHistory, cause: cause)
+        (next.epoch, next.gatewayUID) = (epoch ?? next.epoch, metadata.uid)
+        metadata.annotations[GatewayRoute.key] = next.encoded.json
+        spec.clusterRef.name = cluster
+    }
+}
