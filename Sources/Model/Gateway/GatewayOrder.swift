@@ -9,17 +9,21 @@ public struct GatewayOrder: Structure {
         /// Changes nothing; the report includes the analysis of the traffic.
         case traffic = "Traffic"
         /// Stores and uses `configuration`, without dropping a connection.
+        ///
+        /// Another cluster in it ends a hold and its seal, and gets all calls and streams.
         case configure = "Configure"
         /// Moves calls and streams away from `members`, until `release` or the end of `duration`.
         case drain = "Drain"
+        /// Connects to `cluster` without using it; refused if it has no member that serves.
+        case prepare = "Prepare"
         /// Lets writes wait, until `release` or the end of `duration`.
         ///
-        /// A hold that has ended is never begun again under the same `id`.
+        /// A hold that has ended is never begun again under the same `id`. A sealed hold is not replaced by another.
         case hold = "Hold"
-        /// Stores `cluster` and moves reads and streams there, if the hold `id` is unbroken.
+        /// Lets all calls and streams wait, if the hold `id` is unbroken.
         ///
-        /// Writes then wait for `release`, also after a restart.
-        case `switch` = "Switch"
+        /// They wait for `release` or for a configuration with another cluster, also after a restart.
+        case seal = "Seal"
         /// Ends the drain or the hold `id`.
         case release = "Release"
     }
@@ -38,10 +42,10 @@ public struct GatewayOrder: Structure {
     public var holdsWrites: Bool = false
     /// The new configuration.
     public var configuration: GatewayConfiguration?
-    /// The cluster of a switch.
+    /// The cluster that follows after a cut-over.
     public var cluster: GatewayCluster?
-    /// The revision up to which the cluster of a switch was verified.
-    public var revision: Int64?
+    /// Whether that cluster has the revisions of the present one.
+    public var keepsRevisions: Bool = false
 
     /// Creates the order for a report.
     public init() {}
@@ -58,7 +62,7 @@ public struct GatewayOrder: Structure {
         Field("members", \.members, "The members of a drain."),
         Field("holdsWrites", \.holdsWrites, "Whether writes wait during a drain."),
         Field("configuration", \.configuration, "The new configuration."),
-        Field("cluster", \.cluster, "The cluster of a switch."),
-        Field("revision", \.revision, "The revision up to which the cluster of a switch was verified."),
+        Field("cluster", \.cluster, "The cluster that follows after a cut-over."),
+        Field("keepsRevisions", \.keepsRevisions, "Whether that cluster has the revisions of the present one."),
     ]
 }

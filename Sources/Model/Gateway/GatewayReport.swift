@@ -53,8 +53,8 @@ public struct GatewayPause: Structure {
         case beginning = "Beginning"
         /// No write is under way, or no call at the drained members.
         case complete = "Complete"
-        /// The instance uses the new cluster, and writes still wait.
-        case switched = "Switched"
+        /// All calls and streams wait for the controller's decision.
+        case sealed = "Sealed"
         /// The controller has ended it.
         case released = "Released"
         /// It has ended by itself.
