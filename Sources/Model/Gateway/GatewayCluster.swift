@@ -4,12 +4,12 @@ public struct GatewayCluster: Structure {
     public var name: String = ""
     /// Its ID in hexadecimal; a member that answers with another one gets no requests. Empty if it is not known.
     public var clusterID: String = ""
-    /// The incarnation of its record; it changes when the cluster is created again from other data.
-    public var incarnation: String = ""
-    /// The generation of the gateway's record, which rises with each change of the cluster behind the gateway.
+    /// Counts the changes of the cluster behind the gateway.
     ///
     /// An instance keeps its cluster if a configuration has a lower epoch, so that a late call cannot send clients back.
     public var epoch: Int64 = 0
+    /// Whether the cluster has the revisions of the one before; if not, watches end as compacted at the change.
+    public var continuesHistory: Bool = false
     /// The voting members.
     public var members: [GatewayMember] = []
     /// The certificate for clients without a user of their own; it has no common name. Nil without TLS.
@@ -28,20 +28,12 @@ public struct GatewayCluster: Structure {
     /// Creates an empty value.
     public init() {}
 
-    /// Whether both are one cluster with one history; what is not known yet counts as equal.
-    public func isSame(as other: GatewayCluster) -> Bool {
-        name == other.name
-            && [(clusterID, other.clusterID), (incarnation, other.incarnation)].allSatisfy {
-                $0.isEmpty || $1.isEmpty || $0 == $1
-            }
-    }
-
     /// The fields.
     public static let fields: [Field<GatewayCluster>] = [
         Field("name", \.name, "The name of the cluster's record."),
         Field("clusterID", \.clusterID, "The ID of the cluster."),
-        Field("incarnation", \.incarnation, "The incarnation of the cluster's record."),
-        Field("epoch", \.epoch, "The generation of the gateway's record."),
+        Field("epoch", \.epoch, "Counts the changes of the cluster behind the gateway."),
+        Field("continuesHistory", \.continuesHistory, "Whether the cluster has the revisions of the one before."),
         Field("members", \.members, "The voting members."),
         Field("tls", \.tls, "The certificate for clients without a user of their own."),
         Field("users", \.users, "The certificates for clients that etcd knows by their common name."),

@@ -22,16 +22,11 @@ public struct GatewayConfiguration: Structure {
     public var hold: GatewayHoldLimits = GatewayHoldLimits()
     /// The cluster behind the gateway.
     public var cluster: GatewayCluster = GatewayCluster()
-    /// The seal of a cut-over; only the instance sets it.
-    public var seal: GatewaySeal?
+    /// The name of the hold that is sealed; only the instance sets it.
+    public var seal: String?
 
     /// Creates an empty configuration.
     public init() {}
-
-    /// Whether watches can continue at another cluster; otherwise they end as compacted.
-    public func keepsRevisions(at next: GatewayCluster) -> Bool {
-        seal.map { $0.keepsRevisions && $0.cluster == next.name && $0.clusterID == next.clusterID } ?? false
-    }
 
     /// The fields.
     public static let fields: [Field<GatewayConfiguration>] = [
@@ -45,7 +40,7 @@ public struct GatewayConfiguration: Structure {
         Field("routing", \.routing, "Which members get requests."),
         Field("hold", \.hold, "The limits of a hold."),
         Field("cluster", \.cluster, "The cluster behind the gateway.", required: true),
-        Field("seal", \.seal, "The seal of a cut-over."),
+        Field("seal", \.seal, "The name of the hold that is sealed."),
     ]
 }
 

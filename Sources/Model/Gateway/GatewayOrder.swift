@@ -10,7 +10,7 @@ public struct GatewayOrder: Structure {
         case traffic = "Traffic"
         /// Stores and uses `configuration`, without dropping a connection.
         ///
-        /// Another cluster in it ends a hold and its seal, and gets all calls and streams.
+        /// A cluster with a higher epoch ends a hold and its seal, and gets all calls and streams.
         case configure = "Configure"
         /// Moves calls and streams away from `members`, until `release` or the end of `duration`.
         case drain = "Drain"
@@ -22,7 +22,7 @@ public struct GatewayOrder: Structure {
         case hold = "Hold"
         /// Lets all calls and streams wait, if the hold `id` is unbroken.
         ///
-        /// They wait for `release` or for a configuration with another cluster, also after a restart.
+        /// They wait for `release` or for a configuration with a higher epoch, also after a restart.
         case seal = "Seal"
         /// Ends the drain or the hold `id`.
         case release = "Release"
@@ -44,8 +44,6 @@ public struct GatewayOrder: Structure {
     public var configuration: GatewayConfiguration?
     /// The cluster that follows after a cut-over.
     public var cluster: GatewayCluster?
-    /// Whether that cluster has the revisions of the present one.
-    public var keepsRevisions: Bool = false
 
     /// Creates the order for a report.
     public init() {}
@@ -63,6 +61,5 @@ public struct GatewayOrder: Structure {
         Field("holdsWrites", \.holdsWrites, "Whether writes wait during a drain."),
         Field("configuration", \.configuration, "The new configuration."),
         Field("cluster", \.cluster, "The cluster that follows after a cut-over."),
-        Field("keepsRevisions", \.keepsRevisions, "Whether that cluster has the revisions of the present one."),
     ]
 }

@@ -96,6 +96,11 @@ public struct EtcdMigration: SpecifiedResource {
                 "spec.cutover.freeze", .invalid,
                 "must be None with method V2ToV3: an alarm does not stop writes to v2 keys")
         }
+        if spec.cutover.freeze == .gateway, !spec.movesGateways {
+            problem(
+                "spec.cutover.freeze", .invalid,
+                "Gateway is not possible with spec.selection or method V2ToV3, because the gateways stay at the source")
+        }
         if copies, !spec.selection.isEmpty, spec.cutover.source == .frozen {
             problem(
                 "spec.cutover.source", .invalid,

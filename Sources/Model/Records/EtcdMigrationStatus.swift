@@ -93,6 +93,8 @@ public struct EtcdMigrationStatus: Structure {
     public var lateWrites: MigrationLateWrites?
     /// How many moved keys were deleted from the source; missing until all are deleted.
     public var removedKeys: Int64?
+    /// The gateways that the migration sends to another cluster; missing if there are none.
+    public var gateways: MigrationGateways?
     /// When the migration started.
     public var startTime: Timestamp?
     /// When the migration ended.
@@ -164,6 +166,7 @@ public struct EtcdMigrationStatus: Structure {
         Field(
             "removedKeys", \.removedKeys,
             "How many moved keys were deleted from the source; missing until all are deleted."),
+        Field("gateways", \.gateways, "The gateways that the migration sends to another cluster."),
         Field("startTime", \.startTime, "When the migration started."),
         Field("completionTime", \.completionTime, "When the migration ended."),
         Field("failures", \.failures, "How many times the present phase failed and was retried."),

@@ -14,6 +14,8 @@ public enum MigrationFreeze: String, Choice {
     case alarm = "Alarm"
     /// Not by Lodestone: the user stops all clients that write, and the cut-over waits until writes have stopped.
     case none = "None"
+    /// Only by the source's gateways, which let writes wait; all clients must use them.
+    case gateway = "Gateway"
 }
 
 /// What happens to the source after the cut-over.
@@ -63,8 +65,9 @@ public struct MigrationCutover: Structure {
             .between(.milliseconds(100), .seconds(3600))),
         Field(
             "freeze", \.freeze,
-            "How writes to the source are stopped. Alarm: etcd rejects changes because of an alarm. None: you stop all "
-                + "clients that write yourself; required if etcd authentication is enabled."),
+            "How writes to the source are stopped. Alarm: etcd rejects changes because of an alarm. Gateway: only the "
+                + "source's gateways stop them. None: you stop all clients that write yourself. With etcd "
+                + "authentication, use Gateway or None. Gateways let writes wait in each case."),
         Field(
             "source", \.source,
             "What happens to the source after the cut-over. Frozen: it rejects writes, so that no client uses it by "

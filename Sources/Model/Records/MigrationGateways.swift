@@ -1,0 +1,35 @@
+/// The last switch of gateways by a migration; it is stored before it is made.
+public struct MigrationGateways: Structure {
+    /// The names of the gateways.
+    public var names: [String] = []
+    /// The cluster that they leave.
+    public var from: String = ""
+    /// The cluster that gets their requests.
+    public var to: String = ""
+    /// Whether that cluster has all revisions of the former one; otherwise clients must read again.
+    public var continuesHistory: Bool = false
+    /// Whether the records of the gateways name that cluster.
+    public var isSwitched: Bool = false
+    /// The number of attempts to return that have failed.
+    public var failures: Int64 = 0
+
+    /// Creates an empty value.
+    public init() {}
+
+    /// The fields.
+    public static let fields: [Field<MigrationGateways>] = [
+        Field("names", \.names, "The names of the gateways."),
+        Field("from", \.from, "The cluster that the gateways leave."),
+        Field("to", \.to, "The cluster that gets their requests."),
+        Field(
+            "continuesHistory", \.continuesHistory,
+            "Whether that cluster has all revisions of the former one; otherwise clients must read again."),
+        Field("switched", \.isSwitched, "Whether the records of the gateways name that cluster."),
+        Field("failures", \.failures, "The number of attempts to return to the source that have failed."),
+    ]
+}
+
+extension EtcdMigrationSpec {
+    /// Whether the gateways of the source go to the destination; they stay if the source keeps other keys.
+    public var movesGateways: Bool { selection.isEmpty && method != .v2ToV3 }
+}
