@@ -44,7 +44,9 @@ let package = Package(
     targets: [
         // Layer 0: C libraries from Debian, one module map and one header each.
         cLibrary("CCurl", from: "libcurl4-openssl-dev"),
+        cLibrary("CLibSSL", from: "libssl-dev"),
         cLibrary("CMicroHTTPD", from: "libmicrohttpd-dev"),
+        cLibrary("CNGHTTP2", from: "libnghttp2-dev"),
         cLibrary("COpenSSL", from: "libssl-dev"),
         cLibrary("CSQLite", from: "libsqlite3-dev"),
         cLibrary("CYAML", from: "libyaml-dev"),
@@ -62,7 +64,8 @@ let package = Package(
         library("System", ["CPlatform"]),
         library("Threads", []),
         library("Crypto", ["COpenSSL"]),
-        library("Transport", ["CCurl", "CMicroHTTPD", "CZlib", "CPlatform"]),
+        library("HTTP2", ["CNGHTTP2", "CLibSSL"]),
+        library("Transport", ["HTTP2", "CCurl", "CMicroHTTPD", "CZlib", "CPlatform"]),
 
         // Layer 2: one foreign format or system each.
         library("Telemetry", ["Model", "System"]),
@@ -154,7 +157,7 @@ let package = Package(
         tests(of: "Telemetry", ["Model"]),
         tests(of: "Threads", ["TestSupport"]),
         tests(of: "Crypto", ["TestSupport"]),
-        tests(of: "Transport", ["TestSupport", "Crypto"]),
+        tests(of: "Transport", ["TestSupport", "Crypto", "HTTP2"]),
         tests(of: "Manifests", ["Model", "TestSupport"]),
         tests(
             of: "Client",
