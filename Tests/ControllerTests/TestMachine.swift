@@ -57,6 +57,17 @@ final class TestMachine: MemberHost {
         called.withLock { $0.append(member.identity.member) }
         return try await answering().ensureRunning(member)
     }
+    func runGateway(_ configuration: GatewayConfiguration) async throws -> GatewayReport {
+        try await answering().runGateway(configuration)
+    }
+    func askGateway(_ instance: String, _ order: GatewayOrder) async throws -> GatewayReport {
+        try await answering().askGateway(instance, order)
+    }
+    func gateways() async throws -> [String] { try answering().gateways() }
+    func removeGateway(_ instance: String) async throws { try await answering().removeGateway(instance) }
+    func log(ofGateway instance: String, from position: Int?, limit: Int) async throws -> MemberLogPart {
+        try answering().log(ofGateway: instance, from: position, limit: limit)
+    }
     func leaveAlone(_ member: MemberSpec) async throws { try await answering().leaveAlone(member) }
     func observe(_ members: [MemberSpec]) async throws -> [MemberReport] { try await answering().observe(members) }
     func isRunning(_ member: MemberIdentity) async throws -> Bool { try await answering().isRunning(member) }

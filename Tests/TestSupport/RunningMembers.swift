@@ -14,11 +14,22 @@ private func isMember(_ pid: Int32, under path: String) -> Bool {
         && words.contains { $0.hasPrefix("--data-dir=\(path)/") || $0.hasPrefix("\(path)/") }
 }
 
-/// Kills the etcd processes whose data directory lies under `path` and waits until they are gone.
+/// The processes of gateways whose directory lies under `path`.
+public func runningGateways(under path: String) -> [Int32] {
+    directoryEntries("/proc").compactMap { Int32($0) }.filter { isGateway($0, under: path) }
+}
+
+private func isGateway(_ pid: Int32, under path: String) -> Bool {
+    readTextFile("/proc/\(pid)/comm") == "lodestone\n"
+        && readTextFile("/proc/\(pid)/cmdline")?.contains("\0gateway\0--data-dir=\(path)/") == true
+}
+
+/// Kills the members and gateways whose directory lies under `path` and waits until they are gone.
 public func endMembers(under path: String) {
-    for pid in runningMembers(under: path) {
+    let runs = { (pid: Int32) in isMember(pid, under: path) || isGateway(pid, under: path) }
+    for pid in directoryEntries("/proc").compactMap({ Int32($0) }) where runs(pid) {
         kill(pid, SIGKILL)
         // Not reaped here: the starter does that, and a dead process has no command line.
-        for _ in 0..<500 where isMember(pid, under: path) { usleep(2_000) }
+        for _ in 0..<500 where runs(pid) { usleep(2_000) }
     }
 }

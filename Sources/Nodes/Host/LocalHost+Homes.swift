@@ -90,9 +90,9 @@ extension LocalHost {
 
     /// The ports in the markers of all homes, also of members that do not run.
     func markedPorts() async throws -> [Int] {
-        let root = root
+        let (root, instances) = (root, instances)
         return try await BlockingTask.run {
-            try MemberHome.all(below: root).flatMap { $0.directory.addresses?.ports ?? [] }
+            try MemberHome.all(below: root).flatMap { $0.directory.addresses?.ports ?? [] } + instances.ports
         }
     }
 

@@ -33,10 +33,11 @@ extension LocalHost {
         }
     }
 
-    /// Starts the members that should run and do not.
+    /// Starts the members and gateways that should run and do not.
     ///
     /// - Returns: the started members, for the log.
     func startOrderedMembers() async -> [String] {
+        instances.wantAll()
         var started: [String] = []
         for order in await orders() where order.mustHoldData {
             guard (try? await isRunning(order.identity)) == false else { continue }

@@ -1,3 +1,4 @@
+import Glibc
 public import Model
 import Synchronization
 public import Transport
@@ -23,6 +24,8 @@ public final class LocalHost: MemberHost {
         public var version: String
         /// Whether the members run again after a restart of this machine although no controller answers.
         public var keepsOrders = false
+        /// The executable of `lodestone`, which runs gateways; by default that of this process.
+        public var program: String = LocalHost.ownProgram
 
         /// Creates options.
         public init(
@@ -41,6 +44,13 @@ public final class LocalHost: MemberHost {
     /// The name of the controller's own machine in records.
     public static let localName = "local"
 
+    /// The path from which this process was started.
+    private static let ownProgram: String = {
+        var path = [UInt8](repeating: 0, count: Int(PATH_MAX))
+        let length = readlink("/proc/self/exe", &path, path.count)
+        return String(decoding: path[..<max(0, length)], as: UTF8.self)
+    }()
+
     /// The name of this machine in records.
     public let name: String
     /// The version of `lodestone`.
@@ -52,6 +62,7 @@ public final class LocalHost: MemberHost {
     let root: MemberDirectory
     package let quarantine: Quarantine
     package let supervisor = MemberSupervisor()
+    let instances: GatewaySupervisor
     let engine: HTTPEngine
     let verified: VerifiedSnapshots = VerifiedSnapshots()
     private let ports: PortAllocator
@@ -64,6 +75,7 @@ public final class LocalHost: MemberHost {
         (address, name, version) = (options.address, options.name, options.version)
         keepsOrders = options.keepsOrders
         quarantine = Quarantine(root: root)
+        instances = GatewaySupervisor(below: root, program: options.program)
         ports = PortAllocator(range: options.ports, address: options.address, file: "\(root.path)/.retired-ports")
         binaries = EtcdBinaries(directories: options.binaries)
         self.engine = engine
@@ -121,8 +133,12 @@ public final class LocalHost: MemberHost {
     /// The changes of members' processes, for one consumer.
     public var changes: AsyncStream<MemberChange> { supervisor.changes }
 
-    /// Detects exits and restarts crashed members until the task is cancelled.
-    public func run() async { await supervisor.run() }
+    /// Detects exits and restarts crashed members and gateways until the task is cancelled.
+    public func run() async {
+        async let gateways: Void = instances.run()
+        await supervisor.run()
+        await gateways
+    }
 
     /// Starts the member if its process does not run, and keeps it running.
     @discardableResult
@@ -179,6 +195,29 @@ public final class LocalHost: MemberHost {
     /// Reads a part of the member's log.
     public func log(of member: MemberIdentity, from position: Int?, limit: Int) throws -> MemberLogPart {
         try MemberLog(path: try home(of: member).logPath).part(from: position, limit: limit)
+    }
+
+    // MARK: Gateways
+
+    /// Starts an instance of a gateway if its process does not run, and gives it the configuration.
+    public func runGateway(_ configuration: GatewayConfiguration) async throws -> GatewayReport {
+        try await instances.run(configuration)
+    }
+
+    /// Gives an order to an instance.
+    public func askGateway(_ instance: String, _ order: GatewayOrder) async throws -> GatewayReport {
+        try await instances.ask(instance, order)
+    }
+
+    /// The instances on the machine.
+    public func gateways() throws -> [String] { try instances.instances() }
+
+    /// Ends an instance, and deletes its files.
+    public func removeGateway(_ instance: String) async throws { try await instances.remove(instance) }
+
+    /// Reads a part of the log of an instance.
+    public func log(ofGateway instance: String, from position: Int?, limit: Int) throws -> MemberLogPart {
+        try MemberLog(path: try instances.directory(of: instance).logPath).part(from: position, limit: limit)
     }
 
     // MARK: Places

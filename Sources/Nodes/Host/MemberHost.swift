@@ -98,6 +98,27 @@ public protocol MemberHost: Sendable {
     /// - Throws: `NodeError` if the log cannot be read.
     func log(of member: MemberIdentity, from position: Int?, limit: Int) async throws -> MemberLogPart
 
+    // MARK: Gateways
+
+    /// Starts an instance of a gateway if its process does not run, keeps it running, and gives it the configuration.
+    ///
+    /// - Throws: an error that says why no process answers; `HostError` (`unsupported`) from an older agent.
+    func runGateway(_ configuration: GatewayConfiguration) async throws -> GatewayReport
+
+    /// Gives an order to an instance, without starting it.
+    ///
+    /// - Throws: an error that says why no process answers.
+    func askGateway(_ instance: String, _ order: GatewayOrder) async throws -> GatewayReport
+
+    /// The instances on the machine, with or without a process.
+    func gateways() async throws -> [String]
+
+    /// Ends the process of an instance after its calls, and deletes its configuration and its log.
+    func removeGateway(_ instance: String) async throws
+
+    /// Reads a part of the log of an instance, like that of a member.
+    func log(ofGateway instance: String, from position: Int?, limit: Int) async throws -> MemberLogPart
+
     // MARK: Homes
 
     /// The homes and processes of all members on the machine, with or without a record.

@@ -70,6 +70,24 @@ enum HostCalls {
         try await host.log(of: member, from: position, limit: limit)
     }
 
+    // MARK: Gateways
+
+    static let runGateway = HostCall("run-gateway", isLong: true) { (host: Host, wanted: GatewayConfiguration) in
+        try await host.runGateway(wanted)
+    }
+    static let askGateway = HostCall("ask-gateway", isLong: true) {
+        (host: Host, instance: String, order: GatewayOrder) in
+        try await host.askGateway(instance, order)
+    }
+    static let gateways = HostCall("gateways") { (host: Host) in try await host.gateways() }
+    static let removeGateway = HostCall("remove-gateway", isLong: true) { (host: Host, instance: String) in
+        try await host.removeGateway(instance)
+        return WireNothing()
+    }
+    static let gatewayLog = HostCall("gateway-log") { (host: Host, instance: String, position: Int?, limit: Int) in
+        try await host.log(ofGateway: instance, from: position, limit: limit)
+    }
+
     // MARK: Homes
 
     static let homes = HostCall("homes") { (host: Host) in try await host.homes() }
@@ -163,6 +181,7 @@ enum HostCalls {
             quarantined.route, takeBack.route, purgeQuarantine.route, receivedBytes.route, receive.route, stage.route,
             replay.route, requireRestoreTool.route, createData.route, verifyData.route, staged.route,
             removeStaged.route, survey.route, changedKeys.route, extract.route, connections.route,
+            runGateway.route, askGateway.route, gateways.route, removeGateway.route, gatewayLog.route,
         ]
         return Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })
     }()

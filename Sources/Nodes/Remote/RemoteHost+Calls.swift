@@ -85,6 +85,31 @@ extension RemoteHost: MemberHost {
         try await perform(HostCalls.log, member, position, limit)
     }
 
+    // MARK: Gateways
+
+    /// Starts an instance of a gateway if its process does not run, and gives it the configuration.
+    public func runGateway(_ configuration: GatewayConfiguration) async throws -> GatewayReport {
+        try await perform(HostCalls.runGateway, configuration)
+    }
+
+    /// Gives an order to an instance.
+    public func askGateway(_ instance: String, _ order: GatewayOrder) async throws -> GatewayReport {
+        try await perform(HostCalls.askGateway, instance, order)
+    }
+
+    /// The instances on the machine.
+    public func gateways() async throws -> [String] { try await perform(HostCalls.gateways) }
+
+    /// Ends an instance, and deletes its files.
+    public func removeGateway(_ instance: String) async throws {
+        _ = try await perform(HostCalls.removeGateway, instance)
+    }
+
+    /// Reads a part of the log of an instance.
+    public func log(ofGateway instance: String, from position: Int?, limit: Int) async throws -> MemberLogPart {
+        try await perform(HostCalls.gatewayLog, instance, position, limit)
+    }
+
     // MARK: Homes
 
     /// The homes and processes of all members on the machine.
