@@ -50,6 +50,7 @@ struct ReachFieldsTests {
         """,
         "EtcdMigration": """
         spec: sourceRef.name destinationRef.name method hiddenPaths[] conflictPolicy padRevisions rollbackWindow
+        spec: wayBack reverses.name
         spec: failoverRevisionBump goal paused
         spec.destination: version size quota authSecretRef.name without[]
         spec.selection[]: prefix rewriteTo

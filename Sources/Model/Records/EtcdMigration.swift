@@ -116,6 +116,14 @@ public struct EtcdMigration: SpecifiedResource {
                 "spec.cutover.source", .invalid,
                 "must not be Removed with conflictPolicy Keep, because keys that were kept were not compared")
         }
+        if spec.wayBack, spec.method != .exact {
+            problem("spec.wayBack", .forbidden, "needs method Exact, which keeps the revisions; remove it")
+        }
+        if spec.wayBack, spec.cutover.source != .frozen {
+            problem(
+                "spec.cutover.source", .invalid,
+                "must be Frozen with spec.wayBack, because a write to the old source ends the way back")
+        }
         if spec.method == .snapshot, spec.goal == .failedOver {
             problem("spec.goal", .invalid, "FailedOver is not possible with method Snapshot, which has no standby")
         }
@@ -199,6 +207,10 @@ public struct EtcdMigrationSpec: Structure {
     public var verification = MigrationVerification()
     /// How long after the cut-over the goal `RolledBack` is accepted.
     public var rollbackWindow = Duration.seconds(86400)
+    /// Whether the old source follows the destination during the rollback window, so that a rollback keeps all writes.
+    public var wayBack: Bool = false
+    /// The migration whose way back this one is; only the controller sets it.
+    public var reverses: LocalReference?
     /// By how much a failover increases the revision of the destination; nil leaves it to ``RevisionRaise``.
     public var failoverRevisionBump: Int64?
     /// The goal.
@@ -244,9 +256,16 @@ public struct EtcdMigrationSpec: Structure {
         Field(
             "rollbackWindow", \.rollbackWindow,
             "How long after the cut-over the goal RolledBack is accepted. Later it is rejected until this period is "
-                + "extended, because a rollback loses all data written to the destination since the cut-over. The end "
-                + "of the period changes nothing else.",
+                + "extended, because a rollback without a way back loses all data written to the destination since the "
+                + "cut-over. The way back ends with this period.",
             .between(.zero, .seconds(365 * 86400))),
+        Field(
+            "wayBack", \.wayBack,
+            "Whether the old source follows the destination during the rollback window, so that a rollback keeps all "
+                + "writes. Only for method Exact. Set it before the cut-over; false ends the way back."),
+        Field(
+            "reverses", \.reverses,
+            "The EtcdMigration whose way back this one is. The controller creates, changes and deletes such a record."),
         Field(
             "failoverRevisionBump", \.failoverRevisionBump,
             "By how much a failover with method Exact increases the revision of the destination; all earlier revisions "

@@ -87,6 +87,10 @@ public struct EtcdMigrationStatus: Structure {
     public var proof: MigrationProof?
     /// Until when the goal RolledBack is accepted; missing if a rollback is not possible.
     public var rollbackUntil: Timestamp?
+    /// The way back; missing without `spec.wayBack` and before the cut-over.
+    public var wayBack: MigrationWayBack?
+    /// When the users and roles of both clusters were last equal; only with method Exact.
+    public var users: MigrationUsers?
     /// The flag that makes a Kubernetes API server use the destination for the moved keys.
     public var apiServerFlag = ""
     /// The writes that clients still made at the source after the cut-over; missing if the source did not change.
@@ -156,6 +160,8 @@ public struct EtcdMigrationStatus: Structure {
         Field(
             "rollbackUntil", \.rollbackUntil,
             "Until when the goal RolledBack is accepted; missing if a rollback is not possible."),
+        Field("wayBack", \.wayBack, "The way back; missing without spec.wayBack and before the cut-over."),
+        Field("users", \.users, "When the users and roles of both clusters were last equal; only with method Exact."),
         Field(
             "apiServerFlag", \.apiServerFlag,
             "The flag that makes a Kubernetes API server use the destination for the moved keys."),

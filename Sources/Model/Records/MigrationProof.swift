@@ -26,6 +26,8 @@ public struct MigrationProof: Structure {
     public var leases: Int64?
     /// The HashKV of both clusters, if it was compared.
     public var hashKV: Int64?
+    /// The revision of `hashKV`, if later revisions were compared one by one.
+    public var hashRevision: Int64?
     /// How many members took part.
     public var members: Int64?
     /// The total number of differences.
@@ -46,6 +48,7 @@ public struct MigrationProof: Structure {
         Field("keys", \.keys, "The number of keys compared."),
         Field("leases", \.leases, "The number of leases compared."),
         Field("hashKV", \.hashKV, "The HashKV of both clusters, if it was compared."),
+        Field("hashRevision", \.hashRevision, "The revision of hashKV, if later revisions were compared one by one."),
         Field("members", \.members, "How many members took part."),
         Field("differenceCount", \.differenceCount, "The total number of differences."),
         Field("differences", \.differences, "The first differences."),
