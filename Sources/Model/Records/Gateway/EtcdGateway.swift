@@ -84,6 +84,11 @@ public struct EtcdGateway: SpecifiedResource {
                     FieldPath("spec.tls.hosts").appending(index), .invalid,
                     "\"\(host)\" is not a host; write a DNS name in lower case or an IP address, without a port"))
         }
+        for (index, user) in (spec.tls?.users ?? []).enumerated() where !(1...64).contains(user.utf8.count) {
+            problems.append(
+                FieldProblem(
+                    FieldPath("spec.tls.users").appending(index), .invalid, "a common name has 1 to 64 characters"))
+        }
         if spec.hold.maxBytes.bytes < 2 << 20 {
             problems.append(
                 FieldProblem("spec.hold.maxBytes", .invalid, "must be at least 2Mi, so that the largest request fits"))
@@ -136,7 +141,8 @@ public struct EtcdGatewaySpec: Structure {
             "The URLs for clients, if they reach the instances through a DNS name or a load balancer.", .atMost(16)),
         Field(
             "tls", \.tls,
-            "Certificates that the cluster's authority cannot give. The gateway has TLS if its cluster has."),
+            "Certificates that the cluster's authority cannot give. Without them, the gateway has TLS if its cluster has."
+        ),
     ]
 }
 
@@ -167,6 +173,10 @@ public struct GatewayTLS: Structure {
     public var secretRef: LocalReference?
     /// More names and addresses for the certificate that Lodestone issues.
     public var hosts: [String] = []
+    /// A Secret with the authorities that verify clients.
+    public var clientCASecretRef: LocalReference?
+    /// More common names with which clients log in.
+    public var users: [String] = []
     /// Secrets with the certificates with which the gateway connects to members.
     public var clientSecretRefs: [LocalReference] = []
 
@@ -177,15 +187,24 @@ public struct GatewayTLS: Structure {
     public static let fields: [Field<GatewayTLS>] = [
         Field(
             "secretRef", \.secretRef,
-            "A Secret with tls.crt and tls.key, which clients see. Its ca.crt, if any, verifies clients in place of "
-                + "the cluster's authorities. Needed if Lodestone does not have the key of the cluster's authority."),
+            "A Secret with tls.crt and tls.key, which clients see. Needed if Lodestone does not have the key of the "
+                + "cluster's authority (ca.key in the Secret of an Imported cluster)."),
         Field(
             "hosts", \.hosts, "More DNS names and IP addresses for the certificate that Lodestone issues.", .atMost(64)
         ),
         Field(
+            "clientCASecretRef", \.clientCASecretRef,
+            "A Secret whose ca.crt verifies the certificates of clients. By default, the gateway accepts the "
+                + "authorities that the cluster accepts."),
+        Field(
+            "users", \.users,
+            "Users that log in with a certificate and are not in the cluster's spec.auth.users. Lodestone issues a "
+                + "certificate with each name for the connections to the members. Other names get no rights.",
+            .atMost(1000), .set),
+        Field(
             "clientSecretRefs", \.clientSecretRefs,
             "Secrets with tls.crt and tls.key for connections to the members. A client uses the certificate with its "
-                + "own common name; a certificate without a common name serves all others. Needed for a cluster with "
-                + "users if Lodestone does not have the key of its authority.", .atMost(100)),
+                + "own common name; a certificate without a common name serves all others. Needed if Lodestone does "
+                + "not have the key of the cluster's authority.", .atMost(100)),
     ]
 }

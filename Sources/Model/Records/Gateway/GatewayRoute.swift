@@ -5,6 +5,9 @@ public struct GatewayRoute: Structure {
     /// It counts only if its epoch is higher than that of the status.
     public static let key: String = "lodestone.dev/route"
 
+    /// The cause of a switch that a user has asked for.
+    public static let byUser: String = "a user's request"
+
     /// The name of the cluster.
     public var cluster: String = ""
     /// Identifies the data of the cluster, which a restore replaces; empty until the controller has seen it.
