@@ -9,6 +9,7 @@ as a program reads a mounted Secret. The lines of the output:
     read REVISION        a linearizable read           from REVISION        the watch begins, or must after a compaction
     lease SECONDS        a renewal; 0 if it is gone    idle                 no write is under way, as the settings ask
 """
+import faulthandler
 import io
 import itertools
 import json
@@ -21,6 +22,8 @@ import grpc
 
 Fields = dict[int, list]
 LIFETIME: int = 1800
+# Each call has a deadline of a few seconds, so a step that takes longer than this hangs in the gRPC library.
+PATIENCE: int = 30
 output = threading.Lock()
 
 
@@ -68,6 +71,7 @@ class Connection:
 
     def __init__(self, turn: int = 0) -> None:
         self.turn, self.channel, self.metadata, self.endpoints = turn, None, [], []
+        self.last_step, self.is_given_up = time.monotonic(), False
 
     def open(self) -> None:
         wanted = settings()
@@ -92,7 +96,8 @@ class Connection:
 
     def close(self) -> None:
         if self.channel:
-            self.channel.close()
+            # This waits for the threads of the channel's calls.
+            threading.Thread(target=self.channel.close, daemon=True).start()
         self.turn, self.channel = self.turn + 1, None
 
     def call(self, method: str, fields: dict) -> Fields:
@@ -108,16 +113,19 @@ class Connection:
             ended.wait()
 
         send = self.channel.stream_stream(f"/etcdserverpb.{method}")
+        responses = send(requests(), timeout=3, metadata=self.metadata)
         try:
-            yield from map(parse, send(requests(), timeout=3, metadata=self.metadata))
+            yield from map(parse, responses)
         except grpc.RpcError as error:
             if error.code() != grpc.StatusCode.DEADLINE_EXCEEDED:
                 raise
         finally:
+            responses.cancel()
             ended.set()
 
     def repeat(self, step: Callable[["Connection"], None], pause: float) -> None:
-        while True:
+        while not self.is_given_up:
+            self.last_step = time.monotonic()
             try:
                 self.open()
                 step(self)
@@ -176,9 +184,18 @@ class Client:
         connection.close()
 
     def run(self) -> None:
-        for step, pause in (self.watch, 0), (self.write, 0.1), (self.renew, 1):
-            threading.Thread(target=Connection().repeat, args=(step, pause), daemon=True).start()
-        time.sleep(LIFETIME)
+        """Repeats each step in a thread, and replaces a thread that hangs or has ended with an exception."""
+        pauses, connections = {self.watch: 0, self.write: 0.1, self.renew: 1}, {}
+        for _ in range(LIFETIME):
+            for step, pause in pauses.items():
+                if former := connections.get(step):
+                    if time.monotonic() - former.last_step < PATIENCE:
+                        continue
+                    former.is_given_up = True
+                    faulthandler.dump_traceback()
+                connections[step] = Connection()
+                threading.Thread(target=connections[step].repeat, args=(step, pause), daemon=True).start()
+            time.sleep(1)
 
 
 Client().run()
