@@ -10,8 +10,6 @@ public struct MigrationGateways: Structure {
     public var continuesHistory: Bool = false
     /// Whether the records of the gateways name that cluster.
     public var isSwitched: Bool = false
-    /// The number of attempts to return that have failed.
-    public var failures: Int64 = 0
 
     /// Creates an empty value.
     public init() {}
@@ -25,7 +23,6 @@ public struct MigrationGateways: Structure {
             "continuesHistory", \.continuesHistory,
             "Whether that cluster has all revisions of the former one; otherwise clients must read again."),
         Field("switched", \.isSwitched, "Whether the records of the gateways name that cluster."),
-        Field("failures", \.failures, "The number of attempts to return to the source that have failed."),
     ]
 }
 
