@@ -20,6 +20,12 @@ public struct GatewayReport: Structure {
     public var connections: Int = 0
     /// The number of watches.
     public var watches: Int = 0
+    /// The number of open calls and streams.
+    public var calls: Int = 0
+    /// The number of calls and streams that wait for a member or for the end of a hold.
+    public var waiting: Int = 0
+    /// The bytes of requests and answers in the memory of the instance.
+    public var bufferedBytes: Int = 0
     /// The last hold.
     public var hold: GatewayPause?
     /// The last drain.
@@ -40,6 +46,9 @@ public struct GatewayReport: Structure {
         Field("problems", \.problems, "Why a member does not answer."),
         Field("connections", \.connections, "The number of clients' connections."),
         Field("watches", \.watches, "The number of watches."),
+        Field("calls", \.calls, "The number of open calls and streams."),
+        Field("waiting", \.waiting, "The number of calls and streams that wait."),
+        Field("bufferedBytes", \.bufferedBytes, "The bytes of requests and answers in memory."),
         Field("hold", \.hold, "The last hold."),
         Field("drain", \.drain, "The last drain."),
     ]
