@@ -14,6 +14,12 @@ public struct MigrationGateways: Structure {
     /// Creates an empty value.
     public init() {}
 
+    /// What clients notice of the switch.
+    public var summary: String {
+        "\(names.joined(separator: ", ")) \(names.count == 1 ? "sends" : "send") clients to \(to)"
+            + (continuesHistory ? "; watches continue" : "; watches end as compacted, so that clients read again")
+    }
+
     /// The fields.
     public static let fields: [Field<MigrationGateways>] = [
         Field("names", \.names, "The names of the gateways."),
