@@ -44,6 +44,19 @@ final class FormWriter {
         }
     }
 
+    /// Stores a small object in one step.
+    ///
+    /// - Throws: `ArchiveError`, with the code `exists` if an object has this key.
+    static func store(_ bytes: [UInt8], as key: ObjectKey, in storage: any BackupStorage, form: StoredForm) async throws
+    {
+        let file = try await storage.stage(key)
+        defer { file.discard() }
+        let writer = FormWriter(form, identity: key.description, into: file)
+        try bytes.withUnsafeBytes { try writer.write($0) }
+        _ = try writer.finish()
+        _ = try await storage.publish(file, as: key)
+    }
+
     /// Processes more plain bytes.
     ///
     /// - Throws: `ArchiveError` if the file cannot be written.

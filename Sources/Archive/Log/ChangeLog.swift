@@ -67,12 +67,7 @@ public struct ChangeLog: Sendable {
         let key = try place().appending(name.description + form.suffix)
         try await BlockingTask.run {
             do {
-                let file = try await storage.stage(key)
-                defer { file.discard() }
-                let writer = FormWriter(form, identity: key.description, into: file)
-                try bytes.withUnsafeBytes { try writer.write($0) }
-                _ = try writer.finish()
-                _ = try await storage.publish(file, as: key)
+                try await FormWriter.store(bytes, as: key, in: storage, form: form)
             } catch let error as ArchiveError where error.code == .exists {
                 // An earlier attempt stored the segment, but its answer was lost.
             }

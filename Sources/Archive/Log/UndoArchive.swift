@@ -39,12 +39,7 @@ package struct UndoArchive: Sendable {
         let key = isFinished ? try cluster.key().appending("\(Self.prefix)\(id).done\(form.suffix)") : first
         try await BlockingTask.run {
             try await BackupClaim.require(clusterID, of: cluster, in: storage)
-            let file = try await storage.stage(key)
-            defer { file.discard() }
-            let writer = FormWriter(form, identity: key.description, into: file)
-            try bytes.withUnsafeBytes { try writer.write($0) }
-            _ = try writer.finish()
-            _ = try await storage.publish(file, as: key)
+            try await FormWriter.store(bytes, as: key, in: storage, form: form)
             // A record that stays is not read, and expires.
             if isFinished { try? await storage.delete(first) }
         }
