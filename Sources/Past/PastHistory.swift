@@ -17,6 +17,8 @@ struct PastHistory {
     private var cursor: Int64 = 0
     /// The stored names of the backups that were searched.
     private var searched: Set<String> = []
+    /// Why versions that were read from backups may be wrong.
+    private var doubts: [String] = []
     /// The revisions that are not stored, newest first.
     private var gaps: [ClosedRange<Int64>] = []
 
@@ -37,7 +39,7 @@ struct PastHistory {
         try await addTimes()
         let end = try await search()
         let missing = gaps.isEmpty ? "" : "the changes of \(PastCatalog.text(of: gaps.reversed())) are not stored"
-        answer.historyEnd = [missing, end].filter { !$0.isEmpty }.joined(separator: "; ")
+        answer.historyEnd = (doubts + [missing, end]).filter { !$0.isEmpty }.joined(separator: "; ")
         answer.history = Array(versions.prefix(limit + 1))
         guard known.history.isEmpty else { return answer }
         guard let first = versions.first else {
@@ -83,7 +85,8 @@ struct PastHistory {
             isBegun = true
             if segment(with: cursor) != nil {
                 try await searchLog()
-            } else if let backup = catalog.backups.first(where: holdsCursor) {
+            } else if let backup = (catalog.backups.filter(\.doubt.isEmpty) + catalog.backups).first(where: holdsCursor)
+            {
                 try await search(backup)
             } else if let below = highestStored {
                 gaps.append(below + 1...cursor)
@@ -143,6 +146,8 @@ struct PastHistory {
         let compacted = backup.content.compactRevision ?? 0
         cursor = min(compacted, (found.versions.first?.modRevision ?? .max) - 1)
         searched.insert(backup.name)
+        guard !backup.doubt.isEmpty else { return }
+        doubts.append("versions up to revision \(last) are from the backup \(backup.name), which was \(backup.doubt)")
     }
 
     private mutating func take(_ found: Findings) {

@@ -27,7 +27,7 @@ struct StateFinder {
         if let revision = point.revision, let listed = session.memory.listed, .now - listed < Self.listingAge,
             let base = try? base(forRevision: revision, named: point.backup)
         {
-            return try await state(from: base, at: revision)
+            return try await state(from: base, at: revision, of: point)
         }
         try await session.list()
         guard !catalog.backups.isEmpty else {
@@ -38,7 +38,7 @@ struct StateFinder {
         }
         if let revision = point.revision {
             if revision > catalog.end { try await session.catchUp() }
-            return try await state(from: try base(forRevision: revision, named: point.backup), at: revision)
+            return try await state(from: try base(forRevision: revision, named: point.backup), at: revision, of: point)
         }
         let named = try point.backup.map(backup(named:))
         if let time = point.time { return try await state(at: time, from: named) }
@@ -70,6 +70,17 @@ struct StateFinder {
 
     // MARK: Revisions
 
+    /// The state at a revision, with a warning if the number alone does not say which state is meant.
+    private func state(from base: BackupManifest, at revision: Int64, of point: PastPoint) async throws -> PastState {
+        var state = try await state(from: base, at: revision)
+        if point.backup == nil, revision <= catalog.usedTwice {
+            state.source.warn(
+                "revision \(revision) may have been used twice, because the data was replaced; choose with --at-time or "
+                    + "--from-backup")
+        }
+        return state
+    }
+
     private func base(forRevision revision: Int64, named name: String?) throws(KeyReadingError) -> BackupManifest {
         if let name {
             let named = try backup(named: name)
@@ -95,7 +106,7 @@ struct StateFinder {
         if session.present.map({ $0.revision > end }) ?? true {
             let now = session.present.map { "has revision \($0.revision)" } ?? "does not confirm its revision"
             let missing = "the stored changes end at revision \(end), and the cluster \(now)"
-            state.source.warning += (state.source.warning.isEmpty ? "" : "; ") + missing
+            state.source.warn(missing)
         }
         return state
     }
@@ -203,4 +214,9 @@ struct StateFinder {
         guard !others.isEmpty else { return "" }
         return "; other incarnations have backups, which --incarnation selects: \(others.joined(separator: ", "))"
     }
+}
+
+extension PastSource {
+    /// Adds a clause to the warning.
+    fileprivate mutating func warn(_ clause: String) { warning += (warning.isEmpty ? "" : "; ") + clause }
 }

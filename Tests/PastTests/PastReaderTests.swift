@@ -123,6 +123,29 @@ struct PastReaderTests {
         #expect(listed == differing.sorted { $0.lexicographicallyPrecedes($1) })
     }
 
+    @Test("An answer says when its backup is in doubt, and when its revision was used twice")
+    func warnings() async throws {
+        try await RecordedCluster.run(isSealed: false) { cluster in
+            for number in 2...4 { try await cluster.put("a", "at \(number)") }
+            try await cluster.backUp(as: "first") { $0.doubt = "made from an accused member" }
+            let history = try await cluster.reader().history(
+                RecordedCluster.query("a", limit: 9), continuing: nil, in: cluster.place)
+            #expect(history.historyEnd.contains("up to revision 4 are from the backup first, which was made from"))
+
+            try await cluster.put("a", "at 5")
+            try await cluster.backUp(as: "second") {
+                $0.replaced = BackupManifest.Replaced()
+                $0.replaced?.backups = 4
+            }
+            var warns: [Bool?] = []
+            for point in [PastPoint(revision: 4), PastPoint(revision: 4, backup: "first"), PastPoint(revision: 5)] {
+                let answer = try await cluster.reader().value(RecordedCluster.query("a"), at: point, in: cluster.place)
+                warns.append(answer.source?.warning.contains("used twice"))
+            }
+            #expect(warns == [true, false, false])
+        }
+    }
+
     @Test("A history passes compactions, deletions and a gap; what is not stored is refused with the reason")
     func gaps() async throws {
         try await RecordedCluster.run(isSealed: true) { cluster in

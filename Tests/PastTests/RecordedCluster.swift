@@ -45,7 +45,7 @@ struct RecordedCluster: Sendable {
 
     /// Makes a backup and returns its revision.
     @discardableResult
-    func backUp(as name: String) async throws -> Int64 {
+    func backUp(as name: String, _ edit: (inout BackupManifest) -> Void = { _ in }) async throws -> Int64 {
         let status = try await client.status()
         let origin = BackupPipeline.Origin(
             clusterID: status.header.clusterID, memberName: "m0", memberID: status.header.memberID,
@@ -54,6 +54,7 @@ struct RecordedCluster: Sendable {
             .run(BackupID(cluster: Self.id, name: name), from: origin, try await client.snapshot())
         let time = Self.time(of: manifest.content.revision)
         (manifest.started, manifest.finished) = (time, time)
+        edit(&manifest)
         try writeTextFile("\(stored)/\(name)/manifest.json", manifest.encoded.json)
         return manifest.content.revision
     }
