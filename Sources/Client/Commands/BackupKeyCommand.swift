@@ -72,7 +72,9 @@ struct BackupKeyCommand: Command {
     private func base(in session: Session) throws -> Secret {
         var fresh = Secret()
         fresh.metadata = ObjectMeta(name: secret)
-        if let namespace { fresh.metadata.namespace = namespace }
+        if let wanted = namespace ?? session.environment["LODESTONE_NAMESPACE"], !wanted.isEmpty {
+            fresh.metadata.namespace = wanted
+        }
         guard let previous else { return fresh }
         let manifests = try ManifestReader.read(
             try ManifestFiles.read([previous], recursive: false, in: session), namespace: namespace ?? "default")

@@ -6,9 +6,6 @@ struct ImportedProgress: Sendable {
     /// The IDs of the clusters whose data belongs to the record.
     private let sources: Set<UInt64>
 
-    /// How the status of a member of another cluster begins, before that cluster's ID.
-    private static let foreign: String = "belongs to cluster "
-
     init(of record: EtcdCluster, backups: [EtcdBackup]) {
         sources = Set(
             ([record.status.clusterID] + backups.map(\.status.clusterID)).compactMap { UInt64($0, radix: 16) })
@@ -21,10 +18,7 @@ struct ImportedProgress: Sendable {
         let status = record.status
         let voters = status.members.filter(\.isVoter)
         // The incarnation follows another cluster when all members answer for it. Until then, each has a message.
-        let ids = voters.filter { $0.phase != .unreachable }.map { member in
-            member.message.hasPrefix(Self.foreign)
-                ? String(member.message.dropFirst(Self.foreign.count)) : status.incarnation
-        }
+        let ids = voters.filter { $0.phase != .unreachable }.map { $0.foreignClusterID ?? status.incarnation }
         return ids.first { id in id != status.clusterID && ids.count { $0 == id } * 2 > voters.count && isRestored(id) }
     }
 

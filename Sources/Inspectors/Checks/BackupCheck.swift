@@ -34,7 +34,7 @@ struct BackupCheck: Check {
                 < ($0.status.completionTime ?? .now, $0.status.revision ?? 0)
         }
         guard let newest = good.first, let time = newest.status.completionTime else {
-            return CheckOpinion("no backup exists")
+            return .notApplicable("no backup exists")
         }
         let message = "the newest backup is of \(time)"
         let recent = good.dropFirst().filter { time - ($0.status.completionTime ?? time) <= Self.memory }

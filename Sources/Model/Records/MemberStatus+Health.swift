@@ -1,4 +1,14 @@
 extension MemberStatus {
+    private static let foreign: String = "belongs to cluster "
+
+    /// The ID of another cluster for which the member answers; nil if it does not.
+    ///
+    /// It is stored as the message.
+    public var foreignClusterID: String? {
+        get { message.hasPrefix(Self.foreign) ? String(message.dropFirst(Self.foreign.count)) : nil }
+        set { message = newValue.map { Self.foreign + $0 } ?? "" }
+    }
+
     /// Updates the status with the results of a member's probes; values without a new result stay unchanged.
     public mutating func update(from member: MemberHealth) {
         name = member.name

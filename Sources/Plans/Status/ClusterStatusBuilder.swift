@@ -74,7 +74,7 @@ package struct ClusterStatusBuilder {
             if health.isForeign(member), let id = member.status.answer?.answer.clusterID {
                 entry.phase = .unhealthy
                 entry.role = .unknown
-                entry.message = "belongs to cluster \(String(id, radix: 16))"
+                entry.foreignClusterID = String(id, radix: 16)
             }
             apply(processes[entry.name], to: &entry)
             seen.append(entry)

@@ -129,8 +129,8 @@ struct SnapshotCommandTests {
     @Test("A new key is added to the Secret and becomes the current one")
     func rotation() async throws {
         try await withTemporaryDirectory { directory in
-            let first = TestSession(in: directory)
-            #expect(await first.run("backup key new --id k1 --secret s --namespace prod") == .success)
+            let first = TestSession(in: directory, environment: ["LODESTONE_NAMESPACE": "prod"])
+            #expect(await first.run("backup key new --id k1 --secret s") == .success)
             let second = TestSession(in: directory)
             #expect(await second.run("backup key new --id k2 --add-to -", input: first.output) == .success)
             try writeTextFile("\(directory)/keys.yaml", second.output)

@@ -32,6 +32,14 @@ struct RecordCheckTests {
         #expect(cluster.codes == expected)
     }
 
+    @Test("Without a backup, the check of backups is not green")
+    func noBackup() {
+        var (cluster, memory) = (Self.cluster(), CheckupMemory())
+        cluster.backups = []
+        let inspector = CheckupInspector(catalogue: [BackupCheck()])
+        #expect(inspector.inspect(cluster.evidence, &memory, isRequested: true).verdict == .unknown)
+    }
+
     private static func backup(_ name: String, keys: Int64, at time: Timestamp) -> EtcdBackup {
         var backup = EtcdBackup()
         backup.metadata = ObjectMeta(name: name, namespace: "default")
