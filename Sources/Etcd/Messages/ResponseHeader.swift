@@ -23,7 +23,8 @@ public struct ResponseHeader: Sendable, Hashable {
 }
 
 extension ResponseHeader: DecodableMessage {
-    init(decoding bytes: UnsafeRawBufferPointer) throws(ProtobufError) {
+    /// Reads a header.
+    package init(decoding bytes: UnsafeRawBufferPointer) throws(ProtobufError) {
         var reader = ProtobufReader(bytes)
         while let field = try reader.next() {
             switch field.number {
