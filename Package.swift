@@ -82,6 +82,7 @@ let package = Package(
         library("Inspectors", ["Model"]),
         library("Observers", ["Model", "Transport", "Etcd", "Crypto"]),
         library("Report", ["Model"]),
+        library("Traffic", ["Model", "Etcd"]),
         library("LogAnalysis", ["Model", "Etcd", "Kubernetes"]),
 
         // Layer 4: machines that run members; reconciling in general, which knows nothing of etcd.
@@ -176,6 +177,7 @@ let package = Package(
         tests(of: "Kubernetes", ["Model", "TestSupport"]),
         tests(of: "KeyRestore", ["Model", "Etcd", "Kubernetes", "TestSupport"]),
         tests(of: "Inspectors", ["Model"]),
+        tests(of: "Traffic", ["Model", "Etcd", "TestSupport"]),
         tests(of: "LogAnalysis", ["Model", "TestSupport"]),
         tests(of: "Observers", ["TestSupport", "Model", "Inspectors", "Transport", "Etcd", "Crypto"]),
         tests(

@@ -1,0 +1,44 @@
+import Glibc
+
+/// A hash of keys and names for tables in memory (FNV-1a); it is the same in every process.
+struct ByteHash {
+    private var state: UInt64 = 0xcbf2_9ce4_8422_2325
+
+    /// The hash, with its bits mixed so that any of them can select a slot.
+    var value: UInt64 {
+        let mixed = (state ^ (state >> 32)) &* 0x9e37_79b9_7f4a_7c15
+        return mixed ^ (mixed >> 29)
+    }
+
+    mutating func add(_ number: UInt64) {
+        state = (state ^ number) &* 0x100_0000_01b3
+        state ^= state >> 40
+    }
+
+    mutating func add(_ bytes: some Collection<UInt8>) {
+        for byte in bytes { state = (state ^ UInt64(byte)) &* 0x100_0000_01b3 }
+        add(UInt64(bytes.count))
+    }
+}
+
+extension UnsafeRawBufferPointer {
+    /// No bytes.
+    static var nothing: UnsafeRawBufferPointer { UnsafeRawBufferPointer(start: nil, count: 0) }
+
+    /// Negative if these bytes come before others in the order of keys, zero if they are equal, else positive.
+    func order(against other: UnsafeRawBufferPointer) -> Int {
+        if let mine = baseAddress, let theirs = other.baseAddress {
+            let order = memcmp(mine, theirs, Swift.min(count, other.count))
+            if order != 0 { return Int(order) }
+        }
+        return count - other.count
+    }
+
+    func isEqual(to other: UnsafeRawBufferPointer) -> Bool {
+        count == other.count && order(against: other) == 0
+    }
+
+    func begins(with prefix: UnsafeRawBufferPointer) -> Bool {
+        count >= prefix.count && UnsafeRawBufferPointer(start: baseAddress, count: prefix.count).isEqual(to: prefix)
+    }
+}
