@@ -18,6 +18,8 @@ public struct GatewayConfiguration: Structure {
     public var requiresClientCertificate: Bool = true
     /// Which members get requests.
     public var routing: GatewayRouting = .leader
+    /// The rules of the gateway's traffic policies.
+    public var limits: GatewayLimits = GatewayLimits()
     /// The limits of a hold.
     public var hold: GatewayHoldLimits = GatewayHoldLimits()
     /// The cluster behind the gateway.
@@ -38,6 +40,7 @@ public struct GatewayConfiguration: Structure {
         Field("tls", \.tls, "The certificate for clients, and the authorities that the instance trusts."),
         Field("requiresClientCertificate", \.requiresClientCertificate, "Whether a client must show a certificate."),
         Field("routing", \.routing, "Which members get requests."),
+        Field("limits", \.limits, "The rules of the gateway's traffic policies."),
         Field("hold", \.hold, "The limits of a hold."),
         Field("cluster", \.cluster, "The cluster behind the gateway.", required: true),
         Field("seal", \.seal, "The name of the hold that is sealed."),

@@ -26,6 +26,8 @@ public struct GatewayReport: Structure {
     public var waiting: Int = 0
     /// The bytes of requests and answers in the memory of the instance.
     public var bufferedBytes: Int = 0
+    /// What each rule of the traffic policies has done.
+    public var limits: [TrafficRuleCount] = []
     /// The last hold.
     public var hold: GatewayPause?
     /// The last drain.
@@ -49,6 +51,7 @@ public struct GatewayReport: Structure {
         Field("calls", \.calls, "The number of open calls and streams."),
         Field("waiting", \.waiting, "The number of calls and streams that wait."),
         Field("bufferedBytes", \.bufferedBytes, "The bytes of requests and answers in memory."),
+        Field("limits", \.limits, "What each rule of the traffic policies has done."),
         Field("hold", \.hold, "The last hold."),
         Field("drain", \.drain, "The last drain."),
     ]

@@ -66,7 +66,7 @@ public struct RegisteredKind: Sendable {
         RegisteredKind(Namespace.self), RegisteredKind(Secret.self), RegisteredKind(EtcdHost.self),
         RegisteredKind(EtcdCluster.self),
         RegisteredKind(EtcdInspection.self), RegisteredKind(EtcdBackup.self), RegisteredKind(EtcdMigration.self),
-        RegisteredKind(EtcdGateway.self),
+        RegisteredKind(EtcdGateway.self), RegisteredKind(EtcdTrafficPolicy.self),
         RegisteredKind(EtcdNotifier.self), RegisteredKind(Role.self), RegisteredKind(RoleBinding.self),
         RegisteredKind(AccessToken.self),
         RegisteredKind(Event.self),

@@ -87,7 +87,9 @@ final class LimitBucket {
     func charge(requests: Double, bytes count: Int, now: Int64) {
         refill(now)
         if let rate = allowance.rate { tokens = max(tokens - requests, -rate * Self.longestDebt) }
-        if let rate = allowance.bytesPerSecond { bytes = min(max(bytes - Double(count), -rate * Self.longestDebt), rate) }
+        if let rate = allowance.bytesPerSecond {
+            bytes = min(max(bytes - Double(count), -rate * Self.longestDebt), rate)
+        }
     }
 
     /// How long a request would wait if the earlier ones had waited; 1 if only running requests are in its way.

@@ -23,7 +23,7 @@ public struct RequestSummary {
     /// The number of operations that `forEachOperation` visits.
     public private(set) var operationCount: Int = 0
     /// The message, without gRPC's prefix.
-    let message: UnsafeRawBufferPointer
+    private(set) var message: UnsafeRawBufferPointer
 
     /// The deepest nesting of transactions that is read; etcd's default `--max-txn-ops` allows no deeper one.
     private static let deepestNesting: Int = 128
@@ -41,15 +41,12 @@ public struct RequestSummary {
 
     /// Reads one message without gRPC's prefix.
     public init(_ method: TrafficMethod, message: UnsafeRawBufferPointer) {
-        self.method = method
-        self.message = message
-        bytes = message.count
-        verb = method.verb
-        isWrite = method.mayWrite
+        self.init(unreadable: method, bytes: message.count)
+        (self.message, isReadable) = (message, true)
         do {
             try read()
         } catch {
-            self.init(unreadable: method, bytes: message.count)
+            self = RequestSummary(unreadable: method, bytes: message.count)
         }
     }
 

@@ -158,9 +158,14 @@ public enum TrafficMethod: UInt8, CaseIterable, Sendable {
         case .leaseKeepAlive: .leaseKeepAlive
         case .leaseTimeToLive, .leaseLeases: .leaseRead
         case .memberAdd, .memberRemove, .memberUpdate, .memberList, .memberPromote: .cluster
-        case .alarm, .status, .defragment, .hash, .hashKV, .snapshot, .moveLeader, .downgrade, .healthCheck, .healthWatch: .maintenance
+        case .alarm, .status, .defragment, .hash, .hashKV, .snapshot, .moveLeader, .downgrade, .healthCheck,
+            .healthWatch:
+            .maintenance
         case .authenticate: .authenticate
-        case .authEnable, .authDisable, .authStatus, .userAdd, .userGet, .userList, .userDelete, .userChangePassword, .userGrantRole, .userRevokeRole, .roleAdd, .roleGet, .roleList, .roleDelete, .roleGrantPermission, .roleRevokePermission: .auth
+        case .authEnable, .authDisable, .authStatus, .userAdd, .userGet, .userList, .userDelete, .userChangePassword,
+            .userGrantRole, .userRevokeRole, .roleAdd, .roleGet, .roleList, .roleDelete, .roleGrantPermission,
+            .roleRevokePermission:
+            .auth
         case .lock, .unlock: .lock
         case .campaign, .proclaim, .leader, .observe, .resign: .election
         case .unknown: .other
@@ -170,7 +175,10 @@ public enum TrafficMethod: UInt8, CaseIterable, Sendable {
     /// Whether a call can change the cluster; `RequestSummary.isWrite` also reads the request.
     public var mayWrite: Bool {
         switch self {
-        case .range, .rangeStream, .watch, .leaseKeepAlive, .leaseTimeToLive, .leaseLeases, .memberList, .status, .hash, .hashKV, .snapshot, .authenticate, .authStatus, .userGet, .userList, .roleGet, .roleList, .leader, .observe, .healthCheck, .healthWatch: false
+        case .range, .rangeStream, .watch, .leaseKeepAlive, .leaseTimeToLive, .leaseLeases, .memberList, .status, .hash,
+            .hashKV, .snapshot, .authenticate, .authStatus, .userGet, .userList, .roleGet, .roleList, .leader, .observe,
+            .healthCheck, .healthWatch:
+            false
         default: true
         }
     }

@@ -46,6 +46,17 @@ public struct EtcdTrafficPolicy: SpecifiedResource {
         },
     ]
 
+    /// The rules as a gateway with one instance gets them.
+    public var gatewayRules: [GatewayRule] {
+        spec.rules.compactMap { rule in
+            guard let limits = spec.classes.first(where: { $0.name == rule.className }) else { return nil }
+            var whole = GatewayRule()
+            (whole.policy, whole.generation) = (metadata.name, metadata.generation ?? 0)
+            (whole.mode, whole.exempt, whole.rule, whole.limits) = (spec.mode, spec.exemptions, rule, limits)
+            return whole
+        }
+    }
+
     /// Shows the default of `exempt` in the stored record.
     public mutating func applyDefaults() { spec.exempt = spec.exemptions }
 

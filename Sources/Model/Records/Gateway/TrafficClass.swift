@@ -41,7 +41,9 @@ public struct TrafficClass: Structure {
 
     func validate(at path: FieldPath) -> [FieldProblem] {
         guard burst != nil, rate == nil else { return [] }
-        return [FieldProblem(path.appending("rate"), .required, "must be given, because burst has no effect without it")]
+        return [
+            FieldProblem(path.appending("rate"), .required, "must be given, because burst has no effect without it")
+        ]
     }
 }
 
