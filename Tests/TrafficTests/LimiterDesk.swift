@@ -36,7 +36,9 @@ final class LimiterDesk {
 
     /// Sends requests, and returns their numbers.
     @discardableResult
-    func send(_ request: SampleRequest, times: Int = 1, from client: TrafficClient = client(1), timeout: Duration? = nil)
+    func send(
+        _ request: SampleRequest, times: Int = 1, from client: TrafficClient = client(1), timeout: Duration? = nil
+    )
         -> Range<Int>
     {
         let first = fates.count

@@ -74,7 +74,8 @@ import Traffic
         for _ in 0..<2000 {
             var changed = whole.message
             for _ in 0..<3 { changed[Int.random(in: 0..<60, using: &random)] = random.next() }
-            let noise = (0..<Int.random(in: 0..<24, using: &random)).map { _ in UInt8.random(in: 0..<40, using: &random) }
+            let noise = (0..<Int.random(in: 0..<24, using: &random)).map { _ in UInt8.random(in: 0..<40, using: &random)
+            }
             messages += [changed, noise]
         }
         var readable = 0
