@@ -56,7 +56,8 @@ quickstart:
 quickstart-stop:
 	@scripts/quickstart-stop
 
-bench: setup
+bench:
+	@scripts/setup --bench
 	@scripts/bench
 	@scripts/bench snapshot restore --keys 3600000
 

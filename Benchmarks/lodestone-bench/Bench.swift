@@ -27,7 +27,7 @@ struct Bench {
         "load", "snapshot", "range", "verify", "keyspace", "pages", "restore", "copy", "compare", "migrate",
     ]
     private static let onTheirOwn = [
-        "exact", "legacy", "fleet", "members", "start", "list", "watch", "records", "dashboard", "logs",
+        "exact", "legacy", "fleet", "members", "start", "list", "watch", "records", "dashboard", "logs", "gateway",
     ]
     private static let all = onDatabase + onTheirOwn
 
@@ -59,6 +59,7 @@ struct Bench {
         case "list": try await ListBenchmark(options).run()
         case "dashboard": try await DashboardBenchmark(options).run()
         case "logs": try await LogsBenchmark(options).run()
+        case "gateway": try await GatewayBenchmark(options).run()
         case "records": try await RecordsBenchmark(options).run()
         case "watch": try await WatchBenchmark(options).run()
         default: try await StartBenchmark(options).run()

@@ -7,7 +7,7 @@ extension Role {
             RoleRule(
                 reading,
                 on: RegisteredKind.all.map(\.kind).filter { !$0.categories.contains("access") }.flatMap(names(of:))
-                    + ["services", "*/scale", "etcdclusters/log", "etcdclusters/metrics", "etcdclusters/traffic"]),
+                    + ["services", "*/scale", "etcdclusters/log", "etcdclusters/metrics"]),
             RoleRule([.get], at: ["/metrics", "/findings"]),
         ])
 
