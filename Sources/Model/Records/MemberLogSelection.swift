@@ -6,6 +6,8 @@ public struct MemberLogSelection: Sendable, Equatable {
     public var cluster = ""
     /// The name of the member; nil for all members.
     public var member: String?
+    /// The name of a gateway of the cluster, whose instances take the place of the members; nil for the members.
+    public var gateway: String?
     /// The time from which on lines are read; nil for all.
     public var since: Timestamp?
     /// How many of the newest lines are read; nil for all.

@@ -20,6 +20,8 @@ public struct GatewayRoute: Structure {
     public var formerClusters: [String] = []
     /// Why the gateway was last switched.
     public var cause: String = ""
+    /// When the controller took this route.
+    public var time: Timestamp?
     /// The uid of the gateway's record; only in the annotation.
     public var gatewayUID: String = ""
 
@@ -43,6 +45,7 @@ public struct GatewayRoute: Structure {
             "formerClusters", \.formerClusters, "The clusters that the gateway has left; spec.clusterRef cannot return."
         ),
         Field("cause", \.cause, "Why the gateway was last switched."),
+        Field("time", \.time, "When the controller took this route."),
         Field("gatewayUID", \.gatewayUID, "The uid of the gateway's record; only in the annotation."),
     ]
 
