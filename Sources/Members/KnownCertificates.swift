@@ -15,6 +15,7 @@ package enum KnownCertificates {
     private static let ends = KnownFacts<Timestamp?>()
     private static let signatures = KnownFacts<Bool>()
     private static let coverages = KnownFacts<Bool>()
+    private static let names: KnownFacts<String> = KnownFacts()
 
     static func end(of pem: String) -> Timestamp? {
         ends.fact(about: [pem]) {
@@ -29,6 +30,23 @@ package enum KnownCertificates {
                 return false
             }
             return (try? certificate.isSigned(by: signer)) ?? false
+        }
+    }
+
+    /// The common name of a certificate, of several the last, as Go reads it; empty if it has none.
+    package static func commonName(of pem: String) -> String {
+        names.fact(about: [pem]) {
+            // The subject is written as in RFC 2253: a backslash protects a separator.
+            var (parts, isEscaped) = ([""], false)
+            for character in (try? Certificate(pem: pem))?.subject ?? "" {
+                if isEscaped || !"\\,+".contains(character) {
+                    parts[parts.count - 1].append(character)
+                } else if character != "\\" {
+                    parts.append("")
+                }
+                isEscaped = !isEscaped && character == "\\"
+            }
+            return parts.last { $0.hasPrefix("CN=") }.map { String($0.dropFirst(3)) } ?? ""
         }
     }
 

@@ -41,6 +41,9 @@ public struct ControllerAssembly: Sendable {
     let watches: JobBoard<Never, DataReading>
     let migrations: JobBoard<Never, MigrationResult>
     let migrationBoard = MigrationBoard()
+    let gatewayBoard: GatewayBoard = GatewayBoard()
+    let gatewayInstances: GatewayInstances
+    let gatewayOrphans: GatewayOrphans
     let engine: HTTPEngine
     let events: EventRecorder
     let wakeups: Wakeups
@@ -99,6 +102,8 @@ public struct ControllerAssembly: Sendable {
         // A watch waits most of its time, and those of a large fleet must all end within an hour.
         watches = JobBoard("watches of writes", limit: 32, wakeups: wakeups, logger: logger)
         migrations = JobBoard("migrations", limit: 5000, wakeups: wakeups, logger: logger)
+        gatewayInstances = GatewayInstances(hosts: local.hosts) { try await store.list(EtcdGateway.self, in: $0) }
+        gatewayOrphans = GatewayOrphans(store: store, hosts: local.hosts, instances: gatewayInstances)
         self.engine = engine
         drillTurns = Limiter(limit: 1)
         profiles = ProfileShelf(in: profileDirectory)
@@ -112,7 +117,7 @@ public struct ControllerAssembly: Sendable {
     }
 
     /// Findings that belong to no cluster's record: members without one, and silent machines.
-    public var findings: [Finding] { orphans.findings + local.hosts.findings() }
+    public var findings: [Finding] { orphans.findings + gatewayOrphans.findings + local.hosts.findings() }
 
     /// Returns the findings of the report that belong to no record, also those of the API; nil for ``findings`` alone.
     public var reportFindings: (@Sendable () async -> [Finding])?
@@ -327,6 +332,16 @@ public struct ControllerAssembly: Sendable {
         SpoolSweeper(store: store, spools: spools, hosts: local.hosts, quarantineAge: quarantineAge, logger: logger)
     }
 
+    // MARK: Gateways
+
+    var gatewayConfigurator: GatewayConfigurator { GatewayConfigurator(store: store, access: access) }
+
+    var gatewayReconciler: GatewayReconciler {
+        GatewayReconciler(
+            reader: GatewayReader(store: store, hosts: local.hosts, instances: gatewayInstances, board: gatewayBoard),
+            configurator: gatewayConfigurator, instances: gatewayInstances, events: events)
+    }
+
     // MARK: Notifiers
 
     /// Creates the reconciler of notifiers, with the one collection of problems that they share.
@@ -347,6 +362,7 @@ public struct ControllerAssembly: Sendable {
         } unknown: {
             // After a start, silent hosts and members without a record are not known yet.
             (local.hosts.expectsAnswers ? [.hostSilent] : []) + (orphans.metrics.isEmpty ? [.orphanMembers] : [])
+                + (gatewayOrphans.hasSearched ? [] : [.orphanGateways])
         }
     }
 

@@ -51,7 +51,7 @@ public enum ControllerLoops {
                 related: [
                     .owned(EtcdInspection.kind, by: EtcdCluster.kind, when: verdicts), backups,
                     .owned(EtcdCluster.kind, by: EtcdCluster.kind, when: drills),
-                    migrations, secrets(parts, of: EtcdCluster.kind),
+                    migrations, gateways, secrets(parts, of: EtcdCluster.kind),
                 ], clock: ContinuousClock(), logger: logger, metrics: metrics),
             ControllerLoop(
                 parts.inspectionReconciler, store: parts.store, wakeups: parts.wakeups,
@@ -64,6 +64,10 @@ public enum ControllerLoops {
                 parts.migrationReconciler, store: parts.store, wakeups: parts.wakeups,
                 related: [destinations, sources(parts)], clock: ContinuousClock(), logger: logger, metrics: metrics),
             ControllerLoop(
+                parts.gatewayReconciler, store: parts.store, wakeups: parts.wakeups, options: hosts,
+                related: [servedClusters(parts), secrets(parts, of: EtcdGateway.kind)], clock: ContinuousClock(),
+                logger: logger, metrics: metrics),
+            ControllerLoop(
                 parts.hostReconciler, store: parts.store, wakeups: parts.wakeups, options: hosts,
                 clock: ContinuousClock(), logger: logger, metrics: metrics),
             ControllerLoop(
@@ -73,7 +77,7 @@ public enum ControllerLoops {
             parts.observer, parts.jobs, parts.presence, parts.chores, parts.logs, parts.restores,
             parts.migrations, parts.changes, parts.readings, parts.watches,
             parts.events, parts.leaks,
-            parts.memberWatch,
+            parts.memberWatch, parts.gatewayOrphans,
             parts.deletionWatch(logger: logger),
             OrphanWatch(store: parts.store, hosts: parts.local.hosts, orphans: parts.orphans, logger: logger),
             QuarantineKeeper(
@@ -118,6 +122,29 @@ public enum ControllerLoops {
                 $0[path: "metadata", "deletionTimestamp"] != $1[path: "metadata", "deletionTimestamp"]
             }
         ) { record in parts.migrationBoard.migrations(from: record.id) }
+    }
+
+    /// The endpoints of a gateway concern the client Secrets of its cluster.
+    private static let gateways: RelatedRecords = RelatedRecords(
+        EtcdGateway.kind,
+        when: ChangeFilter { old, new in
+            ["endpoints", "route"].contains { old[path: "status", $0] != new[path: "status", $0] }
+        }
+    ) { record in
+        guard let name = record.document[path: "status", "route", "cluster"]?.string else { return [] }
+        return [RecordID(EtcdCluster.kind, namespace: record.id.namespace, name: name)]
+    }
+
+    /// The members and the state of a cluster concern its gateways.
+    private static func servedClusters(_ parts: ControllerAssembly) -> RelatedRecords {
+        @Sendable func outline(_ cluster: Value) -> [Value?] {
+            let members = cluster[path: "status", "members"]?.array ?? []
+            return ["phase", "clusterID", "incarnation", "tls"].map { cluster[path: "status", $0] }
+                + members.flatMap { [$0["endpoint"], $0["joiningFor"], .bool($0["role"]?.string == "Learner")] }
+        }
+        return RelatedRecords(EtcdCluster.kind, when: ChangeFilter { outline($0) != outline($1) }) {
+            parts.gatewayBoard.gateways(of: $0.id)
+        }
     }
 
     private static let backups = RelatedRecords(

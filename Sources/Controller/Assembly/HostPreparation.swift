@@ -27,6 +27,9 @@ extension ControllerAssembly {
         } catch {
             guard case .alreadyExists = error else { throw error }
         }
+        // The own host forgets its reservations with the controller, and an instance may not listen yet.
+        let instances = try await store.readable(EtcdGateway.self).objects.flatMap(\.status.instances)
+        try await local.hosts.own.reservePorts(instances.filter { $0.host == own.metadata.name }.map(\.port))
         let clusters = try await store.list(EtcdCluster.self)
         for record in try await store.list(EtcdHost.self) {
             let name = record.metadata.name

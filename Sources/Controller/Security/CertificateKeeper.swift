@@ -27,8 +27,10 @@ struct CertificateKeeper: EffectExecutor {
             let facts = isEncrypted ? try await reader.facts(of: cluster, at: now) : nil
             if let facts { try await take(CertificateStep.store(cluster, facts), &cluster) }
             let urls = isEncrypted ? await planOtherPeerURLs(of: cluster) : ([:], nil)
-            try await take(
-                CertificateStep.distribute(cluster, facts, rootPassword: password, otherPeerURLs: urls), &cluster)
+            let gateway = try await ClientEndpoints(store: store).ofGateway(for: cluster, trusted: facts?.trusted ?? "")
+            let step = CertificateStep.distribute(
+                cluster, facts, rootPassword: password, otherPeerURLs: urls, gateway: gateway)
+            try await take(step, &cluster)
             try await take(CertificateStep.report(cluster, facts), &cluster)
         } catch  where error is AccessProblem || error is CryptoError {
             try await take(CertificateStep.fail(cluster, error), &cluster)

@@ -79,13 +79,17 @@ package enum CertificateStep {
     ///   - facts: The stored certificates; nil if the cluster only has users.
     ///   - rootPassword: The password of root; nil if users are not managed.
     ///   - otherPeerURLs: New URLs for the members that lack a second one, by name, and the error that ended their search.
+    ///   - gateway: The URLs of the cluster's gateway, which clients use in place of the members'; empty if it has none.
     /// - Returns: The step.
     package static func distribute(
         _ cluster: EtcdCluster, _ facts: CertificateFacts?, rootPassword: String?,
-        otherPeerURLs: (found: [String: String], failure: (any Error)?)
+        otherPeerURLs: (found: [String: String], failure: (any Error)?), gateway: [String] = []
     ) -> Result {
         var step = Result(cluster)
-        let endpoints = ["endpoints": cluster.plannedMembers.map(\.endpoint).joined(separator: ",")]
+        let members = cluster.plannedMembers.map(\.endpoint).joined(separator: ",")
+        let endpoints =
+            gateway.isEmpty
+            ? ["endpoints": members] : ["endpoints": gateway.joined(separator: ","), "memberEndpoints": members]
         var general = endpoints
         if let facts {
             for (index, member) in cluster.status.members.enumerated() {

@@ -1,0 +1,70 @@
+import ControllerRuntime
+import Members
+import Model
+import Nodes
+import Store
+import Synchronization
+
+/// Searches all hosts for instances of gateways that no record lists, at the start and every minute.
+///
+/// They exist if records were lost, or if a host was given up and has joined again. Clients may use them, and their
+/// cluster may have moved since, so they are reported; only a person knows whether they are still needed.
+final class GatewayOrphans: Component {
+    private static let interval: Duration = .seconds(60)
+
+    let name: String = "search for gateways without a record"
+    private let store: RecordStore
+    private let hosts: HostBoard
+    private let instances: GatewayInstances
+    /// The names of the instances by host; nil before the first search.
+    private let found: Mutex<[String: [String]]?> = Mutex(nil)
+
+    init(store: RecordStore, hosts: HostBoard, instances: GatewayInstances) {
+        (self.store, self.hosts, self.instances) = (store, hosts, instances)
+    }
+
+    /// Whether a search has ended.
+    var hasSearched: Bool { found.withLock { $0 != nil } }
+
+    /// A finding for each host with such instances.
+    var findings: [Finding] {
+        (found.withLock(\.self) ?? [:]).filter { !$0.value.isEmpty }.sorted { $0.key < $1.key }.map { host, keys in
+            Finding(
+                .orphanGateways, .warning,
+                "no record exists for these gateway instances on machine \"\(host)\": \(keys.joined(separator: ", ")). "
+                    + "They still serve, but follow no change of members and no migration",
+                remedy: """
+                    Restore the controller's record store. If they are not needed, delete the directories with these \
+                    names in the machine's data directory, and stop the processes that have them in their arguments.
+                    """)
+        }
+    }
+
+    func run() async {
+        while !Task.isCancelled {
+            // After an error of the store, the findings stay until the next search.
+            try? await search()
+            // At the start, other hosts have not answered yet. The sleep ends early only if the controller stops.
+            try? await Task.sleep(for: hosts.expectsAnswers ? .seconds(5) : Self.interval)
+        }
+    }
+
+    /// An instance is stored before it starts and removed before it is dropped, so its host is asked before and after.
+    func search() async throws {
+        var result: [String: [String]] = [:]
+        for name in hosts.all.map(\.name) {
+            guard let keys = await instances.keys(on: name) else {
+                result[name] = found.withLock { $0?[name] }
+                continue
+            }
+            guard !keys.isEmpty else { continue }
+            let listed = try await store.list(EtcdGateway.self).flatMap { gateway in
+                gateway.status.instances.filter { $0.host == name }.map(gateway.key(of:))
+            }
+            let unlisted = keys.filter { !listed.contains($0) }
+            guard !unlisted.isEmpty else { continue }
+            result[name] = (await instances.keys(on: name) ?? keys).filter(unlisted.contains).sorted()
+        }
+        found.withLock { $0 = result }
+    }
+}

@@ -1,0 +1,65 @@
+import Members
+import Model
+import Plans
+import Store
+import Synchronization
+
+/// Gathers the facts of a pass over a gateway.
+struct GatewayReader: Sendable {
+    let store: RecordStore
+    let hosts: HostBoard
+    let instances: GatewayInstances
+    let board: GatewayBoard
+
+    /// The records and hosts that concern a gateway.
+    func facts(of gateway: EtcdGateway, at now: Timestamp) async throws -> GatewayFacts {
+        var facts = GatewayFacts()
+        let (namespace, names) = (gateway.metadata.namespace, Set([gateway.clusterName, gateway.spec.clusterRef.name]))
+        facts.hosts = hosts.views(at: now)
+        guard gateway.metadata.deletionTimestamp == nil else {
+            board.note(RecordID(of: gateway), serves: [])
+            return facts
+        }
+        board.note(RecordID(of: gateway), serves: names)
+        for name in names { facts.clusters[name] = try await store.find(EtcdCluster.self, named: name, in: namespace) }
+        facts.migrations = try await store.list(EtcdMigration.self, in: namespace)
+        return facts
+    }
+
+    /// Why hosts cannot take a new instance: a record has its port, or the host itself objects.
+    func objections(to gateway: EtcdGateway, on views: [HostView]) async throws -> [String: String] {
+        let port = gateway.spec.port
+        var objections = await withTaskGroup(of: (String, String?).self) { group in
+            for host in views { group.addTask { (host.name, await instances.objection(of: host.name, toPort: port)) } }
+            return await group.reduce(into: [String: String]()) { $0[$1.0] = $1.1 }
+        }
+        guard let port else { return objections }
+        // The members of a hibernated cluster do not listen, and keep their ports.
+        let members = try await store.readable(EtcdCluster.self).objects.flatMap(\.plannedMembers)
+        let others = try await store.readable(EtcdGateway.self).objects.filter {
+            $0.metadata.uid != gateway.metadata.uid
+        }
+        let holders =
+            members.filter { [$0].ports().contains(port) }.map(\.hostName)
+            + others.flatMap(\.status.instances).filter { $0.port == port }.map(\.host)
+        for host in holders { objections[host] = "has a member or another gateway at port \(port)" }
+        return objections
+    }
+}
+
+/// Remembers which gateways depend on which cluster, to wake them when it changes.
+final class GatewayBoard: Sendable {
+    private let clusters: Mutex<[RecordID: Set<String>]> = Mutex([:])
+
+    /// Notes the names of the clusters on which a gateway depends now.
+    func note(_ gateway: RecordID, serves names: Set<String>) {
+        clusters.withLock { $0[gateway] = names.isEmpty ? nil : names }
+    }
+
+    /// The gateways that depend on a cluster.
+    func gateways(of cluster: RecordID) -> [RecordID] {
+        clusters.withLock { all in
+            all.filter { $0.key.namespace == cluster.namespace && $0.value.contains(cluster.name) }.map(\.key)
+        }
+    }
+}

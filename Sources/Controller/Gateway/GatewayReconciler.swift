@@ -1,0 +1,117 @@
+import ControllerRuntime
+import Crypto
+import Members
+import Model
+import Plans
+
+/// Keeps the instances of each gateway running with the configuration that its record and its cluster ask for.
+struct GatewayReconciler: Reconciler {
+    let reader: GatewayReader
+    let configurator: GatewayConfigurator
+    let instances: GatewayInstances
+    let events: EventRecorder
+
+    func reconcile(_ gateway: inout EtcdGateway) async throws -> Outcome {
+        var facts = try await reader.facts(of: gateway, at: .now)
+        if let next = take(GatewayStep.route(gateway, facts, now: .now), &gateway) { return next }
+        let shared = try await prepare(gateway, &facts)
+        // A switch reaches the instances before any host is asked for room.
+        let results = await call(GatewayStep.calls(to: gateway, facts), of: gateway, shared)
+        let sites = try await sites(for: gateway, &facts)
+        let next = take(GatewayStatusStep.step(gateway, facts, results: results, sites: sites, now: .now), &gateway)
+        return next ?? .settled
+    }
+
+    /// Whether only times and counts changed.
+    func isRoutine(_ gateway: EtcdGateway, since base: EtcdGateway) -> Bool {
+        let old = base.status
+        var quiet = gateway.status
+        guard old.instances.count == quiet.instances.count, old.findings.count == quiet.findings.count else {
+            return false
+        }
+        Routine.keep(old.observedTime, in: &quiet.observedTime)
+        for (index, instance) in old.instances.enumerated() {
+            Routine.keep(instance.connections, in: &quiet.instances[index].connections)
+            Routine.keep(instance.watches, in: &quiet.instances[index].watches)
+            Routine.keep(wordingOf: instance.message, in: &quiet.instances[index].message)
+        }
+        for (index, finding) in old.findings.enumerated() {
+            Routine.keep(wordingOf: finding.message, in: &quiet.findings[index].message)
+            Routine.keep(wordingOf: finding.remedy, in: &quiet.findings[index].remedy)
+        }
+        Routine.keep(wordingOf: old.conditions, in: &quiet.conditions)
+        return quiet == old
+    }
+
+    private func take(_ step: GatewayStep.Result, _ gateway: inout EtcdGateway) -> Outcome? {
+        gateway = step.record
+        events.record(step.events, for: gateway)
+        return step.next
+    }
+
+    /// The part of the configuration that all instances share; nil if they keep the one that they have.
+    private func prepare(_ gateway: EtcdGateway, _ facts: inout GatewayFacts) async throws -> GatewayConfiguration? {
+        guard let cluster = GatewayStep.servedCluster(of: gateway, facts) else { return nil }
+        do {
+            let material = try await configurator.material(of: gateway, for: cluster, at: .now)
+            (facts.front, facts.problem, facts.certificateExpires) = (
+                material.front, material.problem, material.expires
+            )
+            if material.isRenewed { events.normal(gateway, "Certificates", "clients get a new certificate") }
+            return material.configuration
+        } catch let problem as AccessProblem {
+            facts.problem = problem
+        } catch let error as CryptoError {
+            facts.problem = AccessProblem(reason: "CertificateMissing", description: "\(error)")
+        }
+        return nil
+    }
+
+    /// The configuration of one instance.
+    private func configuration(
+        of instance: GatewayInstanceStatus, of gateway: EtcdGateway, _ shared: GatewayConfiguration
+    ) -> GatewayConfiguration {
+        var configuration = shared
+        configuration.instance = gateway.key(of: instance)
+        (configuration.address, configuration.port) = (instance.address, instance.port)
+        configuration.endpoints = gateway.endpoints(hasTLS: shared.tls != nil)
+        return configuration
+    }
+
+    /// Makes the calls to all hosts at once; the results are by the number of the instance.
+    private func call(
+        _ calls: [Int: GatewayCall], of gateway: EtcdGateway, _ shared: GatewayConfiguration?
+    ) async -> [Int: GatewayResult] {
+        await withTaskGroup(of: (Int, GatewayResult).self) { group in
+            for instance in gateway.status.instances {
+                guard let call = calls[instance.number] else { continue }
+                let own = shared.map { configuration(of: instance, of: gateway, $0) }
+                group.addTask {
+                    let result =
+                        switch (call, own) {
+                        case (.remove, _): await instances.remove(instance, of: gateway)
+                        case (.run, let own?): await instances.run(instance, with: own)
+                        default: await instances.ask(instance, of: gateway, GatewayOrder())
+                        }
+                    return (instance.number, result)
+                }
+            }
+            return await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
+        }
+    }
+
+    /// The places of missing instances, with their ports.
+    private func sites(for gateway: EtcdGateway, _ facts: inout GatewayFacts) async throws -> [GatewayPlacer.Site] {
+        guard GatewayPlacer(gateway, facts, now: .now)?.needsInstance ?? false else { return [] }
+        facts.objections = try await reader.objections(to: gateway, on: facts.hosts)
+        var sites = GatewayPlacer(gateway, facts, now: .now)?.sites ?? []
+        for index in sites.indices where sites[index].port == nil {
+            do {
+                sites[index].port = try await instances.allocatePort(on: sites[index].host)
+            } catch  where !(error is CancellationError) {
+                facts.objections[sites[index].host] = "gives no port (\("\(error)".withoutFullStop))"
+            }
+        }
+        return sites
+    }
+}

@@ -1,0 +1,90 @@
+package import Model
+
+/// What a pass over a gateway knows before it calls the instances.
+package struct GatewayFacts: Sendable {
+    /// The clusters that the route and the spec name, by name; those without a record are missing.
+    package var clusters: [String: EtcdCluster] = [:]
+    /// The migrations of the namespace.
+    package var migrations: [EtcdMigration] = []
+    /// The hosts, the controller's own first.
+    package var hosts: [HostView] = []
+    /// How clients connect to the gateway; nil if the instances cannot be configured now.
+    package var front: GatewayFront?
+    /// Why the instances cannot be configured although the cluster serves.
+    package var problem: AccessProblem?
+    /// Why a host cannot take a new instance, as the host itself or other records show, by its name.
+    package var objections: [String: String] = [:]
+    /// When the first certificate in the configuration expires.
+    package var certificateExpires: Timestamp?
+    /// What the analysis of the traffic has found.
+    package var trafficFindings: [Finding] = []
+
+    package init() {}
+
+    /// Whether a migration may hold or switch the instances of a cluster's gateways now.
+    package func isMovingClients(of cluster: String) -> Bool {
+        migrations.contains {
+            [$0.spec.sourceRef.name, $0.spec.destinationRef.name].contains(cluster) && $0.movesClients
+        }
+    }
+
+    /// Why a gateway cannot send clients to a cluster; nil if it can.
+    ///
+    /// `isNew` says that the gateway does not serve this cluster yet.
+    package func obstacle(to name: String, isNew: Bool) -> AccessProblem? {
+        guard let cluster = clusters[name] else {
+            return AccessProblem(reason: "ClusterMissing", description: "EtcdCluster \"\(name)\" does not exist")
+        }
+        guard cluster.takesClients else {
+            return AccessProblem(
+                reason: "ClusterNotReady",
+                description: "cluster \(name) takes no clients yet; its phase is \(cluster.status.shownPhase.rawValue)")
+        }
+        let migration = migrations.first {
+            $0.spec.sourceRef.name == name && $0.status.phase == .completed && $0.spec.selection.isEmpty
+                && $0.status.sourceClusterID == cluster.status.clusterID && $0.status.freezeTime != nil
+        }
+        guard isNew, let migration else { return nil }
+        return AccessProblem(
+            reason: "ClusterMigrated",
+            description: "migration \(migration.metadata.name) has moved the data of \(name); set spec.clusterRef to "
+                + migration.spec.destinationRef.name)
+    }
+}
+
+/// How clients connect to a gateway.
+package struct GatewayFront: Equatable, Sendable {
+    /// Whether they use TLS.
+    package var hasTLS: Bool
+    /// Whether they must show a certificate.
+    package var verifiesClients: Bool
+    /// The only common names for which the members accept the gateway; nil if they accept it for all clients.
+    package var onlyUsers: [String]?
+
+    package init(hasTLS: Bool, verifiesClients: Bool, onlyUsers: [String]? = nil) {
+        (self.hasTLS, self.verifiesClients, self.onlyUsers) = (hasTLS, verifiesClients, onlyUsers)
+    }
+}
+
+extension EtcdMigration {
+    /// Whether the migration may hold or switch gateways now, so that they get no new instance.
+    package var movesClients: Bool { [.opening, .cutOver].contains(status.phase) }
+}
+
+extension EtcdCluster {
+    /// The members to which a gateway sends requests.
+    package var gatewayMembers: [MemberStatus] {
+        (spec.provider == .local ? plannedMembers : status.members).filter { $0.isVoter && !$0.endpoint.isEmpty }
+    }
+
+    /// Whether the members have their data and their final addresses, even if none of them answers now.
+    var takesClients: Bool {
+        let isFilling = [.pending, .creating, .restoring].contains(status.phase) && status.restore?.isOpen != true
+        return !status.clusterID.isEmpty && !gatewayMembers.isEmpty && !isFilling
+    }
+
+    /// Identifies the data, which a restore or a recovery replaces.
+    var dataIdentity: String {
+        spec.provider == .local ? "\(status.incarnation)/\(status.clusterID)" : status.clusterID
+    }
+}

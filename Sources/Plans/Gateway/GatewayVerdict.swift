@@ -1,0 +1,178 @@
+import Model
+
+/// The conditions and findings of a gateway whose instances were just asked.
+struct GatewayVerdict {
+    let gateway: EtcdGateway
+    let facts: GatewayFacts
+    let now: Timestamp
+
+    private var instances: [GatewayInstanceStatus] { gateway.status.instances }
+    private var cluster: EtcdCluster? { facts.clusters[gateway.clusterName] }
+
+    /// Whether clients get answers at one address at least.
+    var available: Condition {
+        let serving = instances.count { $0.phase == .serving }
+        if serving > 0 {
+            let message = "\(serving) of \(instances.count) instances serve \(gateway.clusterName)"
+            return Condition(.available, .true, reason: "Serving", message: message)
+        }
+        if instances.contains(where: { $0.phase == .unknown }) {
+            return Condition(.available, .unknown, reason: "HostSilent", message: troubles)
+        }
+        let message = instances.isEmpty ? "the gateway has no instance" : troubles
+        return Condition(.available, .false, reason: "NoInstanceServes", message: message)
+    }
+
+    /// Whether the instances run where they should; nil while that cannot be judged.
+    var placed: Condition? {
+        guard let placer = GatewayPlacer(gateway, facts, now: now) else { return nil }
+        if placer.needsInstance {
+            let leaving = gateway.stayingInstances.compactMap { instance in
+                placer.reasonToLeave(instance).map { "\(instance.name) must move, because \($0); " }
+            }
+            return Condition(.placed, .false, reason: "NoMachineFits", message: leaving.joined() + placer.refusal)
+        }
+        let hosts = gateway.stayingInstances.map(\.host)
+        if let drained = facts.hosts.first(where: { $0.isDrained && hosts.contains($0.name) }) {
+            return Condition(
+                .placed, .false, reason: "MachineDrained",
+                message: "an instance stays on the drained machine \(drained.name), because clients know its address; "
+                    + "to move it, set spec.placement.replaceAfter")
+        }
+        guard let shared = hosts.first(where: { name in hosts.count { $0 == name } > 1 }) else {
+            return Condition(.placed, .true, reason: "Spread", message: "each instance runs on a machine of its own")
+        }
+        return Condition(.placed, .false, reason: "MachineShared", message: "machine \(shared) runs several instances")
+    }
+
+    /// Whether the gateway serves as its spec says.
+    var ready: Condition {
+        func unmet(_ reason: String, _ message: String) -> Condition {
+            Condition(.ready, .false, reason: reason, message: message)
+        }
+        if gateway.metadata.deletionTimestamp != nil {
+            return unmet("Deleting", instances.isEmpty ? "all instances have ended" : "not removed yet: \(troubles)")
+        }
+        if let obstacle { return unmet(obstacle.reason, obstacle.description) }
+        if cluster?.status.phase == .hibernated {
+            return unmet("ClusterHibernated", "cluster \(gateway.clusterName) is hibernated; the addresses stay")
+        }
+        if let placed, placed.reason == "NoMachineFits" { return unmet(placed.reason, placed.message) }
+        let phases = instances.map(\.phase)
+        if phases.contains(.failed) { return unmet("InstanceFailed", troubles) }
+        if instances.contains(where: { $0.phase == .noLeader && !$0.startTime.isRecent(now) }) {
+            return unmet("NoLeader", troubles)
+        }
+        if phases.contains(.unknown) { return Condition(.ready, .unknown, reason: "HostSilent", message: troubles) }
+        guard phases == Array(repeating: .serving, count: gateway.spec.replicas) else {
+            return unmet("Progressing", troubles.isEmpty ? "instances are added or removed" : troubles)
+        }
+        let message = "clients reach \(gateway.clusterName) at \(gateway.status.endpoints.joined(separator: ","))"
+        return Condition(.ready, .true, reason: "Serving", message: ([message] + notes).joined(separator: "; "))
+    }
+
+    /// Why the instances do not get the configuration that the spec asks for.
+    private var obstacle: AccessProblem? {
+        if let problem = facts.obstacle(to: gateway.clusterName, isNew: gateway.status.route == nil) ?? facts.problem {
+            return problem
+        }
+        let wanted = gateway.spec.clusterRef.name
+        guard wanted != gateway.clusterName, !isOutdated else { return nil }
+        let problem = facts.obstacle(to: wanted, isNew: true)
+        return AccessProblem(
+            reason: "NotSwitched",
+            description: "the gateway still serves \(gateway.clusterName): "
+                + (problem?.description ?? "a migration is in its cut-over"))
+    }
+
+    /// Whether the spec names a cluster that the gateway has left.
+    private var isOutdated: Bool {
+        gateway.status.route?.formerClusters.contains(gateway.spec.clusterRef.name) ?? false
+    }
+
+    private var notes: [String] {
+        var notes: [String] = []
+        if isOutdated {
+            notes.append("spec.clusterRef is ignored, because the gateway has left \(gateway.spec.clusterRef.name)")
+        }
+        if let users = facts.front?.onlyUsers {
+            notes.append(
+                "the members accept only clients with the common name \(users.joined(separator: " or ")); "
+                    + "for others, see spec.tls.clientSecretRefs")
+        }
+        return notes
+    }
+
+    /// What is wrong with each instance.
+    private var troubles: String {
+        instances.filter { $0.phase != .serving }.map { instance in
+            "\(instance.name): \(instance.message.isEmpty ? "it has not started yet" : instance.message)"
+        }.joined(separator: "; ")
+    }
+
+    // MARK: Findings
+
+    var findings: [Finding] { [stateFinding, expiryFinding, plainFinding].compactMap(\.self) }
+
+    private var name: String { gateway.metadata.name }
+    private var inspection: Remedy {
+        """
+        Run \(gateway.metadata.command("describe eg \(name)")) for its instances and events, and \
+        \(gateway.metadata.command("logs \(gateway.clusterName) --gateway \(name)")) for their logs.
+        """
+    }
+
+    private var stateFinding: Finding? {
+        let ready = ready
+        let hasServed = instances.contains { $0.startTime != nil }
+        // The cluster's own findings explain a cluster that does not serve.
+        let isExplained =
+            ["Serving", "Progressing", "ClusterHibernated", "ClusterNotReady"].contains(ready.reason)
+            || ready.reason == "NoLeader" && cluster?.status.phase == .quorumLost
+            || ready.reason == "Deleting" && instances.isEmpty
+        guard !isExplained else { return nil }
+        if ready.reason == "Deleting" {
+            return Finding(.gatewayDegraded, .warning, "gateway \(name) is \(ready.message)", remedy: lostHost)
+        }
+        if available.status == .false, hasServed {
+            return Finding(
+                .gatewayDown, .critical, "no instance of gateway \(name) serves: \(ready.message)", remedy: inspection)
+        }
+        guard ready.status == .unknown else {
+            return Finding(.gatewayDegraded, .warning, "gateway \(name): \(ready.message)", remedy: inspection)
+        }
+        return Finding(
+            .gatewayUnknown, available.status == .true ? .warning : .critical,
+            "the state of gateway \(name) is unknown: \(ready.message)", remedy: lostHost)
+    }
+
+    private var lostHost: Remedy {
+        guard let host = instances.first(where: { $0.phase == .unknown })?.host else { return inspection }
+        return """
+            Check machine \(host). If it is lost, run `lodestone host drain \(host)` and \
+            `lodestone host remove \(host)`.
+            """
+    }
+
+    private var expiryFinding: Finding? {
+        guard let end = gateway.status.certificateExpires, end - now < .seconds(30 * 86_400) else { return nil }
+        return Finding(
+            .gatewayCertificateExpires, end - now < .seconds(7 * 86_400) ? .critical : .warning,
+            "a certificate of gateway \(name) \(end <= now ? "expired" : "expires") at \(end)",
+            remedy: "Renew the certificates in the Secrets that spec.tls of the gateway and of its cluster name.")
+    }
+
+    private var plainFinding: Finding? {
+        guard facts.front?.hasTLS == false, let cluster,
+            instances.contains(where: { !HostName.isLoopback($0.address) }),
+            cluster.gatewayMembers.allSatisfy({ $0.endpoint.hasPrefix("https://") })
+        else { return nil }
+        return Finding(
+            .gatewayDegraded, .warning,
+            "gateway \(name) serves without TLS on the network, although its cluster has TLS",
+            remedy: """
+                Prepare the clients for TLS, then run \(cluster.metadata.command("edit ec \(cluster.metadata.name)")) \
+                and set spec.tls.automatic to true.
+                """)
+    }
+}
