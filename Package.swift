@@ -82,7 +82,7 @@ let package = Package(
         library("Inspectors", ["Model"]),
         library("Observers", ["Model", "Transport", "Etcd", "Crypto"]),
         library("Report", ["Model"]),
-        library("Traffic", ["Model", "Etcd"]),
+        library("Traffic", ["Model", "Etcd", "Telemetry"]),
         library("LogAnalysis", ["Model", "Etcd", "Kubernetes"]),
 
         // Layer 4: machines that run members; reconciling in general, which knows nothing of etcd.
@@ -104,14 +104,14 @@ let package = Package(
             "Services",
             [
                 "Model", "System", "Threads", "Telemetry", "Crypto", "Store", "Etcd", "Archive", "Nodes", "Observers",
-                "ControllerRuntime", "Plans", "Members", "Past", "Kubernetes", "KeyRestore",
+                "ControllerRuntime", "Plans", "Members", "Past", "Kubernetes", "KeyRestore", "Inspectors",
             ], quick),
         library(
             "Controller",
             [
                 "Model", "System", "Threads", "Telemetry", "Transport", "Crypto", "Store", "Etcd", "Archive",
                 "Replication", "Nodes", "Inspectors", "Observers", "Report", "ControllerRuntime", "Plans", "Members",
-                "Admission", "Services", "Past",
+                "Admission", "Services", "Past", "Traffic",
             ], quick),
         library(
             "API",
@@ -177,7 +177,7 @@ let package = Package(
         tests(of: "Kubernetes", ["Model", "TestSupport"]),
         tests(of: "KeyRestore", ["Model", "Etcd", "Kubernetes", "TestSupport"]),
         tests(of: "Inspectors", ["Model"]),
-        tests(of: "Traffic", ["Model", "Etcd", "TestSupport"]),
+        tests(of: "Traffic", ["Model", "Etcd", "Telemetry", "TestSupport"]),
         tests(of: "LogAnalysis", ["Model", "TestSupport"]),
         tests(of: "Observers", ["TestSupport", "Model", "Inspectors", "Transport", "Etcd", "Crypto"]),
         tests(

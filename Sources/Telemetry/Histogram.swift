@@ -36,10 +36,27 @@ public final class Histogram: Instrument {
 
     func samples(labels: [MetricLabel]) -> [MetricSample] {
         let (counts, sum) = state.withLock { ($0.counts, $0.sum) }
+        return MetricSample.histogram(counts, bounds: bounds, sum: sum, labels: labels)
+    }
+}
+
+extension MetricSample {
+    /// The samples of a histogram that was counted elsewhere.
+    ///
+    /// `counts` are not cumulative; the last one is for the values above all `bounds`.
+    public static func histogram(
+        _ counts: [UInt64], bounds: [Double], sum: Double, _ labels: KeyValuePairs<String, String>
+    ) -> [MetricSample] {
+        histogram(counts, bounds: bounds, sum: sum, labels: labels.map { MetricLabel($0.key, $0.value) })
+    }
+
+    fileprivate static func histogram(
+        _ counts: [UInt64], bounds: [Double], sum: Double, labels: [MetricLabel]
+    ) -> [MetricSample] {
         var samples: [MetricSample] = []
         var cumulative: UInt64 = 0
         for (index, count) in counts.enumerated() {
-            cumulative += count
+            cumulative &+= count
             let bound = index < bounds.count ? PrometheusText.number(bounds[index]) : "+Inf"
             samples.append(
                 MetricSample(

@@ -20,6 +20,8 @@ public struct GatewayConfiguration: Structure {
     public var routing: GatewayRouting = .leader
     /// The rules of the gateway's traffic policies.
     public var limits: GatewayLimits = GatewayLimits()
+    /// How the traffic is analysed.
+    public var analysis: TrafficAnalysis = TrafficAnalysis()
     /// The limits of a hold.
     public var hold: GatewayHoldLimits = GatewayHoldLimits()
     /// The cluster behind the gateway.
@@ -41,6 +43,7 @@ public struct GatewayConfiguration: Structure {
         Field("requiresClientCertificate", \.requiresClientCertificate, "Whether a client must show a certificate."),
         Field("routing", \.routing, "Which members get requests."),
         Field("limits", \.limits, "The rules of the gateway's traffic policies."),
+        Field("analysis", \.analysis, "How the traffic is analysed."),
         Field("hold", \.hold, "The limits of a hold."),
         Field("cluster", \.cluster, "The cluster behind the gateway.", required: true),
         Field("seal", \.seal, "The name of the hold that is sealed."),

@@ -8,6 +8,8 @@ public struct GatewayOrder: Structure {
         case report = "Report"
         /// Changes nothing; the report includes the analysis of the traffic.
         case traffic = "Traffic"
+        /// Adds `reads` to the record of the last reads; the report includes that record.
+        case reads = "Reads"
         /// Stores and uses `configuration`, without dropping a connection.
         ///
         /// A cluster with a higher epoch ends a hold and its seal, and gets all calls and streams.
@@ -42,6 +44,8 @@ public struct GatewayOrder: Structure {
     public var holdsWrites: Bool = false
     /// The new configuration.
     public var configuration: GatewayConfiguration?
+    /// The reads that an earlier process or other instances have seen.
+    public var reads: TrafficReads?
     /// The cluster that follows after a cut-over.
     public var cluster: GatewayCluster?
 
@@ -60,6 +64,7 @@ public struct GatewayOrder: Structure {
         Field("members", \.members, "The members of a drain."),
         Field("holdsWrites", \.holdsWrites, "Whether writes wait during a drain."),
         Field("configuration", \.configuration, "The new configuration."),
+        Field("reads", \.reads, "The reads that an earlier process or other instances have seen."),
         Field("cluster", \.cluster, "The cluster that follows after a cut-over."),
     ]
 }

@@ -28,6 +28,10 @@ public struct GatewayReport: Structure {
     public var bufferedBytes: Int = 0
     /// What each rule of the traffic policies has done.
     public var limits: [TrafficRuleCount] = []
+    /// Who does what; only after the order `traffic`.
+    public var traffic: TrafficReport?
+    /// When each prefix was last read; only after the order `reads`.
+    public var reads: TrafficReads?
     /// The last hold.
     public var hold: GatewayPause?
     /// The last drain.
@@ -52,6 +56,8 @@ public struct GatewayReport: Structure {
         Field("waiting", \.waiting, "The number of calls and streams that wait."),
         Field("bufferedBytes", \.bufferedBytes, "The bytes of requests and answers in memory."),
         Field("limits", \.limits, "What each rule of the traffic policies has done."),
+        Field("traffic", \.traffic, "Who does what."),
+        Field("reads", \.reads, "When each prefix was last read."),
         Field("hold", \.hold, "The last hold."),
         Field("drain", \.drain, "The last drain."),
     ]

@@ -107,6 +107,13 @@ public struct FindingCode: OpenName {
     /// The members still run although `spec.hibernated` is set.
     public static let notHibernated: FindingCode = "NotHibernated"
 
+    // MARK: Traffic at a gateway
+
+    /// A client sends many more requests than usual.
+    public static let clientRequestsGrew: FindingCode = "ClientRequestsGrew"
+    /// A client reads or writes many more bytes than usual.
+    public static let clientBytesGrew: FindingCode = "ClientBytesGrew"
+
     // MARK: Backups and trial restores
 
     /// A cluster has no backup.

@@ -34,6 +34,8 @@ public struct KeyspaceReport: Structure {
     public var largestKeys: [KeyspaceKey] = []
     /// The keys with the most writes, the most written first.
     public var mostWrittenKeys: [KeyspaceKey] = []
+    /// How far the reads of the prefixes are known; nil for a cluster without a gateway.
+    public var reads: KeyspaceReads?
 
     /// Creates an empty report.
     public init() {}
@@ -59,6 +61,7 @@ public struct KeyspaceReport: Structure {
         Field("namespaceCount", \.namespaceCount, "The number of Kubernetes namespaces that have keys."),
         Field("largestKeys", \.largestKeys, "The largest keys, the largest first."),
         Field("mostWrittenKeys", \.mostWrittenKeys, "The keys with the most writes, the most written first."),
+        Field("reads", \.reads, "How far the reads of the prefixes are known; only for a cluster with a gateway."),
     ]
 }
 
@@ -145,6 +148,10 @@ public struct KeyspacePrefix: Structure {
     public var versions: Int64 = 0
     /// The size of all stored versions.
     public var versionBytes = ByteCount(0)
+    /// How clients use the keys; nil for a cluster without a gateway.
+    public var use: PrefixUse?
+    /// The last known read through a gateway.
+    public var lastRead: Timestamp?
 
     /// Creates an empty prefix.
     public init() {}
@@ -157,6 +164,8 @@ public struct KeyspacePrefix: Structure {
         Field("previousBytes", \.previousBytes, "The size in the previous report, if that listed the prefix."),
         Field("versions", \.versions, "The number of all stored versions of the keys, with deletions."),
         Field("versionBytes", \.versionBytes, "The size of all stored versions."),
+        Field("use", \.use, "How clients use the keys; only for a cluster with a gateway."),
+        Field("lastRead", \.lastRead, "The last known read through a gateway."),
     ]
 }
 

@@ -7,7 +7,7 @@ extension Role {
             RoleRule(
                 reading,
                 on: RegisteredKind.all.map(\.kind).filter { !$0.categories.contains("access") }.flatMap(names(of:))
-                    + ["services", "*/scale", "etcdclusters/log", "etcdclusters/metrics"]),
+                    + ["services", "*/scale", "etcdclusters/log", "etcdclusters/metrics", "etcdclusters/traffic"]),
             RoleRule([.get], at: ["/metrics", "/findings"]),
         ])
 

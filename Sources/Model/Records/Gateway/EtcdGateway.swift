@@ -127,6 +127,8 @@ public struct EtcdGatewaySpec: Structure {
     public var routing: GatewayRouting = .leader
     /// The limits of a hold.
     public var hold: GatewayHoldLimits = GatewayHoldLimits()
+    /// How the traffic is analysed.
+    public var analysis: TrafficAnalysis = TrafficAnalysis()
     /// On which machines the instances run.
     public var placement: GatewayPlacement?
     /// The URLs for clients, if they reach the instances through a name or a load balancer.
@@ -153,6 +155,7 @@ public struct EtcdGatewaySpec: Structure {
             "routing", \.routing,
             "Leader: the leader gets all requests. Balanced: followers get linearizable ranges and watches."),
         Field("hold", \.hold, "How long and how many requests wait while the gateway cannot send them."),
+        Field("analysis", \.analysis, "How the traffic is analysed."),
         Field("placement", \.placement, "On which machines the instances run."),
         Field(
             "advertisedURLs", \.advertisedURLs,
