@@ -71,6 +71,8 @@ public struct TrafficRuleCount: Structure {
     public var share: Double = 1
     /// The client whose request was last delayed or rejected; empty if none was.
     public var lastClient: String = ""
+    /// Whether the rule cannot match, because the instance does not know the used quota.
+    public var lacksQuota: Bool = false
 
     /// Creates empty counts.
     public init() {}
@@ -88,5 +90,6 @@ public struct TrafficRuleCount: Structure {
         Field("demand", \.demand, "The matching requests per second, in the last seconds."),
         Field("share", \.share, "The part of the limits that the instance has, from 0 to 1."),
         Field("lastClient", \.lastClient, "The client whose request was last delayed or rejected."),
+        Field("lacksQuota", \.lacksQuota, "Whether the rule cannot match, because the used quota is not known."),
     ]
 }

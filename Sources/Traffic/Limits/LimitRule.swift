@@ -123,13 +123,14 @@ final class LimitRule {
 
     func countRejection(of client: TrafficClient) { (rejected, lastClient) = (rejected + 1, client) }
 
-    func report(waiting: Int, now: Int64) -> TrafficRuleCount {
+    func report(waiting: Int, quotaUsed: Double?, now: Int64) -> TrafficRuleCount {
         if now - marks.present.time >= Self.demandPeriod { marks = (marks.present, (now, matched)) }
         var count = TrafficRuleCount()
         (count.policy, count.generation, count.rule) = (definition.policy, definition.generation, definition.rule.name)
         (count.mode, count.share) = (definition.mode, definition.share)
         (count.matched, count.delayed, count.rejected, count.waiting) = (matched, delayed, rejected, Int64(waiting))
         count.demand = Double(matched - marks.former.matched) / max(1, Double(now - marks.former.time) / 1e9)
+        count.lacksQuota = quota != nil && quotaUsed == nil
         if let lastClient {
             let address = lastClient.address.description
             count.lastClient = lastClient.name == address ? address : "\(lastClient.name) at \(address)"

@@ -135,7 +135,9 @@ public final class TrafficLimiter {
     public func report(now: Int64) -> [TrafficRuleCount] {
         var counts: [ObjectIdentifier: Int] = [:]
         for waiter in waiting.values { counts[ObjectIdentifier(waiter.rule), default: 0] += 1 }
-        return rules.map { $0.report(waiting: counts[ObjectIdentifier($0)] ?? 0, now: now) }
+        return rules.map {
+            $0.report(waiting: counts[ObjectIdentifier($0)] ?? 0, quotaUsed: quotaUsedPercent, now: now)
+        }
     }
 
     /// The bucket that a request must wait for; `turn` is the one whose queue it has just left.
