@@ -64,7 +64,7 @@ struct RestoreBenchmark {
         try writeTextFile(manifest, records.joined())
         try await controller.client(["apply", "-f", manifest])
         for name in ["plain", "zstd"] {
-            try await controller.client(["wait", "eb/\(name)", "--for", "condition=Ready", "--timeout", "240s"])
+            try await controller.client(["wait", "eb/\(name)", "--for", "condition=Ready", "--timeout", "30m"])
         }
     }
 

@@ -8,7 +8,7 @@ struct MeasuredCommand: Sendable {
     /// Where standard output goes.
     var output = "/dev/null"
     /// How long it may take; it is killed then.
-    var timeout = Duration.seconds(300)
+    var timeout = Duration.seconds(1800)
     /// How much a run works off.
     var work = 1.0
     /// How often it is looked at: this is how exact time and memory are.
@@ -24,7 +24,7 @@ struct MeasuredCommand: Sendable {
     static func etcdctl(_ endpoint: String, _ arguments: String...) -> MeasuredCommand {
         // The default of 5 s is too short for a large database on a busy machine.
         MeasuredCommand(
-            command: ["/usr/bin/etcdctl", "--endpoints", endpoint, "--command-timeout", "280s"] + arguments)
+            command: ["/usr/bin/etcdctl", "--endpoints", endpoint, "--command-timeout", "1700s"] + arguments)
     }
 
     /// A shell script that finds its first argument in `$1`; the memory of what it calls is not seen.
