@@ -1,0 +1,97 @@
+import Etcd
+import Model
+import TestSupport
+import Testing
+
+@testable import Traffic
+
+@Suite struct JSONTranslationTests {
+    private func messages(_ path: String, _ text: [UInt8], piece: Int = 5) throws -> [[UInt8]] {
+        var reader = JSONRequestReader(try #require(JSONRoute(path: path)))
+        var messages: [[UInt8]] = []
+        for start in stride(from: 0, to: text.count, by: piece) {
+            try text[start..<min(text.count, start + piece)].withUnsafeBytes { all in
+                var input = all
+                while let message = try reader.next(from: &input) { messages.append(message) }
+            }
+        }
+        return messages
+    }
+
+    /// The JSON of an answer; nil if the answer is broken or cut.
+    private func json(_ path: String, _ body: [UInt8], piece: Int) throws -> String? {
+        var (writer, text) = (JSONAnswerWriter(try #require(JSONRoute(path: path))), [UInt8]())
+        for start in stride(from: 0, to: body.count, by: piece) {
+            let part = body[start..<min(body.count, start + piece)]
+            guard part.withUnsafeBytes({ writer.write($0, to: &text) }) else { return nil }
+        }
+        return writer.isBetweenMessages ? String(decoding: text, as: UTF8.self) : nil
+    }
+
+    @Test func everyDeclaredFieldAndRouteIsUnderstood() {
+        for (declaration, layout) in zip(MessageLayout.declarations, MessageLayout.all) {
+            #expect(layout.fields.count == declaration.fields.split(separator: ",").count, "\(declaration.name)")
+        }
+        for row in JSONRoute.declarations { #expect(JSONRoute(path: "/v3beta/" + row.path)?.method == row.method) }
+        for path in ["/v2/kv/put", "/v3//kv/put", "/v3/kv/put/", "v3/kv/put"] { #expect(JSONRoute(path: path) == nil) }
+    }
+
+    @Test func aSequenceOfObjectsBecomesMessages() throws {
+        let text = #" {"key":"YQ==","rangeEnd":"Yg==","limit":"7","x":["}\"\\"],"revision":null}"# + "\n{}"
+        let expected = [SampleRequest.range("a", to: "b", limit: 7).message, []].map(SampleRequest.framed)
+        #expect(try messages("/v3/kv/range", Array(text.utf8)) == expected)
+        let largest = SampleRequest.framed(SampleRequest(.moveLeader) { $0.uint64(1, .max) }.message)
+        #expect(try messages("/v3/cluster/member/remove", Array(#"{"ID":18446744073709551615}"#.utf8)) == [largest])
+    }
+
+    @Test func aWrongRequestIsRejectedWithItsCause() {
+        let cases = [
+            (#"{"key":"foo"}"#, "key must be a string in base64"), (#"{"limit":1.5}"#, "limit must be a whole number"),
+            (#"{"sort_order":"UP"}"#, "sort_order must be one of NONE"), ("[]", "the request is not a JSON object"),
+            (#"{"key":}"#, "the request is not valid JSON"),
+            (#"{"x":["# + String(repeating: "0,", count: 70000), "etcdserver: request is too large"),
+        ]
+        for (text, start) in cases {
+            let refusal = #expect(throws: WebRefusal.self) {
+                try messages("/v3/kv/range", Array(text.utf8), piece: 999)
+            }
+            #expect(refusal?.message.hasPrefix(start) == true, "\(String(describing: refusal))")
+        }
+    }
+
+    @Test(arguments: [1, 3, 1000]) func answersAreTranslatedWhereverTheBytesAreCut(piece: Int) throws {
+        let range = SampleRequest.framed(SampleRequest.rangeAnswer(keys: 2, count: 3, valueBytes: 1))
+        #expect(
+            try json("/v3/kv/range", range, piece: piece)
+                == #"{"header":{"cluster_id":"18446744073709551615","revision":"77"},"kvs":[{"key":"a2V5MA==","#
+                + #""version":"9","value":"IA=="},{"key":"a2V5MQ==","version":"9","value":"IA=="}],"more":true,"#
+                + #""count":"3"}"#)
+        let watch = SampleRequest(.watch) { writer in
+            writer.string(6, "a\"b")
+            writer.string(9, "unknown")
+            writer.message(11) { $0.int64(1, 1) }
+        }
+        #expect(
+            try json("/v3/watch", SampleRequest.framed(watch.message) + SampleRequest.framed([]), piece: piece)
+                == #"{"result":{"cancel_reason":"a\"b","events":[{"type":"DELETE"}]}}"# + "\n" + #"{"result":{}}"#
+                + "\n")
+        #expect(try json("/v3/kv/range", Array(range.dropLast()), piece: piece) == nil)
+    }
+
+    @Test func damagedBytesGiveTheSameResultInPiecesAsWhole() throws {
+        var random = TestSeed.generator()
+        let answer = SampleRequest.framed(SampleRequest.rangeAnswer(keys: 2, count: 3, valueBytes: 2))
+        let request = Array(
+            #"{"compare":[{"target":"MOD","key":"YQ==","mod_revision":0}],"success":[{"request_put":{"key":"YQ=="}}]}"#
+                .utf8)
+        for round in 0..<600 {
+            var (bytes, text) = (answer, request)
+            bytes[Int.random(in: bytes.indices, using: &random)] = random.next()
+            #expect(try json("/v3/kv/range", bytes, piece: 1000) == json("/v3/kv/range", bytes, piece: 1 + round % 7))
+            text[Int.random(in: text.indices, using: &random)] = request[round % request.count]
+            let whole = try? messages("/v3/kv/txn", text, piece: 1000)
+            #expect(whole == (try? messages("/v3/kv/txn", text, piece: 1 + round % 7)))
+            for body in whole ?? [] { #expect(body.withUnsafeBytes { RequestSummary(.txn, body: $0).isReadable }) }
+        }
+    }
+}
