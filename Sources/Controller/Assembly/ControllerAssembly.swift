@@ -44,6 +44,7 @@ public struct ControllerAssembly: Sendable {
     let gatewayBoard: GatewayBoard = GatewayBoard()
     let gatewayInstances: GatewayInstances
     let gatewayOrphans: GatewayOrphans
+    let trafficPolicies: TrafficPolicyKeeper
     let engine: HTTPEngine
     let events: EventRecorder
     let wakeups: Wakeups
@@ -103,6 +104,7 @@ public struct ControllerAssembly: Sendable {
         watches = JobBoard("watches of writes", limit: 32, wakeups: wakeups, logger: logger)
         migrations = JobBoard("migrations", limit: 5000, wakeups: wakeups, logger: logger)
         gatewayInstances = GatewayInstances(hosts: local.hosts) { try await store.list(EtcdGateway.self, in: $0) }
+        trafficPolicies = TrafficPolicyKeeper(store: store, wakeups: wakeups)
         gatewayOrphans = GatewayOrphans(store: store, hosts: local.hosts, instances: gatewayInstances)
         self.engine = engine
         drillTurns = Limiter(limit: 1)
@@ -339,7 +341,11 @@ public struct ControllerAssembly: Sendable {
     var gatewayReconciler: GatewayReconciler {
         GatewayReconciler(
             reader: GatewayReader(store: store, hosts: local.hosts, instances: gatewayInstances, board: gatewayBoard),
-            configurator: gatewayConfigurator, instances: gatewayInstances, events: events)
+            configurator: gatewayConfigurator, instances: gatewayInstances, events: events, policies: trafficPolicies)
+    }
+
+    var trafficPolicyReconciler: TrafficPolicyReconciler {
+        TrafficPolicyReconciler(store: store, keeper: trafficPolicies, events: events)
     }
 
     // MARK: Notifiers

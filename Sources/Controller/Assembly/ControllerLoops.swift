@@ -65,7 +65,10 @@ public enum ControllerLoops {
                 related: [destinations, sources(parts)], clock: ContinuousClock(), logger: logger, metrics: metrics),
             ControllerLoop(
                 parts.gatewayReconciler, store: parts.store, wakeups: parts.wakeups, options: hosts,
-                related: [servedClusters(parts), secrets(parts, of: EtcdGateway.kind)], clock: ContinuousClock(),
+                related: [servedClusters(parts), secrets(parts, of: EtcdGateway.kind), TrafficPolicyKeeper.changes],
+                clock: ContinuousClock(), logger: logger, metrics: metrics),
+            ControllerLoop(
+                parts.trafficPolicyReconciler, store: parts.store, wakeups: parts.wakeups, clock: ContinuousClock(),
                 logger: logger, metrics: metrics),
             ControllerLoop(
                 parts.hostReconciler, store: parts.store, wakeups: parts.wakeups, options: hosts,

@@ -10,13 +10,16 @@ struct GatewayReconciler: Reconciler {
     let configurator: GatewayConfigurator
     let instances: GatewayInstances
     let events: EventRecorder
+    let policies: TrafficPolicyKeeper
 
     func reconcile(_ gateway: inout EtcdGateway) async throws -> Outcome {
         var facts = try await reader.facts(of: gateway, at: .now)
         if let next = take(GatewayStep.route(gateway, facts, now: .now), &gateway) { return next }
         let shared = try await prepare(gateway, &facts)
+        let round = try await policies.begin(gateway, at: .now)
         // A switch reaches the instances before any host is asked for room.
-        let results = await call(GatewayStep.calls(to: gateway, facts), of: gateway, shared)
+        let results = await call(GatewayStep.calls(to: gateway, facts), of: gateway, shared, round.limits)
+        policies.end(round, of: gateway, results: results)
         let sites = try await sites(for: gateway, &facts)
         let next = take(GatewayStatusStep.step(gateway, facts, results: results, sites: sites, now: .now), &gateway)
         return next ?? .settled
@@ -69,9 +72,11 @@ struct GatewayReconciler: Reconciler {
 
     /// The configuration of one instance.
     private func configuration(
-        of instance: GatewayInstanceStatus, of gateway: EtcdGateway, _ shared: GatewayConfiguration
+        of instance: GatewayInstanceStatus, of gateway: EtcdGateway, _ shared: GatewayConfiguration,
+        _ limits: [Int: GatewayLimits]
     ) -> GatewayConfiguration {
         var configuration = shared
+        configuration.limits = limits[instance.number] ?? GatewayLimits()
         configuration.instance = gateway.key(of: instance)
         (configuration.address, configuration.port) = (instance.address, instance.port)
         configuration.endpoints = gateway.endpoints(hasTLS: shared.tls != nil)
@@ -80,12 +85,13 @@ struct GatewayReconciler: Reconciler {
 
     /// Makes the calls to all hosts at once; the results are by the number of the instance.
     private func call(
-        _ calls: [Int: GatewayCall], of gateway: EtcdGateway, _ shared: GatewayConfiguration?
+        _ calls: [Int: GatewayCall], of gateway: EtcdGateway, _ shared: GatewayConfiguration?,
+        _ limits: [Int: GatewayLimits]
     ) async -> [Int: GatewayResult] {
         await withTaskGroup(of: (Int, GatewayResult).self) { group in
             for instance in gateway.status.instances {
                 guard let call = calls[instance.number] else { continue }
-                let own = shared.map { configuration(of: instance, of: gateway, $0) }
+                let own = shared.map { configuration(of: instance, of: gateway, $0, limits) }
                 group.addTask {
                     let result =
                         switch (call, own) {
