@@ -8,7 +8,8 @@ package import Transport
 
 /// Makes one stored change to a cluster's members.
 ///
-/// `ChangeCalls` decides what is called for the member list and the processes.
+/// `ChangeCalls` decides what is called for the member list and the processes. The cluster's gateways are drained first
+/// (``GatewayDrain``), so that the members are checked afterwards, just before the change.
 package struct ClusterActuator: Job {
     /// The name of this job; a cluster has one change at a time.
     package static let name: String = "change"
@@ -20,33 +21,40 @@ package struct ClusterActuator: Job {
     private let reader: MembershipReader
     private let executor: MemberExecutor
     private let engine: HTTPEngine
+    private let gateways: GatewayInstances
     /// Reads which members the consistency inspections accuse now.
     private let culprits: @Sendable () async throws -> [MemberEvidence]
 
     package init(
         _ action: ClusterAction, of cluster: EtcdCluster, reader: MembershipReader, executor: MemberExecutor,
-        engine: HTTPEngine, culprits: @escaping @Sendable () async throws -> [MemberEvidence]
+        engine: HTTPEngine, gateways: GatewayInstances,
+        culprits: @escaping @Sendable () async throws -> [MemberEvidence]
     ) {
         (self.action, self.cluster, self.reader) = (action, cluster, reader)
-        (self.executor, self.engine, self.culprits) = (executor, engine, culprits)
+        (self.executor, self.engine, self.gateways, self.culprits) = (executor, engine, gateways, culprits)
     }
 
     /// Makes the change.
     ///
     /// - Throws: `ChangeRefusal` if the quorum would be at risk; errors of etcd and of the member's host.
     @concurrent package func run(_ handle: JobHandle<Never>) async throws -> ChangeResult {
+        let drain = try await GatewayDrain(for: action, of: cluster, through: gateways)
+        return try await drain.covering { try await change($0) }
+    }
+
+    private func change(_ drain: GatewayDrain) async throws -> ChangeResult {
         switch action.type {
-        case .moveLeader where action.cause == .operation: try await moveLeaderOnRequest()
-        case .join, .promote, .moveLeader, .remove, .retire, .restart, .changePeerURL: try await changeMembers()
+        case .moveLeader where action.cause == .operation: try await moveLeaderOnRequest(drain)
+        case .join, .promote, .moveLeader, .remove, .retire, .restart, .changePeerURL: try await changeMembers(drain)
         case .disarm: try await disarm()
         case .compact: try await compact()
-        case .defragment: try await defragment()
+        case .defragment: try await defragment(drain)
         case .stop:
             throw ChangeRefusal(reason: "NotSupported", description: "\(action.type.rawValue) is not supported")
         }
     }
 
-    private func changeMembers() async throws -> ChangeResult {
+    private func changeMembers(_ drain: GatewayDrain) async throws -> ChangeResult {
         let membership = ChangeCalls.needsList(for: action, in: cluster) ? try await membership() : nil
         let culprits = action.type == .join ? try await culprits().map(\.id) : []
         let change = try ChangeCalls(for: action, in: cluster, among: membership?.list, culprits: culprits)
@@ -54,10 +62,13 @@ package struct ClusterActuator: Job {
         for call in change.calls {
             // Without a list, a change has no calls to etcd.
             if case .member(let effect) = call {
-                let outcome = try await executor.outcome(of: effect, for: cluster)
+                let outcome = try await drain.renewing {
+                    let outcome = try await executor.outcome(of: effect, for: cluster)
+                    if case .restart(let member, _) = effect { try await confirmBothWays(member) }
+                    return outcome
+                }
                 if case .retire = effect { result.message = outcome }
-                if case .restart(let member, _) = effect { try await confirmBothWays(member) }
-            } else if let membership, let added = try await send(call, to: membership) {
+            } else if let membership, let added = try await send(call, to: membership, drain) {
                 result.memberID = added
             }
         }
@@ -65,7 +76,9 @@ package struct ClusterActuator: Job {
     }
 
     /// Sends a call to etcd, and returns the ID of a member that it has added.
-    private func send(_ call: ChangeCalls.Call, to membership: Membership) async throws -> String? {
+    private func send(_ call: ChangeCalls.Call, to membership: Membership, _ drain: GatewayDrain) async throws
+        -> String?
+    {
         switch call {
         case .add(let url): return try await membership.client.memberAdd(peerURLs: [url], isLearner: true).member.idText
         case .promote(let id):
@@ -74,7 +87,7 @@ package struct ClusterActuator: Job {
         case .remove(let id): try await membership.client.memberRemove(id)
         case .update(let id, let url): try await membership.client.memberUpdate(id, peerURLs: [url])
         case .moveLeader(let id, let next):
-            try await withMember(id, at: membership.leader) { try await $0.moveLeader(to: next) }
+            try await moveLeader(from: id, at: membership.leader, to: next, drain)
         case .member: break
         }
         return nil
@@ -109,7 +122,7 @@ package struct ClusterActuator: Job {
     }
 
     /// Rewrites a member's database without its free pages, and proves that the member serves again.
-    private func defragment() async throws -> ChangeResult {
+    private func defragment(_ drain: GatewayDrain) async throws -> ChangeResult {
         let (membership, client) = try await connect()
         guard let id = UInt64(action.memberID, radix: 16) else { return ChangeResult() }
         // A member answers nothing while it is defragmented.
@@ -126,11 +139,13 @@ package struct ClusterActuator: Job {
                         + "of its database needs \(ByteCount(before.databaseSizeInUse).rounded)")
             }
         }
-        _ = try await handOver(from: id, in: membership)
+        _ = try await handOver(from: id, in: membership, drain)
         let start = ContinuousClock.now
-        let after = try await withMember(id, at: client) { member in
-            try await member.defragment(timeout: .seconds(60 + before.databaseSize >> 24))
-            return try await member.status()
+        let after = try await drain.renewing {
+            try await withMember(id, at: client) { member in
+                try await member.defragment(timeout: .seconds(60 + before.databaseSize >> 24))
+                return try await member.status()
+            }
         }
         let time = ContinuousClock.now - start
         _ = try await client.memberList(linearizable: true)
@@ -164,19 +179,17 @@ package struct ClusterActuator: Job {
     }
 
     /// Transfers the leadership to the member that a user named, or to the one with the newest data.
-    private func moveLeaderOnRequest() async throws -> ChangeResult {
+    private func moveLeaderOnRequest(_ drain: GatewayDrain) async throws -> ChangeResult {
         let (membership, leader) = try await connect()
         guard let name = cluster.status.operation?.members.first else {
-            let next = try await handOver(from: UInt64(action.memberID, radix: 16), in: membership)
+            let next = try await handOver(from: UInt64(action.memberID, radix: 16), in: membership, drain)
             return ChangeResult(
                 message: next.map { "\($0) leads instead of \(action.member)" } ?? "the leader changed already")
         }
         guard let target = membership.list.voters.first(where: { $0.name == name }), target.isServing else {
             throw ChangeRefusal(reason: "MemberMissing", description: "\(name) does not serve, so it cannot lead")
         }
-        try await withMember(UInt64(action.memberID, radix: 16) ?? 0, at: leader) {
-            try await $0.moveLeader(to: target.id)
-        }
+        try await moveLeader(from: UInt64(action.memberID, radix: 16) ?? 0, at: leader, to: target.id, drain)
         return ChangeResult(message: "\(name) leads instead of \(action.member)")
     }
 
@@ -262,10 +275,17 @@ package struct ClusterActuator: Job {
     /// Transfers the leadership from a member to the one with the newest data.
     ///
     /// - Returns: The name of the new leader; nil if the member does not lead or no other member can.
-    private func handOver(from member: UInt64?, in membership: Membership) async throws -> String? {
+    private func handOver(from member: UInt64?, in membership: Membership, _ drain: GatewayDrain) async throws
+        -> String?
+    {
         guard let next = membership.list.successor(of: member) else { return nil }
-        _ = try await send(.moveLeader(from: membership.list.leader, to: next.id), to: membership)
+        _ = try await send(.moveLeader(from: membership.list.leader, to: next.id), to: membership, drain)
         return next.name
+    }
+
+    private func moveLeader(from id: UInt64, at leader: EtcdClient, to next: UInt64, _ drain: GatewayDrain) async throws
+    {
+        try await drain.holdingWrites { try await withMember(id, at: leader) { try await $0.moveLeader(to: next) } }
     }
 
     /// Does work on one member, over a connection on which the member has proven its ID.
