@@ -20,8 +20,9 @@ enum FreezeRemedy {
         guard migration.status.phase == .completed else {
             return "Wait for the end of the cut-over. To stop it, run \(metadata.command("migrate cancel \(name)"))."
         }
+        let clients = migration.status.gateways == nil ? "the clients" : "clients that use no gateway"
         return
-            "Connect the clients to \(migration.spec.destinationRef.name). To return to this cluster without the later "
+            "Connect \(clients) to \(migration.spec.destinationRef.name). To return to this cluster without the later "
             + "writes, run \(metadata.command("migrate rollback \(name)"))."
     }
 }

@@ -10,6 +10,9 @@ struct MigrateApproveCommand: Command {
         The controller freezes the source, copies the last changes, verifies that both clusters have the same data, and
         opens the destination for clients. If a step fails, the source takes writes again and the controller retries the
         cut-over later.
+
+        Gateways of the source let writes wait meanwhile, and then send their clients to the destination. Every instance
+        must answer.
         """
     static let operands = [MigrationChange.operand.within(\MigrateApproveCommand.change)]
     static let options: [CommandOption<MigrateApproveCommand>] =

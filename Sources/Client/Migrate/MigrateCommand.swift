@@ -34,6 +34,10 @@ struct MigrateCommand: Command {
         and resource versions stay valid. Method Copy writes into a cluster that is already in use; with --etcd-version
         or --size it creates a missing destination, also with an older version of etcd.
 
+        Clients of a gateway keep their address. The gateway lets their writes wait during the cut-over, and then sends
+        them to the destination. With method Copy it needs --pad-revisions, and watches end as compacted. With --select
+        it stays at the source. Connect all other clients to the destination yourself.
+
         A new destination inherits the settings of the source: TLS with the same authority, users, quota, flags,
         placement, backups and labels. --without leaves settings out.
 
@@ -70,7 +74,9 @@ struct MigrateCommand: Command {
             CommandOption("automatic", \.automatic, "Cut over without approval as soon as the destination is ready"),
             CommandOption("standby", \.standby, "Never cut over; the destination follows the source until a failover"),
             CommandOption(
-                "freeze", \.freeze, "How to stop writes during the cut-over; with None you stop all clients yourself"),
+                "freeze", \.freeze,
+                "How to stop writes during the cut-over; with None you stop all clients yourself; Alarm if not given, "
+                    + "or Gateway for a source with users and a gateway"),
             CommandOption("release-source", \.releaseSource, "Let the source take writes again after the cut-over"),
             CommandOption(
                 "dry-run", \.dryRun, "Check the record on the controller and print it as YAML, but change nothing"),
@@ -104,7 +110,10 @@ struct MigrateCommand: Command {
 
     func run(in session: Session) async throws -> ExitCode {
         let connection = try await connection.connect(in: session)
-        let record = self.record(connection)
+        var record = self.record(connection)
+        if freeze == nil, record.spec.movesGateways, await needsGatewayFreeze(connection) {
+            record.spec.cutover.freeze = .gateway
+        }
         var document = record.document
         document["status"] = nil
         if dryRun {
@@ -121,6 +130,18 @@ struct MigrateCommand: Command {
         }
         return try await MigrationFollower(name: record.metadata.name, limit: timeout).follow(
             created, until: automatic ? .moved : .ready, connection, session)
+    }
+
+    /// Whether the source has users, so that no alarm may freeze it, and a gateway that can hold its writes.
+    ///
+    /// A user may lack the right to read these records; the controller then names the remedy.
+    private func needsGatewayFreeze(_ connection: Connection) async -> Bool {
+        let (client, namespace) = (connection.client, connection.namespace)
+        guard let found = try? await client.find(RecordQuery(EtcdCluster.kind, namespace: namespace, name: source)),
+            (try? EtcdCluster(answer: found))?.spec.auth != nil,
+            let gateways = try? await client.list(RecordQuery(EtcdGateway.kind, namespace: namespace))
+        else { return false }
+        return gateways.items.contains { (try? EtcdGateway(answer: $0))?.clusterName == source }
     }
 
     private func record(_ connection: Connection) -> EtcdMigration {

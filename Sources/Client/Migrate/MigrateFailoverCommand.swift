@@ -15,7 +15,8 @@ struct MigrateFailoverCommand: Command {
 
         With method Exact, the revision of Kubernetes' data is raised, so that its clients read everything again.
 
-        Never let clients write to both clusters.
+        Gateways of the source send their clients to the destination, and end their watches as compacted. Never let
+        other clients write to both clusters.
 
         The controller first applies the changes that it has recorded. To raise the revision, it rebuilds the
         destination, which takes as long as a restore. If that fails, the destination serves without a raise (event

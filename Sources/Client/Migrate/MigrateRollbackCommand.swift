@@ -8,8 +8,10 @@ struct MigrateRollbackCommand: Command {
     static let name = "migrate rollback"
     static let summary = "Return to the source after the cut-over"
     static let discussion = """
-        The source takes writes again. Then connect all clients to the source. Writes to the destination after the
-        cut-over are not copied back, so the command needs --yes. A rollback is possible until spec.rollbackWindow ends.
+        The source takes writes again, and gateways return to it. Connect all other clients to the source yourself.
+
+        Writes to the destination after the cut-over are not copied back, so the command needs --yes. A rollback is
+        possible until spec.rollbackWindow ends.
 
         No rollback is possible once "lodestone migrate remove" has begun to remove keys.
         """

@@ -89,7 +89,9 @@ struct MigrationFollower {
 
     private static func hasReached(_ migration: EtcdMigration, _ goal: Goal) -> Bool {
         let status = migration.status
-        guard status.observedGeneration == migration.metadata.generation else { return false }
+        guard status.observedGeneration == migration.metadata.generation, status.gateways?.isSwitched != false else {
+            return false
+        }
         return switch goal {
         case .moved, .undone:
             status.phase.isOver && !(status.phase == .completed && migration.spec.goal == .rolledBack)
@@ -117,7 +119,7 @@ struct MigrationFigures {
             ("HashKV", proof?.hashKV.map { String($0) }), ("Keys", proof?.keys.map { String($0) }),
             ("Leases", proof?.leases.map { String($0) }), ("Pause", status.pause?.goText),
             ("Removed", status.removedKeys.map { "\($0) keys from the source" }), ("API server", status.apiServerFlag),
-            ("Took", took),
+            ("Gateways", status.gateways.flatMap { $0.isSwitched ? $0.summary : nil }), ("Took", took),
         ]
         rows = all.compactMap { name, value in value.flatMap { $0.isEmpty ? nil : (name, $0) } }
     }

@@ -197,7 +197,10 @@ public struct ControllerAssembly: Sendable {
 
     /// The job that makes the stored change of a cluster.
     func actuator(for cluster: EtcdCluster, _ action: ClusterAction) -> ClusterActuator {
-        ClusterActuator(action, of: cluster, reader: membership, executor: local.executor, engine: engine) {
+        ClusterActuator(
+            action, of: cluster, reader: membership, executor: local.executor, engine: engine,
+            gateways: gatewayInstances
+        ) {
             [origins] in try await origins.suspicion(of: cluster).culprits
         }
     }
@@ -326,7 +329,10 @@ public struct ControllerAssembly: Sendable {
             reader: MigrationReader(ends: migrationEnds, jobs: migrations, board: migrationBoard, reach: reach),
             executor: MigrationExecutor(
                 ends: migrationEnds, jobs: migrations, board: migrationBoard, spools: spools, connections: connections,
-                hosts: local.hosts, staging: local.staging, events: events))
+                hosts: local.hosts, staging: local.staging, events: events,
+                gateways: MigrationGatewayAccess(store: store, instances: gatewayInstances) { [gatewayConfigurator] in
+                    try await gatewayConfigurator.upstream($0, for: $1)
+                }))
     }
 
     /// The component that cleans the disk of a former leader; `quarantineAge` is how long quarantined changes stay.

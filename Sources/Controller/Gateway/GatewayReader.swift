@@ -23,6 +23,11 @@ struct GatewayReader: Sendable {
         board.note(RecordID(of: gateway), serves: names)
         for name in names { facts.clusters[name] = try await store.find(EtcdCluster.self, named: name, in: namespace) }
         facts.migrations = try await store.list(EtcdMigration.self, in: namespace)
+        if gateway.status.instances.contains(where: { $0.startTime == nil }) {
+            // A new instance must not start with the cluster that a migration has just left.
+            let present = try await store.find(EtcdGateway.self, named: gateway.metadata.name, in: namespace)
+            facts.isSwitched = present?.route?.epoch ?? 0 > gateway.route?.epoch ?? 0
+        }
         return facts
     }
 

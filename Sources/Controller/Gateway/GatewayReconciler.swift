@@ -20,6 +20,7 @@ struct GatewayReconciler: Reconciler {
         // A switch reaches the instances before any host is asked for room.
         let results = await call(GatewayStep.calls(to: gateway, facts), of: gateway, shared, round.limits)
         policies.end(round, of: gateway, results: results)
+        try await AbandonedHolds(store: reader.store, instances: instances).release(in: results, of: gateway)
         let sites = try await sites(for: gateway, &facts)
         let next = take(GatewayStatusStep.step(gateway, facts, results: results, sites: sites, now: .now), &gateway)
         return next ?? .settled

@@ -5,7 +5,8 @@ import Store
 
 /// Freezes the source, copies the last changes, and proves that source and destination are equal.
 ///
-/// Any failure lifts the freeze at once.
+/// Any failure lifts the freeze at once. Gateways let writes wait from before the freeze, and are sealed before the last
+/// check (``GatewayBallot``); the next steps switch or release them.
 ///
 /// The source is frozen only when the destination is less than 0.05 s behind, or up to 0.5 s after ten seconds of
 /// waiting. Most of the pause is the HashKV of all members. A source that is not frozen must not change for 12 seconds,
@@ -22,15 +23,19 @@ struct CutOverJob: MigrationJob {
         if let failure = try await work.ends.otherFreeze(than: migration) { throw failure }
         let freezer = FreezeJob(work: work)
         let isFrozen = try await freezer.isFrozen(source)
+        var hold = try await GatewayHold(work)
+        try await hold.prepare(for: destination.cluster)
         if !isFrozen {
             try await work.board.waitForSmallLag(of: migration.metadata.uid, within: min(.seconds(10), pause / 3))
         }
         var start = ContinuousClock.now
         do {
-            var revision = try await freezer.freeze(source, &start)
-            if migration.spec.cutover.freeze != .alarm {
-                revision = try await restingRevision(of: source, from: revision, until: deadline)
+            if migration.spec.cutover.freeze == MigrationFreeze.none {
+                try await awaitRest(of: source, until: deadline)
             }
+            let held = try await hold.begin(until: deadline)
+            let revision = try await freezer.freeze(source, &start)
+            start = min(start, held ?? start)
             if migration.spec.method != .snapshot {
                 try await work.board.wait(for: revision, of: migration.metadata.uid, until: deadline)
             }
@@ -40,14 +45,12 @@ struct CutOverJob: MigrationJob {
             guard MigrationPlan.allows(proof, migration.spec) else {
                 throw MigrationFailure("EndsDiffer", proof.message, .again, proof: proof)
             }
+            // If the source is still at the revision after this, no client of a gateway has seen a later one.
+            try await hold.seal()
             // Expiring keys change the index of a v2 store; its comparison distinguishes them from writers.
             let now = migration.spec.method == .v2ToV3 ? revision : try await work.revision(of: source)
             guard now == revision else {
-                throw MigrationFailure(
-                    "WritersActive",
-                    "the source changed from revision \(revision) to \(now) although it should be frozen; stop its "
-                        + "writers",
-                    .again)
+                throw writersActive(from: revision, to: now)
             }
             if migration.spec.method == .snapshot {
                 // The snapshot of a frozen cluster contains the alarm.
@@ -68,6 +71,16 @@ struct CutOverJob: MigrationJob {
         }
     }
 
+    private func writersActive(from revision: Int64, to now: Int64) -> MigrationFailure {
+        let cause =
+            migration.spec.cutover.freeze == .gateway
+            ? "while its gateways held all writes: a lease expired, or a client writes directly to the members; connect "
+                + "all clients to a gateway"
+            : "although it should be frozen; stop its writers"
+        return MigrationFailure(
+            "WritersActive", "the source changed from revision \(revision) to \(now) \(cause)", .again)
+    }
+
     /// Leases without keys are copied every other second, so a missing one may only be late.
     private func proveAtRest(
         _ source: MigrationEnd, _ destination: MigrationEnd, at revision: Int64, until deadline: ContinuousClock.Instant
@@ -82,9 +95,8 @@ struct CutOverJob: MigrationJob {
     }
 
     /// Waits until the source's revision has not changed for a while, which shows that its writers are stopped.
-    private func restingRevision(
-        of source: MigrationEnd, from first: Int64, until deadline: ContinuousClock.Instant
-    ) async throws -> Int64 {
+    private func awaitRest(of source: MigrationEnd, until deadline: ContinuousClock.Instant) async throws {
+        let first = try await work.revision(of: source)
         let rest = MigrationPlan.rest(within: migration.spec.cutover.maxPause ?? MigrationCutover.usualPause)
         var (revision, since) = (first, ContinuousClock.now)
         while ContinuousClock.now - since < rest {
@@ -99,6 +111,5 @@ struct CutOverJob: MigrationJob {
                     .again)
             }
         }
-        return revision
     }
 }

@@ -16,6 +16,10 @@ struct FreezeJob: MigrationJob {
         if migration.status.hasFailedOver, try await isFrozen(source) {
             return .frozen(try await work.revision(of: source))
         }
+        if !migration.status.hasFailedOver {
+            var hold = try await GatewayHold(work)
+            try await hold.begin(until: .now + (migration.spec.cutover.maxPause ?? MigrationCutover.usualPause))
+        }
         var start = ContinuousClock.now
         return .frozen(try await freeze(source, &start))
     }
@@ -75,11 +79,19 @@ struct FreezeCheckJob: MigrationJob {
     }
 }
 
-/// Lifts this migration's freeze of the source, if it is active.
+/// Lifts this migration's freeze of the source, if it is active, and then lets the writes at the gateways continue.
 struct ThawJob: MigrationJob {
     let work: MigrationWork
 
     func run() async throws -> MigrationResult {
+        let result: Result<MigrationResult, any Error>
+        do { result = .success(try await liftFreeze()) } catch { result = .failure(error) }
+        // Sealed instances serve no reads, although a source that stays frozen can.
+        await work.gateways.releaseAbandonedHolds(of: migration)
+        return try result.get()
+    }
+
+    private func liftFreeze() async throws -> MigrationResult {
         guard migration.isSourceFrozen, let record = try await work.ends.sourceRecord(of: migration) else {
             return .thawed
         }

@@ -15,6 +15,7 @@ struct MigrationExecutor: EffectExecutor {
     let hosts: HostBoard
     let staging: SnapshotStaging
     let events: EventRecorder
+    let gateways: MigrationGatewayAccess
 
     func perform(_ effect: MigrationEffect, for migration: EtcdMigration) async throws {
         switch effect {
@@ -37,7 +38,9 @@ struct MigrationExecutor: EffectExecutor {
 
     /// What a job works with.
     func work(_ id: MigrationJobID, of migration: EtcdMigration) -> MigrationWork {
-        MigrationWork(id: id, migration: migration, ends: ends, board: board, spools: spools, connections: connections)
+        MigrationWork(
+            id: id, migration: migration, ends: ends, board: board, spools: spools, connections: connections,
+            gateways: gateways)
     }
 
     private func job(_ work: MigrationWork) -> any Job<Never, MigrationResult> {
@@ -55,6 +58,8 @@ struct MigrationExecutor: EffectExecutor {
         case .lateWrites: LateWritesJob(work: work)
         case .remove: KeyRemovalJob(work: work)
         case .tidy: TidyingJob(work: work)
+        case .sealGateways: GatewaySealJob(work: work)
+        case .switchGateways: GatewaySwitchJob(work: work)
         }
     }
 

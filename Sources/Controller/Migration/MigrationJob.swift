@@ -38,6 +38,7 @@ struct MigrationWork: Sendable {
     let board: MigrationBoard
     let spools: MigrationSpools
     let connections: ClusterConnections
+    let gateways: MigrationGatewayAccess
 
     func source() async throws -> MigrationEnd { try await ends.source(of: migration) }
     func destination() async throws -> MigrationEnd { try await ends.destination(of: migration) }

@@ -22,6 +22,11 @@ struct MigrationPreflight: MigrationJob {
         try requireHealth(of: source, "the source")
         try requireNoAlarm(at: source)
         if migration.spec.method != .v2ToV3 { try await requireFreeze(at: source) }
+        if migration.spec.cutover.mode != .never,
+            let failure = GatewayHandover.objection(migration, try await work.gateways.moving(with: migration))
+        {
+            throw failure
+        }
         guard let record = try await work.ends.destinationRecord(of: migration) else {
             guard migration.spec.method.restoresDestination || migration.spec.createsEmptyDestination else {
                 throw MigrationFailure(
@@ -141,10 +146,11 @@ struct MigrationPreflight: MigrationJob {
                 "the source requires a user; store one with the role root in a Secret, and name it in "
                     + "spec.auth.secretRef of EtcdCluster \"\(source.cluster.metadata.name)\"")
         }
-        guard migration.spec.cutover.freeze == MigrationFreeze.none || migration.spec.cutover.mode == .never else {
+        guard migration.spec.cutover.freeze != .alarm || migration.spec.cutover.mode == .never else {
             throw refusal(
                 "FreezeUnsafe",
-                "the source requires users, and etcd skips some permission checks while an alarm is active; set "
+                "the source requires users, and etcd skips some permission checks while an alarm is active; if "
+                    + "all clients use a gateway, set spec.cutover.freeze to Gateway; otherwise set "
                     + "spec.cutover.freeze to None, and stop all writers yourself before you approve the cut-over")
         }
     }

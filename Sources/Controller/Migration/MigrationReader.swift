@@ -21,6 +21,9 @@ struct MigrationReader: Sendable {
         var facts = MigrationFacts(migration, source: source, destination: destination, jobs: await jobs(of: migration))
         (facts.progress, facts.seesFreeze) = (progress, board.seesFreeze(migration.freezeTag))
         facts.hasOtherControllers = ends.store.standing != nil
+        if migration.dependsOnGateways {
+            facts.gateways = try await ends.store.list(EtcdGateway.self, in: migration.metadata.namespace)
+        }
         switch MigrationStep.question(migration, facts, now: now) {
         case nil: break
         case .otherFreeze: facts.otherFreeze = try await ends.otherFreeze(than: migration)

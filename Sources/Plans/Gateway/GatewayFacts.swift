@@ -6,6 +6,8 @@ package struct GatewayFacts: Sendable {
     package var clusters: [String: EtcdCluster] = [:]
     /// The migrations of the namespace.
     package var migrations: [EtcdMigration] = []
+    /// Whether a migration has switched the gateway since the pass read its record.
+    package var isSwitched: Bool = false
     /// The hosts, the controller's own first.
     package var hosts: [HostView] = []
     /// How clients connect to the gateway; nil if the instances cannot be configured now.
@@ -23,9 +25,7 @@ package struct GatewayFacts: Sendable {
 
     /// Whether a migration may hold or switch the instances of a cluster's gateways now.
     package func isMovingClients(of cluster: String) -> Bool {
-        migrations.contains {
-            [$0.spec.sourceRef.name, $0.spec.destinationRef.name].contains(cluster) && $0.movesClients
-        }
+        isSwitched || GatewayHandover.isHeld(cluster, by: migrations)
     }
 
     /// Why a gateway cannot send clients to a cluster; nil if it can.
@@ -64,11 +64,6 @@ package struct GatewayFront: Equatable, Sendable {
     package init(hasTLS: Bool, verifiesClients: Bool, onlyUsers: [String]? = nil) {
         (self.hasTLS, self.verifiesClients, self.onlyUsers) = (hasTLS, verifiesClients, onlyUsers)
     }
-}
-
-extension EtcdMigration {
-    /// Whether the migration may hold or switch gateways now, so that they get no new instance.
-    package var movesClients: Bool { [.opening, .cutOver].contains(status.phase) }
 }
 
 extension EtcdCluster {

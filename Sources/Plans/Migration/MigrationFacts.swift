@@ -68,6 +68,8 @@ package struct MigrationFacts: Sendable {
     var canHoldSource: Bool = true
     /// The addresses of the destination's members.
     var destinationEndpoints: [String] = []
+    /// The gateways in the namespace; they are read only when the migration may end.
+    package var gateways: [EtcdGateway] = []
 
     /// The answer to ``Question/destination``.
     package var newDestination: Result<EtcdCluster, any Error>?

@@ -9,6 +9,7 @@ package struct MigrationJobID: Sendable, Equatable {
     package enum Kind: Sendable {
         case check, record, follow, applyRecorded, keepLeases, prove, freeze, cutOver, lateWrites, remove, tidy, thaw,
             checkFreeze
+        case sealGateways, switchGateways
     }
 
     package let kind: Kind
@@ -34,6 +35,8 @@ package struct MigrationJobID: Sendable, Equatable {
             case .tidy: "tidy"
             case .thaw: "thaw"
             case .checkFreeze: "check freeze"
+            case .sealGateways: "seal gateways \(status.cutoverFailures)"
+            case .switchGateways: "switch gateways to \(status.gateways?.to ?? "")"
             }
     }
 
@@ -81,6 +84,10 @@ package enum MigrationResult: Sendable, Equatable {
     case late(revision: Int64, MigrationLateWrites?)
     /// All recorded changes are applied; the destination is at that revision.
     case applied(Int64)
+    /// No instance of the destination's gateways serves any more.
+    case sealed
+    /// The gateways point to their new cluster; with the time that writes waited, and the instances that did not confirm.
+    case switched(pause: Duration?, late: [String])
 }
 
 /// Why a job of a migration failed, and what the migration does next.

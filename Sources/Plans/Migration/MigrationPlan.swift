@@ -70,6 +70,8 @@ package enum MigrationPlan {
         case adoptFreeze
         /// Discard the observed freeze.
         case forgetFreeze
+        /// Take a step for the gateways.
+        case gateways(GatewayHandover.Decision)
         /// Refill the destination.
         case refill(String)
         /// Store a failure, and retry after a delay.
@@ -86,8 +88,10 @@ package enum MigrationPlan {
     static func next(_ migration: EtcdMigration, _ facts: MigrationFacts, at now: Timestamp) -> Decision {
         let status = migration.status
         let spec = migration.spec
-        if let step = leftover(status, facts) { return step }
-        if status.phase.isOver { return afterwards(spec, status, facts) }
+        if let step = GatewayHandover.switching(migration, facts) ?? leftover(status, facts) { return step }
+        if status.phase.isOver {
+            return GatewayHandover.returning(before: afterwards(spec, status, facts), migration, facts, at: now)
+        }
         if spec.goal == .cancelled || spec.goal == .rolledBack {
             guard status.freezeTime == nil else { return thaw(facts) }
             return .end(.cancelled, "cancelled; the source is unchanged and the destination is not used")

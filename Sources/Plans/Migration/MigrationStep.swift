@@ -50,7 +50,7 @@ package struct MigrationStep {
             status.startTime = now.wholeSeconds
             outcome = .again(after: .zero, because: "the finalizer is stored first")
         case (nil, true): outcome = proceed()
-        case (_, true): outcome = finalize()
+        case (_, true): outcome = GatewayHandover.switching(migration, facts).flatMap { take($0) } ?? finalize()
         case (_, false): outcome = .settled
         }
         step.next = outcome
@@ -108,6 +108,7 @@ package struct MigrationStep {
         case .removed(let count): removed(count)
         // The end of the job wakes the record.
         case .idle: .again(after: Self.watchInterval, because: "the source is watched for late writes")
+        case .gateways(let decision): GatewayHandover.take(decision, &step, at: now)
         case .retry(let failure): retry(failure)
         case .wait(let why): wait(why)
         case .end(let phase, let message): giveUp(phase, message)
@@ -211,6 +212,7 @@ package struct MigrationStep {
     }
 
     private mutating func end(_ phase: MigrationPhase, _ message: String) -> Outcome {
+        GatewayHandover.note(end: phase, in: &step.record, facts)
         (status.phase, status.message, status.completionTime) = (phase, message, now.wholeSeconds)
         if phase == .failed { step.warning("MigrationFailed", message) } else { step.normal(phase.rawValue, message) }
         return .again(after: .zero, because: "the end is stored before anything is removed")
