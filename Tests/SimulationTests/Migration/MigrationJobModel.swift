@@ -23,7 +23,11 @@ final class MigrationJobModel {
     /// Whether jobs are slow and answers are lost.
     var hasFaults = true
 
-    init(_ world: MigrationClusters) { self.world = world }
+    private let gateways: MigrationGatewayModel?
+
+    init(_ world: MigrationClusters, gateways: MigrationGatewayModel?) {
+        (self.world, self.gateways) = (world, gateways)
+    }
 
     /// The states by name; a job that was cancelled is seen once.
     func read() -> [String: MigrationJobState] {
@@ -87,6 +91,13 @@ final class MigrationJobModel {
         case .record: recording(migration)
         case .follow: following(migration)
         case .cutOver: cuttingOver(migration)
+        case .sealGateways: sealing(migration)
+        case .switchGateways: { [unowned self] in gateways?.switchNext(for: migration) }
+        case .thaw:
+            { [unowned self] in
+                defer { gateways?.releaseAbandonedHolds(of: migration) }
+                return try once(kind, migration)
+            }
         case .keepLeases: { [unowned self] in progress?.isFollowing == true ? .ended : nil }
         case .applyRecorded: { [unowned self] in .applied(try applyRecorded(migration)) }
         default: { [unowned self] in try once(kind, migration) }
@@ -107,6 +118,9 @@ final class MigrationJobModel {
             try world.requireDestination()
             return .proof(proof(isEqual: !hasFaults || life.chance(90)))
         case .freeze:
+            if !migration.status.hasFailedOver, var ballot = gateways?.ballot(for: migration) {
+                try gateways?.hold(&ballot)
+            }
             if !migration.status.hasFailedOver || !world.isFrozen { try raiseAlarm(migration) }
             return .frozen(world.sourceRevision)
         case .checkFreeze: return .freeze(isActive: world.isFrozen)
@@ -208,6 +222,7 @@ final class MigrationJobModel {
     }
 
     private func raiseAlarm(_ migration: EtcdMigration) throws {
+        guard migration.spec.cutover.freeze == .alarm else { return }
         guard isWanted(migration) else { throw MigrationFailure("CutOverEnded", "the cut-over has ended", .again) }
         if hasFaults, life.chance(25) {
             world.delayedAlarms.append(life.now + .seconds(life.draw(1...25)))
@@ -220,6 +235,8 @@ final class MigrationJobModel {
 
     private func cuttingOver(_ migration: EtcdMigration) -> Work {
         var frozen: Int64?
+        var ballot: GatewayBallot?
+        var (isVerified, isSealed) = (false, false)
         return { [unowned self] in
             if frozen == nil {
                 try world.requireSource()
@@ -227,6 +244,12 @@ final class MigrationJobModel {
             }
             do {
                 guard let revision = frozen else {
+                    if let gateways {
+                        var new = gateways.ballot(for: migration)
+                        try gateways.prepare(new)
+                        try gateways.hold(&new)
+                        ballot = new
+                    }
                     try raiseAlarm(migration)
                     frozen = world.sourceRevision
                     return nil
@@ -234,6 +257,11 @@ final class MigrationJobModel {
                 guard migration.spec.method == .snapshot || progress?.applied ?? 0 >= revision else { return nil }
                 try world.requireSource()
                 try world.requireDestination()
+                if let gateways, let ballot, !isSealed {
+                    if isVerified { try gateways.seal(ballot) } else { gateways.verify() }
+                    (isVerified, isSealed) = (true, isVerified)
+                    return nil
+                }
                 guard world.copied == revision, world.sourceRevision == revision else {
                     throw MigrationFailure("EndsDiffer", "source and destination differ", .again)
                 }
@@ -242,6 +270,22 @@ final class MigrationJobModel {
                 if isWanted(migration), world.isSourceUp, life.chance(50) { world.lift() }
                 throw error
             }
+        }
+    }
+
+    private func sealing(_ migration: EtcdMigration) -> Work {
+        var held: GatewayBallot?
+        return { [unowned self] in
+            if let held {
+                try gateways?.seal(held)
+                return .sealed
+            }
+            guard var ballot = gateways?.ballot(for: migration) else { return .sealed }
+            try world.requireSource()
+            try gateways?.prepare(ballot)
+            try gateways?.hold(&ballot, isDrained: false)
+            held = ballot
+            return nil
         }
     }
 

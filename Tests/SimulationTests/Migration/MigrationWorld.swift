@@ -7,6 +7,7 @@ final class MigrationWorld {
     private let life: Life
     private let world: MigrationClusters
     private let jobs: MigrationJobModel
+    private let gateways: MigrationGatewayModel?
     private let method: MigrationMethod
     /// When the next pass is due; nil if the migration is settled.
     private var due: Timestamp?
@@ -14,10 +15,11 @@ final class MigrationWorld {
     private var hasCompleted = false
     private var hasFaults: Bool { jobs.hasFaults }
 
-    init(in life: Life) {
+    init(in life: Life, hasGateways: Bool = false) {
         self.life = life
         world = MigrationClusters(in: life)
-        jobs = MigrationJobModel(world)
+        gateways = hasGateways ? MigrationGatewayModel(world) : nil
+        jobs = MigrationJobModel(world, gateways: gateways)
         method = life.either(.exact, .exact, .copy, .snapshot)
         var migration = EtcdMigration()
         migration.metadata = ObjectMeta(name: "move")
@@ -26,6 +28,7 @@ final class MigrationWorld {
         (migration.spec.method, migration.spec.cutover.freeze) = (method, .alarm)
         migration.spec.cutover.mode = life.either(.manual, .automatic, method == .snapshot ? .automatic : .never)
         migration.spec.cutover.source = life.either(.frozen, .frozen, .released)
+        if hasGateways, life.chance(60) { migration.spec.cutover.freeze = .gateway }
         world.migration = migration
         world.sourceRecord = Self.cluster("old")
         if method == .copy { world.destinationRecord = Self.cluster("new") }
@@ -46,7 +49,10 @@ final class MigrationWorld {
     func tick(_ time: Duration = .seconds(1), isWriting: Bool = true) {
         life.advance(by: time)
         world.deliverAlarms()
-        if isWriting, world.sourceTakesWrites, life.chance(70) { write() }
+        // Beside gateways, leases expire at the source, and a few clients write to it directly.
+        let direct = gateways == nil ? 70 : hasFaults ? 8 : 0
+        if isWriting, world.sourceTakesWrites, life.chance(direct) { write() }
+        gateways?.tick(isWriting: isWriting)
         if jobs.run() { wake() }
         if world.reconcileDestination() { wake() }
         if !hasFaults || life.chance(25) { observe() }
@@ -74,10 +80,16 @@ final class MigrationWorld {
         world.sourceRevision += Int64(life.draw(1...3))
         guard let migration = world.migration, migration.status.phase == .completed else { return }
         let isReleased =
-            migration.spec.cutover.source != .frozen || migration.spec.goal == .rolledBack
+            !Self.staysFrozen(migration) || migration.spec.goal == .rolledBack
             || migration.metadata.deletionTimestamp != nil || world.sourceRecord?.metadata.deletionTimestamp != nil
         life.require(
             isReleased || migration.status.hasFailedOver, .oneWriter, "the source takes a write after the cut-over")
+    }
+
+    private static func staysFrozen(_ migration: EtcdMigration) -> Bool {
+        let (cutover, status) = (migration.spec.cutover, migration.status)
+        return status.phase == .completed && cutover.freeze == .alarm
+            && (cutover.source == .frozen || status.hasFailedOver)
     }
 
     /// The health inspection of the source.
@@ -116,6 +128,7 @@ final class MigrationWorld {
         var facts = MigrationFacts(
             migration, source: world.sourceRecord, destination: world.destinationRecord, jobs: jobs.read())
         (facts.progress, facts.seesFreeze) = (jobs.progress, seesFreeze)
+        if migration.dependsOnGateways { facts.gateways = gateways?.records ?? [] }
         switch MigrationStep.question(migration, facts, now: life.now) {
         case nil, .otherFreeze: break
         case .sourceRevision: facts.confirmedRevision = world.isSourceUp ? world.sourceRevision : nil
@@ -158,6 +171,7 @@ final class MigrationWorld {
     private func store(_ new: EtcdMigration, after old: EtcdMigration) {
         let status = new.status
         world.migration = new
+        if status.phase != old.status.phase { gateways?.noteEnd(new) }
         if new.metadata.deletionTimestamp != nil {
             guard new.metadata.finalizers.isEmpty else { return }
             life.count("deleted", "the migration is gone")
@@ -171,7 +185,8 @@ final class MigrationWorld {
             life.require(
                 world.copied >= stated, .writesKept, "revision \(stated) is stated, but \(world.copied) is copied")
             life.require(
-                status.hasFailedOver || world.copied == world.sourceRevision, .writesKept,
+                status.hasFailedOver || world.copied == world.sourceRevision || new.spec.cutover.freeze == .gateway,
+                .writesKept,
                 "the source is at revision \(world.sourceRevision), and the destination at \(world.copied)")
         } else if !status.phase.isOver, status.lagRevisions == 0 || status.conditions[.synced]?.status == .true {
             life.count("no lag")
@@ -201,7 +216,9 @@ final class MigrationWorld {
             life.note("the destination answers again")
             world.isDestinationUp = true
         }
+        gateways?.disturb()
         let phase = world.migration?.status.phase
+        if gateways != nil, phase == .completed, life.chance(6) { wish(.rolledBack) }
         // The phases around the freeze are short, and most can go wrong in them.
         switch life.draw(0...(phase == .cutOver || phase == .opening ? 70 : 200)) {
         case 0...3:
@@ -254,6 +271,7 @@ final class MigrationWorld {
     func settle() {
         life.note("the faults end")
         jobs.hasFaults = false
+        gateways?.endFaults()
         (world.isSourceUp, world.isDestinationUp) = (world.sourceRecord != nil, true)
         if world.migration?.status.phase.isOver == false {
             if world.sourceRecord == nil || world.sourceRecord?.metadata.deletionTimestamp != nil {
@@ -271,6 +289,7 @@ final class MigrationWorld {
     }
 
     private func checkEnd() {
+        gateways?.checkEnd()
         let isHeld = world.sourceRecord?.metadata.finalizers.isEmpty == false
         guard let migration = world.migration else {
             return life.require(!isHeld, .converges, "the source keeps the finalizer of a deleted migration")
@@ -282,7 +301,7 @@ final class MigrationWorld {
         life.require(
             status.phase != .completed || spec.goal != .rolledBack, .converges, "the migration is not rolled back")
         guard world.sourceRecord != nil else { return }
-        let staysFrozen = status.phase == .completed && (spec.cutover.source == .frozen || status.hasFailedOver)
+        let staysFrozen = Self.staysFrozen(migration)
         life.require(
             world.isFrozen == staysFrozen, staysFrozen ? .oneWriter : .converges,
             "the source \(world.isFrozen ? "stays" : "is not") frozen")
@@ -295,7 +314,7 @@ final class MigrationWorld {
         // Later writes to the source are copied, or a condition shows them.
         life.require(
             world.copied == world.sourceRevision
-                || status.conditions[.synced]?.reason == "WritesAfterCutover"
+                || status.conditions.contains { $0.reason == "WritesAfterCutover" }
                     && status.lateWrites?.revision == world.sourceRevision,
             .oneWriter, "the source is at revision \(world.sourceRevision), and the destination at \(world.copied)")
     }
