@@ -198,4 +198,5 @@ class Client:
             time.sleep(1)
 
 
-Client().run()
+if __name__ == "__main__":
+    Client().run()
