@@ -16,7 +16,9 @@ extension RecordAdmission {
         let members = try await store.list(EtcdCluster.self).flatMap { cluster in
             cluster.plannedMembers.filter { $0.hostName == name }.map { "\($0.name) of \(cluster.displayName)" }
         }
-        guard let first = members.first else { return nil }
+        guard let first = members.first else {
+            return try await GatewayRules(store: store).objection(toRemovingHost: name)
+        }
         let others = members.count == 1 ? "" : " and \(members.count - 1) more"
         return "it runs \(first)\(others); first run `lodestone host drain \(name)`"
     }

@@ -26,7 +26,7 @@ extension RecordAdmission {
 
     private static func references(in new: Value, _ kind: Kind) -> [(field: String, kind: Kind)] {
         switch kind {
-        case EtcdInspection.kind, EtcdBackup.kind: return [("spec.clusterRef", EtcdCluster.kind)]
+        case EtcdInspection.kind, EtcdBackup.kind, EtcdGateway.kind: return [("spec.clusterRef", EtcdCluster.kind)]
         case EtcdCluster.kind:
             return [("spec.restore.backupRef", EtcdBackup.kind), ("spec.restore.migrationRef", EtcdMigration.kind)]
         case EtcdMigration.kind:

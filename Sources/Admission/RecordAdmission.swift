@@ -54,6 +54,9 @@ public struct RecordAdmission: Sendable {
     ///   - kind: The kind.
     /// - Returns: The sentences, for `Warning` headers.
     public func warnings(_ new: Value, of kind: Kind) async -> [String] {
+        if kind == EtcdGateway.kind, let gateway = try? EtcdGateway(document: new) {
+            return await GatewayRules(store: store).warnings(gateway)
+        }
         var warnings = await SourceWarnings(store: store).warnings(new, of: kind)
         guard kind == EtcdCluster.kind, let cluster = try? EtcdCluster(document: new) else { return warnings }
         for (field, name) in Self.secrets(of: cluster) {

@@ -16,6 +16,7 @@ public enum RecordRules {
         case EtcdInspection.kind: judge(new, old, problems(ofInspection:replacing:))
         case EtcdBackup.kind: judge(new, old, problems(ofBackup:replacing:))
         case EtcdMigration.kind: judge(new, old, { problems(ofMigration: $0, replacing: $1) })
+        case EtcdGateway.kind: judge(new, old, GatewayRules.problems(_:replacing:))
         case EtcdNotifier.kind: judge(new, old, problems(ofNotifier:replacing:))
         case Secret.kind: judge(new, old, problems(ofSecret:replacing:))
         case Namespace.kind: judge(new, old, problems(ofNamespace:replacing:))

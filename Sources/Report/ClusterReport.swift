@@ -42,6 +42,8 @@ public struct ClusterReport: Structure {
     public var backup = BackupReport()
     /// The result of the last trial restore; nil if there was none and none is scheduled.
     public var drill: DrillReport?
+    /// The gateways in front of the cluster.
+    public var gateways: [GatewaySummary] = []
     /// The findings, most severe first.
     public var findings: [ReportedFinding] = []
 
@@ -74,6 +76,7 @@ public struct ClusterReport: Structure {
         Field("backup", \.backup, "The state of backups."),
         Field(
             "drill", \.drill, "The result of the last trial restore; missing if there was none and none is scheduled."),
+        Field("gateways", \.gateways, "The gateways in front of the cluster."),
         Field("findings", \.findings, "The findings, most severe first."),
     ]
 }

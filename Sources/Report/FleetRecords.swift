@@ -10,34 +10,39 @@ public struct FleetRecords: Sendable {
     public var backups: [EtcdBackup]
     /// Migrations between clusters.
     public var migrations: [EtcdMigration]
+    /// Gateways; the report leaves out those of other clusters.
+    public var gateways: [EtcdGateway]
     /// Findings about the controller and its machine.
     public var findings: [Finding]
 
     /// Creates a collection of records.
     public init(
         clusters: [EtcdCluster] = [], inspections: [EtcdInspection] = [], backups: [EtcdBackup] = [],
-        migrations: [EtcdMigration] = [], findings: [Finding] = []
+        migrations: [EtcdMigration] = [], gateways: [EtcdGateway] = [], findings: [Finding] = []
     ) {
         self.clusters = clusters
         self.inspections = inspections
         self.backups = backups
         self.migrations = migrations
+        self.gateways = gateways
         self.findings = findings
     }
 
     /// Creates the records of a report on all clusters.
     ///
     /// Clusters of trial restores are left out, because they exist only for the test of a backup; so are migrations
-    /// between clusters that are not in the report.
+    /// between clusters that are not in the report. The findings of a gateway whose cluster was deleted join `findings`.
     public static func ofFleet(
         clusters: [EtcdCluster], inspections: [EtcdInspection], backups: [EtcdBackup], migrations: [EtcdMigration],
-        findings: [Finding]
+        gateways: [EtcdGateway] = [], findings: [Finding]
     ) -> FleetRecords {
         // Copying thousands of records takes a tenth of the time of a report.
         let shown = clusters.contains(where: \.isDrill) ? clusters.filter { !$0.isDrill } : clusters
+        let alone = gateways.filter { $0.status.conditions[.ready]?.reason == "ClusterMissing" }
         return FleetRecords(
             clusters: shown, inspections: inspections, backups: backups,
-            migrations: between(shown, migrations), findings: findings)
+            migrations: between(shown, migrations), gateways: gateways,
+            findings: findings + alone.flatMap(\.status.findings))
     }
 
     /// Returns the migrations from or to some clusters.
@@ -54,6 +59,7 @@ public struct FleetRecords: Sendable {
     /// Builds the report for a given time; verdicts that are stale at that time are `Unknown`.
     public func report(at now: Timestamp) -> StatusReport {
         ReportBuilder(at: now).report(
-            clusters, inspections: inspections, backups: backups, migrations: migrations, findings: findings)
+            clusters, inspections: inspections, backups: backups, migrations: migrations, gateways: gateways,
+            findings: findings)
     }
 }

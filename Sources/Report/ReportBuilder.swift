@@ -18,18 +18,19 @@ public struct ReportBuilder: Sendable {
     /// controller and its machine, which belong to no record.
     public func report(
         _ clusters: [EtcdCluster], inspections: [EtcdInspection], backups: [EtcdBackup],
-        migrations: [EtcdMigration] = [], findings: [Finding] = []
+        migrations: [EtcdMigration] = [], gateways: [EtcdGateway] = [], findings: [Finding] = []
     ) -> StatusReport {
         func key(_ metadata: ObjectMeta, _ reference: LocalReference) -> String {
             "\(metadata.namespace)/\(reference.name)"
         }
         let inspections = Dictionary(grouping: inspections) { key($0.metadata, $0.spec.clusterRef) }
         let backups = Dictionary(grouping: backups) { key($0.metadata, $0.spec.clusterRef) }
+        let gateways = Dictionary(grouping: gateways) { "\($0.metadata.namespace)/\($0.clusterName)" }
         var report = StatusReport()
         report.time = now.wholeSeconds
         report.clusters = clusters.map { cluster in
             let name = "\(cluster.metadata.namespace)/\(cluster.metadata.name)"
-            let plain = self.report(cluster, inspections[name] ?? [], backups[name] ?? [])
+            let plain = self.report(cluster, inspections[name] ?? [], backups[name] ?? [], gateways[name] ?? [])
             return StandbyReport.correct(FreezeRemedy.naming(migrations, in: plain), of: cluster, migrations, at: now)
         }
         .sorted { left, right in
@@ -44,7 +45,7 @@ public struct ReportBuilder: Sendable {
     }
 
     private func report(
-        _ cluster: EtcdCluster, _ inspections: [EtcdInspection], _ backups: [EtcdBackup]
+        _ cluster: EtcdCluster, _ inspections: [EtcdInspection], _ backups: [EtcdBackup], _ gateways: [EtcdGateway]
     ) -> ClusterReport {
         var report = ClusterReport()
         let status = cluster.status
@@ -60,6 +61,7 @@ public struct ReportBuilder: Sendable {
         report.votingMembers = status.members.count(where: \.isVoter)
         report.readyMembers = status.readyMembers
         report.observedTime = status.observedTime
+        report.gateways = gateways.map { GatewaySummary($0, at: now) }
         if status.phase == .hibernated { return hibernated(report, cluster, backups) }
         report.isStale = cluster.isStale(at: now)
         report.phase = report.isStale ? .unknown : status.phase
@@ -80,7 +82,8 @@ public struct ReportBuilder: Sendable {
             + drill.findings + MissingBackup.findings(of: cluster, backup.report, at: now)
             + restartFindings(cluster) + FailingChange.findings(of: cluster, at: now)
             + SourceFindings.findings(of: cluster)
-        let all = own.map { ReportedFinding($0) } + inspected.flatMap(\.findings)
+        let ofGateways = gateways.flatMap { GatewaySummary.findings(of: $0, at: now) }
+        let all = (own + ofGateways).map { ReportedFinding($0) } + inspected.flatMap(\.findings)
         report.findings = Self.inOrder(Self.withoutDuplicates(all))
         report.state = Self.state(report)
         return report

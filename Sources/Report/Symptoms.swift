@@ -6,8 +6,8 @@ package enum Symptoms {
         .memberUnreachable, .memberSilent, .memberReadFails, .memberWithoutQuorum, .quorumAtRisk, .notCompared,
         .notObserved, .membershipUncertain, .memberComplains, .slowProbe, .memberLags, "MemberNeverStarted",
     ]
-    /// Backups and the change log need linearizable reads.
-    private static let ofMissingReads: Set<FindingCode> = [.readsTimeOut, .logBehind, .backupOverdue]
+    /// Backups, the change log and gateways need linearizable reads.
+    private static let ofMissingReads: Set<FindingCode> = [.readsTimeOut, .logBehind, .backupOverdue, .gatewayDown]
 
     /// The codes that each code explains.
     private static let explained: [FindingCode: Set<FindingCode>] = [
@@ -17,7 +17,7 @@ package enum Symptoms {
         .quorumLost: ofMissingMembers.union(ofMissingReads),
         .clusterUnreachable: ofMissingMembers.union(ofMissingReads),
         .clusterDegraded: ofMissingMembers,
-        .statusStale: [.inspectionStale],
+        .statusStale: [.inspectionStale, .gatewayUnknown],
         .alarmNoSpace: [.quotaNearlyUsed, "QuotaFillsUp"],
         .quotaNearlyUsed: ["QuotaFillsUp"],
         "LogDiskSlow": ["LeaderChanges", "ProposalsPending", "ProposalsFailed", .slowProbe],

@@ -115,7 +115,7 @@ struct ServerDocumentsTests {
                     "/apis",
                     [
                         "etcdhosts", "etcdclusters", "etcdinspections", "etcdbackups", "etcdmigrations",
-                        "etcdnotifiers", "roles",
+                        "etcdgateways", "etcdtrafficpolicies", "etcdnotifiers", "roles",
                         "rolebindings", "accesstokens",
                     ]
                 ),

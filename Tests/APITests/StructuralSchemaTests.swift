@@ -22,7 +22,7 @@ struct StructuralSchemaTests {
         #expect(
             Set(kinds) == [
                 "EtcdHost", "EtcdCluster", "EtcdInspection", "EtcdBackup", "EtcdMigration", "EtcdNotifier", "Role",
-                "RoleBinding",
+                "RoleBinding", "EtcdGateway", "EtcdTrafficPolicy",
                 "AccessToken",
             ])
     }

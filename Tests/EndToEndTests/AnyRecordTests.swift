@@ -39,7 +39,7 @@ struct AnyRecordTests {
 
     /// Waits until the controller has written the status of every record; a new one has only the condition Ready.
     private func requireAttention(_ fixture: ControllerFixture) async throws {
-        for kind in ["etcdcluster", "etcdinspection", "etcdbackup", "etcdmigration"] {
+        for kind in ["etcdcluster", "etcdinspection", "etcdbackup", "etcdmigration", "etcdgateway"] {
             try await eventually("every \(kind) has been handled", timeout: .seconds(60), poll: .milliseconds(300)) {
                 let list = try Value(json: try await fixture.succeed("get", kind, "-o", "json"))
                 let waiting = (list["items"]?.array ?? []).filter { ($0["status"]?.members?.count ?? 0) < 2 }

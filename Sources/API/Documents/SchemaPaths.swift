@@ -86,6 +86,9 @@ struct SchemaPaths {
             parameters: [
                 Self.inQuery("member", "The name of the member. Without it, each line begins with a name."),
                 Self.inQuery("follow", "Whether to send new lines until the client leaves.", ["type": "boolean"]),
+                Self.inQuery(
+                    "gateway", "A gateway of the cluster, whose instances take the place of the members.",
+                    ["type": "string"]),
                 Self.inQuery("sinceSeconds", "The greatest age of a line.", ["type": "integer", "minimum": 1]),
                 Self.inQuery("tailLines", "The number of newest lines.", ["type": "integer", "minimum": 0]),
             ], answer: ["type": "string"])

@@ -56,7 +56,8 @@ actor FleetReports {
                 clusters: try await store.shownClusters(at: now()),
                 inspections: try await store.readable(EtcdInspection.self).objects,
                 backups: try await store.readable(EtcdBackup.self).objects,
-                migrations: try await store.readable(EtcdMigration.self).objects, findings: await findings())
+                migrations: try await store.readable(EtcdMigration.self).objects,
+                gateways: try await store.readable(EtcdGateway.self).objects, findings: await findings())
             (self.records, built, work, self.start) = (records, [:], .now - start, .now)
             return .success(())
         } catch {

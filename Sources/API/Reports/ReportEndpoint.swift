@@ -96,6 +96,7 @@ struct ReportEndpoint: Sendable {
             let isWhole = namespace.isEmpty && cluster == nil
             scope.hasFindings =
                 isWhole && access.refusal(of: AccessAttributes("get", path: "/findings"), to: requester) == nil
+            scope.hasGateways = listsGateways(in: namespace, requester)
             return scope
         }
         guard namespace.isEmpty else { throw refusal }
@@ -104,7 +105,13 @@ struct ReportEndpoint: Sendable {
         // An empty report would look like an empty fleet.
         guard !visible.isEmpty else { throw refusal }
         scope.namespaces = Set(visible)
+        scope.hasGateways = visible.allSatisfy { listsGateways(in: $0, requester) }
         return scope
+    }
+
+    /// A role from before gateways existed still gets the report, without them.
+    private func listsGateways(in namespace: String, _ requester: Requester) -> Bool {
+        access.refusal(of: AccessAttributes(.list, EtcdGateway.kind, namespace: namespace), to: requester) == nil
     }
 
     private func refusal(in namespace: String, to requester: Requester) -> APIStatus? {

@@ -9,12 +9,15 @@ struct ReportScope: Hashable, Sendable {
     var cluster: String?
     /// Whether the report has the findings about the controller and its machine.
     var hasFindings = false
+    /// Whether the user may list the gateways of these namespaces.
+    var hasGateways: Bool = true
 
     /// Returns the records of this part.
     func selection(of records: FleetRecords) -> FleetRecords {
         guard namespaces != nil || cluster != nil else {
             var all = records
             if !hasFindings { all.findings = [] }
+            if !hasGateways { all.gateways = [] }
             return all
         }
         func isIn(_ metadata: ObjectMeta) -> Bool { namespaces?.contains(metadata.namespace) ?? true }
@@ -24,6 +27,7 @@ struct ReportScope: Hashable, Sendable {
         return FleetRecords(
             clusters: clusters, inspections: records.inspections, backups: records.backups,
             migrations: FleetRecords.between(clusters, records.migrations),
+            gateways: hasGateways ? records.gateways : [],
             findings: hasFindings ? records.findings : [])
     }
 }

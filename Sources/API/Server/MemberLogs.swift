@@ -28,6 +28,7 @@ public struct MemberLogs: Sendable {
         var selection = MemberLogSelection()
         (selection.namespace, selection.cluster) = (namespace, name)
         selection.member = request.query("member").flatMap { $0.isEmpty ? nil : $0 }
+        selection.gateway = request.query("gateway").flatMap { $0.isEmpty ? nil : $0 }
         selection.follows = request.isOn("follow")
         selection.lines = try request.number("tailLines", atLeast: 0)
         selection.since = try request.number("sinceSeconds", atLeast: 1).map { .now - .seconds($0) }

@@ -12,6 +12,8 @@ package struct Claim: Sendable, Hashable {
         case flag(String)
         /// A URL to which the controller connects.
         case address(String)
+        /// A port of the machines, which the namespaces share.
+        case port(Int64)
         /// The etcd cluster that answers at the endpoints, by its ID.
         case clusterID(String)
         /// The data of a deleted cluster, by the uid of its record.

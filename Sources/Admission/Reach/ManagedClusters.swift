@@ -15,8 +15,13 @@ struct ManagedClusters: Sendable {
     private var byPort: [Int: [(host: String, holder: Holder)]] = [:]
     private var byID: [String: [Holder]] = [:]
 
-    /// Collects the addresses of clusters, and the `storeEndpoints` of the etcd with the records.
-    init(_ clusters: [EtcdCluster], storeEndpoints: [String] = []) {
+    /// Collects the addresses of clusters and their gateways, and the `storeEndpoints` of the etcd with the records.
+    init(_ clusters: [EtcdCluster], gateways: [EtcdGateway] = [], storeEndpoints: [String] = []) {
+        for gateway in gateways {
+            let holder = Holder(
+                namespace: gateway.metadata.namespace, name: gateway.clusterName, isLocal: true, importTime: nil)
+            add(gateway.status.instances.map(\.endpoint), of: holder)
+        }
         add(storeEndpoints, of: Holder(namespace: "", name: "records", isLocal: false, importTime: nil))
         for cluster in clusters {
             let (metadata, isLocal) = (cluster.metadata, cluster.spec.provider == .local)

@@ -24,6 +24,7 @@ struct NamespaceReach: Sendable {
             return other == namespace ? [] : [ReachRight(namespace: other, grant: "backups \(other)")]
         case .directory(let path): return right("directory \(path)")
         case .flag(let text): return right("flag \(text)")
+        case .port(let number): return right("port \(number)")
         case .deletedCluster(let uid): return right("deleted \(uid)")
         case .owner(_, _, let uid): return homes[subject] == namespace ? [] : right("owner \(uid)")
         case .address(let url): return clusters.rights(toConnectTo: url, from: namespace, since: created)
@@ -90,6 +91,8 @@ struct NamespaceReach: Sendable {
             "\"\(path)\" is a directory that no record in namespace \"\(namespace)\" uses; \(everywhere). Leave the "
                 + "path out to use the controller's backup directory"
         case .flag: "may name a file or an address on the members' machines; \(everywhere)"
+        case .port:
+            "may be a port at which clients expect another service; \(everywhere). Leave it out to get a free one"
         case .deletedCluster: "names no deleted cluster of namespace \"\(namespace)\"; \(everywhere)"
         case .owner(let kind, let name, _): "\(kind) \"\(name)\" with this uid is not in namespace \"\(namespace)\""
         case .address(let url): "\(url) belongs to a cluster outside namespace \"\(namespace)\"; \(there)"

@@ -87,7 +87,7 @@ public final class ReachControl: Sendable {
         var (needsClusters, needsPrecedents) = (false, false)
         for subject in Set(claims.map(\.subject)) {
             switch subject {
-            case .backups: break
+            case .backups, .port: break
             case .address, .clusterID: needsClusters = true
             case .directory, .flag: needsPrecedents = true
             case .deletedCluster(let uid):
@@ -126,7 +126,8 @@ public final class ReachControl: Sendable {
     private func readClusters() async throws(StoreError) -> ManagedClusters {
         let time = ContinuousClock.now
         let clusters = ManagedClusters(
-            try await store.readable(EtcdCluster.self).objects, storeEndpoints: storeEndpoints)
+            try await store.readable(EtcdCluster.self).objects,
+            gateways: try await store.readable(EtcdGateway.self).objects, storeEndpoints: storeEndpoints)
         recent.withLock { $0 = (clusters, time) }
         return clusters
     }

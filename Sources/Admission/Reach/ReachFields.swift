@@ -6,7 +6,7 @@ package import Model
 package enum ReachFields {
     /// What the values of a field name.
     enum Meaning: Sendable {
-        case namespaceOfBackups, directory, flags, address, annotations, owner
+        case namespaceOfBackups, directory, flags, address, port, annotations, owner
     }
 
     /// The fields of the metadata, which every kind has.
@@ -30,6 +30,7 @@ package enum ReachFields {
             "spec.storage.path": .directory, "spec.storage.s3.endpoint": .address, "spec.storage.s3.proxy": .address,
         ],
         EtcdMigration.kind: ["spec.destination.args": .flags],
+        EtcdGateway.kind: ["spec.port": .port],
     ]
 
     /// The claims that a user makes with a record, in the order of their fields.
@@ -79,6 +80,7 @@ package enum ReachFields {
         case .namespaceOfBackups: return one { .backups(namespace: $0) }
         case .directory: return one { .directory($0) }
         case .address: return one { .address($0) }
+        case .port: return value.integer.map { [Claim(field: field, subject: .port($0))] } ?? []
         case .flags:
             return (value.members ?? [:]).compactMap { name, given in
                 let text = given.string ?? ""

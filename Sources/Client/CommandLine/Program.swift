@@ -21,7 +21,7 @@ public struct Program: Sendable {
         BackupDrillCommand.self, BackupKeyCommand.self, RestoreCommand.self, RecoverCommand.self,
         RestoreKeysCommand.self, RestoreMemberCommand.self,
         UndeleteCommand.self, AcceptCommand.self,
-        ImportCommand.self, AdoptCommand.self,
+        ImportCommand.self, AdoptCommand.self, ExposeCommand.self,
         MigrateCommand.self, MigrateWatchCommand.self, MigrateApproveCommand.self, MigrateCancelCommand.self,
         MigrateRemoveCommand.self, MigrateRollbackCommand.self, MigrateFailoverCommand.self,
         SnapshotInspectCommand.self, SnapshotSaveCommand.self,

@@ -5,6 +5,7 @@ import Model
 struct EndpointsCommand: Command {
     var cluster = ""
     var isForShell = false
+    var ofMembers: Bool = false
     var certificates: String?
     var output = OutputFormat.table
     var connection = ConnectionOptions()
@@ -14,13 +15,15 @@ struct EndpointsCommand: Command {
     static let discussion = """
         The output is one line for the option --endpoints of etcdctl. With --env it is a list of shell commands that set
         the environment variables of etcdctl. If the members use TLS, --certificates also writes the files that clients
-        need.
+        need. If the cluster has a gateway, the output names the gateway; commands that concern single members, such as
+        "etcdctl defrag", need --members.
         """
     static let operands: [Operand<EndpointsCommand>] = [
         Operand("CLUSTER", \.cluster, completing: .records(EtcdCluster.kind), "Name of the EtcdCluster")
     ]
     static let options: [CommandOption<EndpointsCommand>] =
         [
+            CommandOption("members", \.ofMembers, "Print the URLs of the members, also if the cluster has a gateway"),
             CommandOption("env", \.isForShell, "Print shell commands that set the environment variables of etcdctl"),
             CommandOption(
                 "certificates", \.certificates, placeholder: "DIRECTORY",
@@ -51,7 +54,10 @@ struct EndpointsCommand: Command {
             throw CommandFailure(
                 "there is no cluster \"\(cluster)\" in namespace \(connection.namespace); see \"lodestone get ec -A\"")
         }
-        let access = ClientAccess(try EtcdCluster(answer: document))
+        let record = try EtcdCluster(answer: document)
+        let gateways = ofMembers ? [] : try await connection.client.gateways(in: connection.namespace)
+        let gateway = EtcdGateway.forClients(of: record, among: gateways)
+        let access = ClientAccess(record, through: gateway)
         guard !access.endpoints.isEmpty else {
             throw CommandFailure(
                 "etcdcluster/\(cluster) has no endpoints yet; run " + connection.command("wait ec/\(cluster)"))
@@ -66,6 +72,12 @@ struct EndpointsCommand: Command {
             for line in lines ?? [access.endpoints.joined(separator: ",")] { try session.console.print(line) }
         }
         for note in access.notes(hasCertificates: directory != nil) { try session.console.note(note) }
+        if let gateway, gateway.clusterName != cluster {
+            try session.console.note("a migration has moved gateway \(access.gateway) to \(gateway.clusterName)")
+        }
+        if let name = gateway?.spec.tls?.secretRef?.name {
+            try session.console.note("--cacert must verify the gateway's certificate in Secret \"\(name)\"")
+        }
         return .success
     }
 
@@ -100,8 +112,12 @@ struct EndpointsCommand: Command {
 
 /// What a client such as etcdctl needs to use a cluster.
 struct ClientAccess: Structure {
-    /// The client URLs of the members.
+    /// The client URLs of the gateway, or else of the members.
     var endpoints: [String] = []
+    /// The name of the gateway; empty if clients connect to the members.
+    var gateway: String = ""
+    /// The client URLs of the members behind a gateway.
+    var memberEndpoints: [String] = []
     /// The Secret with the certificates; empty if the members serve without TLS.
     var tlsSecret = ""
     /// The Secret with the etcd user; empty if requests need no user.
@@ -109,10 +125,13 @@ struct ClientAccess: Structure {
 
     init() {}
 
-    /// Reads the access from a record: the members' addresses as the controller reaches them.
-    init(_ cluster: EtcdCluster) {
+    /// Reads the access from a record: the addresses of its gateway, or the members' as the controller reaches them.
+    init(_ cluster: EtcdCluster, through gateway: EtcdGateway? = nil) {
         let own = cluster.status.members.map(\.endpoint).filter { !$0.isEmpty }
         endpoints = own.isEmpty ? cluster.spec.endpoints : own
+        if let gateway {
+            (self.gateway, memberEndpoints, endpoints) = (gateway.metadata.name, endpoints, gateway.status.endpoints)
+        }
         let issued = cluster.status.tls?.clientSecret ?? ""
         let isEncrypted = endpoints.contains { $0.hasPrefix("https://") }
         tlsSecret = isEncrypted && !issued.isEmpty ? issued : cluster.spec.tls?.secretRef?.name ?? ""
@@ -120,7 +139,9 @@ struct ClientAccess: Structure {
     }
 
     static let fields: [Field<ClientAccess>] = [
-        Field("endpoints", \.endpoints, "The client URLs of the members."),
+        Field("endpoints", \.endpoints, "The client URLs of the gateway, or else of the members."),
+        Field("gateway", \.gateway, "The name of the gateway."),
+        Field("memberEndpoints", \.memberEndpoints, "The client URLs of the members behind the gateway."),
         Field("tlsSecret", \.tlsSecret, "The Secret with ca.crt, tls.crt and tls.key."),
         Field("authSecret", \.authSecret, "The Secret with username and password."),
     ]

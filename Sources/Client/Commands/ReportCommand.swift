@@ -117,6 +117,7 @@ struct ReportCommand: Command {
         let backups: [EtcdBackup] = try await client.records(RecordQuery(EtcdBackup.kind, namespace: namespace))
         let migrations: [EtcdMigration] = try await client.records(
             RecordQuery(EtcdMigration.kind, namespace: namespace))
+        let gateways = try await client.gateways(in: namespace)
         // These findings concern the machine of the controller, so only a report on the whole fleet shows them.
         let findings = isWholeFleet ? try await client.findings() : []
         if !self.clusters.isEmpty {
@@ -126,9 +127,10 @@ struct ReportCommand: Command {
             clusters = clusters.filter { self.clusters.contains($0.metadata.name) }
             return FleetRecords(
                 clusters: clusters, inspections: inspections, backups: backups,
-                migrations: FleetRecords.between(clusters, migrations), findings: findings)
+                migrations: FleetRecords.between(clusters, migrations), gateways: gateways, findings: findings)
         }
         return .ofFleet(
-            clusters: clusters, inspections: inspections, backups: backups, migrations: migrations, findings: findings)
+            clusters: clusters, inspections: inspections, backups: backups, migrations: migrations, gateways: gateways,
+            findings: findings)
     }
 }

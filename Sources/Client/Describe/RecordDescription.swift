@@ -22,6 +22,7 @@ struct RecordDescription {
         case EtcdInspection.kind: lines += inspection(try EtcdInspection(answer: document))
         case EtcdBackup.kind: lines += backup(try EtcdBackup(answer: document))
         case EtcdMigration.kind: lines += migration(try EtcdMigration(answer: document))
+        case EtcdGateway.kind: lines += GatewayDescription(text: self).lines(try EtcdGateway(answer: document))
         case Secret.kind: lines += secret(try Secret(answer: document))
         default: break
         }
@@ -72,7 +73,9 @@ struct RecordDescription {
     ///
     /// Kinds without a description of their own show all their fields.
     private func rest(_ document: Value) -> [String] {
-        let isDescribed = [EtcdCluster.kind, EtcdInspection.kind, EtcdBackup.kind, EtcdMigration.kind].contains(kind)
+        let isDescribed = [
+            EtcdCluster.kind, EtcdInspection.kind, EtcdBackup.kind, EtcdMigration.kind, EtcdGateway.kind,
+        ].contains(kind)
         let shown = (document.members ?? [:]).filter { member in
             isDescribed ? member.key == "spec" : !["apiVersion", "kind", "metadata"].contains(member.key)
         }

@@ -62,13 +62,17 @@ struct TicketCollector: Sendable {
         let inspections: [EtcdInspection]? = await list { $0.spec.clusterRef.name == name }
         let backups: [EtcdBackup]? = await list { $0.spec.clusterRef.name == name }
         let migrations: [EtcdMigration]? = await list { !FleetRecords.between([cluster], [$0]).isEmpty }
+        // Most clusters have no gateway, and older controllers and roles do not know the kind.
+        let hasGateway = (try? await client.gateways(in: namespace))?.contains { $0.clusterName == name } ?? false
+        let gateways: [EtcdGateway]? = hasGateway ? await list { $0.clusterName == name } : []
         entries.append(await Entry("events.txt", "the events of all these records") { try await events(of: subjects) })
         // Without these records, a report would show problems that do not exist.
         guard let inspections, let backups, let migrations else {
             return [Entry(missing: "report.txt", because: "it needs the inspections, backups and migrations")] + entries
         }
         let report = FleetRecords(
-            clusters: [cluster], inspections: inspections, backups: backups, migrations: migrations
+            clusters: [cluster], inspections: inspections, backups: backups, migrations: migrations,
+            gateways: gateways ?? []
         )
         .report(at: now)
         let lines = ReportText(paint: Paint(isEnabled: false), detail: .full, isSelection: true).lines(report)

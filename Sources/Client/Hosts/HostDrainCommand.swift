@@ -64,6 +64,15 @@ struct HostDrainCommand: Command {
             host.spec.drained = true
         }
         if try EtcdHost(answer: record).status.members > 0 { try session.console.note(Self.endpointNote) }
+        for gateway in try await client.gateways(in: nil)
+        where gateway.spec.placement?.replaceAfter == nil
+            && gateway.status.instances.contains(where: { $0.host == host })
+        {
+            let isAlone = gateway.status.instances.allSatisfy { $0.host == host }
+            try session.console.note(
+                "gateway \(gateway.displayName) keeps its address on this machine"
+                    + (isAlone ? "; it has no other, so its clients fail while the machine is down" : ""))
+        }
         guard !isDryRun else {
             try session.console.print("\(record.reference): nothing was changed (dry run)")
             return .success

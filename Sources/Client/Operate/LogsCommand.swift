@@ -5,6 +5,7 @@ import Transport
 struct LogsCommand: Command {
     var cluster = ""
     var member: String?
+    var gateway: String?
     var follows = false
     var since: Duration?
     var tail: Int?
@@ -24,6 +25,9 @@ struct LogsCommand: Command {
     ]
     static let options: [CommandOption<LogsCommand>] =
         [
+            CommandOption(
+                "gateway", \.gateway, placeholder: "NAME", "Show the logs of this gateway's instances, not the members'"
+            ),
             CommandOption("follow", short: "f", \.follows, "Show new lines until interrupted"),
             CommandOption("since", \.since, "Greatest age of a line, such as 10m"),
             CommandOption("tail", \.tail, placeholder: "NUMBER", "Number of newest lines; all if not given"),
@@ -32,6 +36,7 @@ struct LogsCommand: Command {
     static let examples = [
         CommandExample("lodestone logs orders --since 10m", "Show the last ten minutes of all members."),
         CommandExample("lodestone logs orders orders-1 -f --tail 20", "Follow one member."),
+        CommandExample("lodestone logs orders --gateway orders", "Show the logs of the cluster's gateway."),
     ]
     static let exitCodes = [ExitCode.unreachable]
 
@@ -45,7 +50,8 @@ struct LogsCommand: Command {
         let connection = try await connection.connect(in: session)
         let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
         let parameters: [(String, String?)] = [
-            ("member", member), ("follow", follows ? "true" : nil), ("tailLines", tail.map { "\($0)" }),
+            ("member", member), ("gateway", gateway), ("follow", follows ? "true" : nil),
+            ("tailLines", tail.map { "\($0)" }),
             ("sinceSeconds", since.map { "\($0.components.seconds)" }),
         ]
         let stream = try await connection.client.open(

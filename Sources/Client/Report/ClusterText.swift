@@ -55,6 +55,13 @@ struct ClusterText {
                 .init(inspection.age.map { "\($0.ageText) ago" } ?? "never"), .init(inspection.message),
             ])
         }
+        for gateway in cluster.gateways {
+            let count = gateway.readyInstances.map { "\($0)/\(gateway.replicas)" } ?? ""
+            table.add([
+                .init("Gateway", .bold), .init(gateway.state, CellStyle.style(ofGateway: gateway.state)), .init(count),
+                .init(([gateway.name] + gateway.endpoints).joined(separator: " ")),
+            ])
+        }
         table.add(row(cluster.backup))
         if let drill = cluster.drill { table.add(row(drill)) }
         if cluster.findings.contains(where: { $0.finding.code == .backupStorageNotShared }) {

@@ -12,6 +12,11 @@ enum CellStyle {
         return style == .green && word != text ? .yellow : style
     }
 
+    /// The style of the reason of a gateway's condition Ready.
+    static func style(ofGateway state: String) -> Paint.Style {
+        state == "Serving" ? .green : ["Unknown", "HostSilent"].contains(state) ? .magenta : .yellow
+    }
+
     private static func style(ofWord word: String, column: String, kind: Kind) -> Paint.Style? {
         switch (kind, column) {
         case (EtcdCluster.kind, "phase"): ClusterPhase(rawValue: word)?.style
@@ -20,6 +25,7 @@ enum CellStyle {
         case (EtcdBackup.kind, "phase"): BackupPhase(rawValue: word)?.style
         case (EtcdMigration.kind, "phase"): MigrationPhase(rawValue: word)?.style
         case (EtcdMigration.kind, "proof"): MigrationVerdict(rawValue: word)?.style
+        case (EtcdGateway.kind, "state"): style(ofGateway: word)
         case (AccessToken.kind, "state"): AccessToken.State(rawValue: word)?.style
         case (Event.kind, "type"): word == "Warning" ? .yellow : nil
         default: nil

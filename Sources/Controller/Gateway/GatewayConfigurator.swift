@@ -1,3 +1,4 @@
+import Admission
 import Crypto
 import Etcd
 import Members
@@ -38,6 +39,7 @@ struct GatewayConfigurator: Sendable {
     ///
     /// - Throws: `AccessProblem` if the gateway cannot have certificates; `CryptoError`, `StoreError`.
     func material(of gateway: EtcdGateway, for cluster: EtcdCluster, at now: Timestamp) async throws -> Material {
+        try await access.reach.require(gateway)
         let (stored, target) = (try await book(of: gateway), try await access.target(for: cluster))
         let issuer = try await issuer(gateway, cluster, at: now)
         var (book, configuration, problem) = (stored, GatewayConfiguration(), issuer.supplied.problem)

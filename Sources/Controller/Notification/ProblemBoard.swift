@@ -39,9 +39,10 @@ actor ProblemBoard {
         let inspections = try await store.readable(EtcdInspection.self)
         let backups = try await store.readable(EtcdBackup.self)
         let migrations = try await store.readable(EtcdMigration.self)
+        let gateways = try await store.readable(EtcdGateway.self)
         let records = FleetRecords.ofFleet(
             clusters: try await store.shownClusters(at: .now), inspections: inspections.objects,
-            backups: backups.objects, migrations: migrations.objects,
+            backups: backups.objects, migrations: migrations.objects, gateways: gateways.objects,
             findings: await findings())
         var collected = ReportedProblems.collect(records, at: .now)
         if let fleet { collected.follow(fleet) }

@@ -1,5 +1,5 @@
 package import Model
-package import Nodes
+import Nodes
 package import Plans
 
 /// Reaches the instances of gateways through their hosts.
@@ -131,13 +131,6 @@ package struct GatewayInstances: Sendable {
     package func keys(on name: String) async -> [String]? {
         guard let host = hosts[name], !hosts.isSilent(name) else { return nil }
         return try? await Self.within(Self.margin) { try await host.gateways() }
-    }
-
-    /// Reads a part of the log of an instance; see `MemberHost.log`.
-    package func log(
-        of instance: GatewayInstanceStatus, of gateway: EtcdGateway, from position: Int?, limit: Int = 1 << 20
-    ) async throws -> MemberLogPart {
-        try await hosts.named(instance.host).log(ofGateway: gateway.key(of: instance), from: position, limit: limit)
     }
 
     private func call(

@@ -135,6 +135,13 @@ extension HostBoard {
         try await host(of: member).log(of: cluster.identity(of: member), from: position, limit: limit)
     }
 
+    /// Reads a part of the log of a gateway's instance.
+    package func log(
+        of instance: GatewayInstanceStatus, in gateway: EtcdGateway, from position: Int?, limit: Int
+    ) async throws -> MemberLogPart {
+        try await named(instance.host).log(ofGateway: gateway.key(of: instance), from: position, limit: limit)
+    }
+
     /// The free space on the disk of a member.
     func freeSpace(of member: MemberStatus) async throws -> ByteCount {
         ByteCount(Int64(try await host(of: member).space().available))

@@ -5,7 +5,7 @@ import Plans
 package import Store
 import Synchronization
 
-/// Reads the logs of Local members for clients, merged by time.
+/// Reads the logs of Local members and of gateways for clients, merged by time.
 public final class MemberLogReader: Sendable {
     /// How much of each member's log a client can read.
     static let limit = 8 << 20
@@ -24,44 +24,68 @@ public final class MemberLogReader: Sendable {
 
     /// Finds the selected logs.
     public func answer(_ selection: MemberLogSelection) async -> MemberLogAnswer {
-        let name = selection.cluster
-        let found: EtcdCluster?
         do {
-            found = try await store.find(EtcdCluster.self, named: name, in: selection.namespace)
+            guard let gateway = selection.gateway else { return try await members(selection) }
+            return try await instances(of: gateway, selection)
         } catch {
-            return .refused("the record of \(name) cannot be read: \(error)")
+            return .refused("the record of \(selection.gateway ?? selection.cluster) cannot be read: \(error)")
         }
-        guard let cluster = found else { return .unknown("\(EtcdCluster.kind.qualifiedPlural) \"\(name)\" not found") }
+    }
+
+    private func members(_ selection: MemberLogSelection) async throws -> MemberLogAnswer {
+        let name = selection.cluster
+        guard let cluster = try await store.find(EtcdCluster.self, named: name, in: selection.namespace) else {
+            return .unknown("\(EtcdCluster.kind.qualifiedPlural) \"\(name)\" not found")
+        }
         guard cluster.spec.provider == .local else {
             return .refused(
                 "Lodestone does not run the members of the Imported cluster \"\(name)\"; read their logs where they run"
             )
         }
+        let feeds = cluster.plannedMembers.map { member in
+            Feed(name: member.name) { [hosts] in try await hosts.log(of: member, in: cluster, from: $0, limit: $1) }
+        }
+        return answer(selection, from: feeds, "member", of: "EtcdCluster \"\(name)\"")
+    }
+
+    /// The right to read the logs of a cluster includes those of its gateways only.
+    private func instances(of name: String, _ selection: MemberLogSelection) async throws -> MemberLogAnswer {
+        guard let gateway = try await store.find(EtcdGateway.self, named: name, in: selection.namespace),
+            gateway.clusterName == selection.cluster
+        else { return .unknown("EtcdCluster \"\(selection.cluster)\" has no gateway \"\(name)\"") }
+        let feeds = gateway.status.instances.map { instance in
+            Feed(name: instance.name) { [hosts] in try await hosts.log(of: instance, in: gateway, from: $0, limit: $1) }
+        }
+        return answer(selection, from: feeds, "instance", of: "EtcdGateway \"\(name)\"")
+    }
+
+    private func answer(
+        _ selection: MemberLogSelection, from all: [Feed], _ noun: String, of owner: String
+    ) -> MemberLogAnswer {
         guard open.withLock(\.self) < Self.clients else {
             return .refused("\(Self.clients) clients read logs now; try again later")
         }
-        let names = cluster.plannedMembers.map(\.name)
-        if let member = selection.member, !names.contains(member) {
-            return .unknown(
-                "EtcdCluster \"\(name)\" has no member \"\(member)\"; its members are \(names.joined(separator: ", "))")
+        let feeds = all.filter { selection.member == nil || $0.name == selection.member }
+        if let member = selection.member, feeds.isEmpty {
+            let names = all.map(\.name).joined(separator: ", ")
+            return .unknown("\(owner) has no \(noun) \"\(member)\"; its \(noun)s are \(names)")
         }
-        return .lines { write in await self.send(selection, of: cluster, write) }
+        return .lines { write in await self.send(selection, from: feeds, write) }
     }
 
     private func send(
-        _ selection: MemberLogSelection, of cluster: EtcdCluster, _ write: @Sendable ([UInt8]) async -> Bool
+        _ selection: MemberLogSelection, from feeds: [Feed], _ write: @Sendable ([UInt8]) async -> Bool
     ) async {
         open.withLock { $0 += 1 }
         defer { open.withLock { $0 -= 1 } }
-        var feeds = cluster.plannedMembers.filter { selection.member == nil || $0.name == selection.member }
-            .map { Feed(member: $0) }
+        var feeds = feeds
         var isFirst = true
         while !Task.isCancelled {
             var news: [(member: String, lines: [LogLines.Line])] = []
             for index in feeds.indices {
                 // The log of a member that was retired meanwhile is gone.
-                guard let lines = try? await read(&feeds[index], of: cluster) else { continue }
-                news.append((feeds[index].member.name, lines))
+                guard let lines = try? await read(&feeds[index]) else { continue }
+                news.append((feeds[index].name, lines))
             }
             var lines = LogLines.merged(news)
             if isFirst {
@@ -82,17 +106,18 @@ public final class MemberLogReader: Sendable {
         }
     }
 
-    /// The log of one member, as far as it was read.
-    private struct Feed {
-        var member: MemberStatus
+    /// The log of one member or instance, as far as it was read.
+    private struct Feed: Sendable {
+        let name: String
+        let part: @Sendable (_ position: Int?, _ limit: Int) async throws -> MemberLogPart
         var lines = LogLines()
         /// The end of the part that was read last; nil before the first.
         var end: Int?
     }
 
-    private func read(_ feed: inout Feed, of cluster: EtcdCluster) async throws -> [LogLines.Line] {
+    private func read(_ feed: inout Feed) async throws -> [LogLines.Line] {
         let limit = feed.end == nil ? Self.limit : 1 << 20
-        var part = try await hosts.log(of: feed.member, in: cluster, from: feed.end, limit: limit)
+        var part = try await feed.part(feed.end, limit)
         // The first line of a part from the middle of a log is not whole.
         if feed.end == nil, part.bytes.count == limit, let end = part.bytes.firstIndex(of: UInt8(ascii: "\n")) {
             part.bytes.removeSubrange(...end)

@@ -37,7 +37,9 @@ struct RouteTableTests {
     private static let readers: Set<Caller> = [.viewer, .operator, .admin, .dataDirectory]
     private static let admins: Set<Caller> = [.admin, .dataDirectory]
     private static let accessKinds: Set<String> = ["roles", "rolebindings", "accesstokens"]
-    private static let etcdKinds: Set<String> = ["etcdclusters", "etcdinspections", "etcdbackups", "etcdmigrations"]
+    private static let etcdKinds: Set<String> = [
+        "etcdclusters", "etcdinspections", "etcdbackups", "etcdmigrations", "etcdgateways", "etcdtrafficpolicies",
+    ]
 
     /// All valid requests, generated from the kinds of the server.
     static let rows: [Row] = {

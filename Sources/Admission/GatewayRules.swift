@@ -1,0 +1,71 @@
+import Model
+import Store
+
+/// The rules for gateways.
+struct GatewayRules {
+    let store: RecordStore
+
+    /// The problems of a switch that a user asks for with the annotation.
+    static func problems(_ new: EtcdGateway, replacing old: EtcdGateway?) -> [FieldProblem] {
+        guard let old, let text = new.metadata.annotations[GatewayRoute.key],
+            text != old.metadata.annotations[GatewayRoute.key]
+        else { return [] }
+        // An old annotation has no effect, so that a saved record can be applied again.
+        if let asked = GatewayRoute(annotation: text), asked.epoch <= (old.route?.epoch ?? 0) + 1 { return [] }
+        return [
+            FieldProblem(
+                FieldPath("metadata.annotations").appending(GatewayRoute.key), .invalid,
+                "is not the next route; to switch the gateway, run \(switchCommand(old, to: new.spec.clusterRef.name))")
+        ]
+    }
+
+    /// Warnings about a gateway that may be written.
+    func warnings(_ gateway: EtcdGateway) async -> [String] {
+        let (metadata, wanted) = (gateway.metadata, gateway.spec.clusterRef.name)
+        var warnings: [String] = []
+        // If the store does not answer, the write that follows reports it.
+        if var stored = try? await store.find(EtcdGateway.self, named: metadata.name, in: metadata.namespace) {
+            stored.metadata.annotations.merge(metadata.annotations) { $1 }
+            if let route = stored.route, route.formerClusters.contains(wanted) {
+                warnings.append(
+                    "spec.clusterRef: \"\(wanted)\" is ignored, because the gateway has left it and serves "
+                        + "\"\(route.cluster)\"; correct the manifest. To send the clients back to the data of "
+                        + "\(wanted), run \(Self.switchCommand(stored, to: wanted))")
+            } else if let route = stored.route, route.cluster != wanted {
+                warnings.append(
+                    "spec.clusterRef: clients of \"\(route.cluster)\" get the data of \"\(wanted)\", and their watches "
+                        + "end; no data is copied")
+            }
+        }
+        let tls = gateway.spec.tls
+        let references =
+            [("secretRef", tls?.secretRef), ("clientCASecretRef", tls?.clientCASecretRef)]
+            + (tls?.clientSecretRefs ?? []).map { ("clientSecretRefs", Optional($0)) }
+        for case (let field, let reference?) in references {
+            do throws(StoreError) {
+                guard try await store.find(Secret.self, named: reference.name, in: metadata.namespace) == nil else {
+                    continue
+                }
+                warnings.append("spec.tls.\(field): Secret \"\(reference.name)\" does not exist yet")
+            } catch {
+                break
+            }
+        }
+        return warnings
+    }
+
+    /// Why the record of a machine may not be deleted, as far as gateways are concerned; nil if it may.
+    func objection(toRemovingHost name: String) async throws(StoreError) -> String? {
+        let gateways = try await store.readable(EtcdGateway.self).objects
+        guard let gateway = gateways.first(where: { $0.status.instances.contains { $0.host == name } }) else {
+            return nil
+        }
+        return "it runs an instance of gateway \(gateway.displayName), whose address clients know; to move it, run "
+            + "\(gateway.metadata.command("edit eg \(gateway.metadata.name)")), set spec.placement.replaceAfter, and "
+            + "drain the machine"
+    }
+
+    private static func switchCommand(_ gateway: EtcdGateway, to cluster: String) -> ShellCommand {
+        gateway.metadata.command("expose \(cluster) --name \(gateway.metadata.name) --switch")
+    }
+}

@@ -1,0 +1,44 @@
+public import Model
+
+/// One gateway in the report of its cluster.
+public struct GatewaySummary: Structure {
+    /// The name.
+    public var name: String = ""
+    /// The reason of its condition Ready; `Unknown` if its status is stale.
+    public var state: String = "Unknown"
+    /// The URLs for clients.
+    public var endpoints: [String] = []
+    /// The number of instances that serve; nil if it is unknown.
+    public var readyInstances: Int?
+    /// The number of instances that the spec asks for.
+    public var replicas: Int = 0
+
+    /// Creates an empty summary.
+    public init() {}
+
+    /// Summarises a record.
+    init(_ gateway: EtcdGateway, at now: Timestamp) {
+        (name, endpoints, replicas) = (gateway.metadata.name, gateway.status.endpoints, gateway.spec.replicas)
+        guard !gateway.isStale(at: now) else { return }
+        (state, readyInstances) = (gateway.status.conditions[.ready]?.reason ?? state, gateway.status.readyInstances)
+    }
+
+    /// The fields.
+    public static let fields: [Field<GatewaySummary>] = [
+        Field("name", \.name, "The gateway's name."),
+        Field("state", \.state, "The reason of the condition Ready; Unknown if the status is stale."),
+        Field("endpoints", \.endpoints, "The URLs for clients."),
+        Field("readyInstances", \.readyInstances, "The number of instances that serve; missing if it is unknown."),
+        Field("replicas", \.replicas, "The number of instances that the spec asks for."),
+    ]
+
+    /// The findings of a gateway; a stale status is one itself.
+    static func findings(of gateway: EtcdGateway, at now: Timestamp) -> [Finding] {
+        guard gateway.isStale(at: now), let time = gateway.status.observedTime else { return gateway.status.findings }
+        let stale = Finding(
+            .gatewayUnknown, .warning,
+            "gateway \(gateway.metadata.name) was last asked \((now - time).ageText) ago; its state is now unknown",
+            remedy: "Run `lodestone wait --for ready`. If the controller is not ready, read its log.")
+        return [stale] + gateway.status.findings
+    }
+}
