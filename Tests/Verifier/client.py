@@ -2,8 +2,9 @@
 
     client.py SETTINGS
 
-SETTINGS is a JSON file with endpoints, ca, cert, key, user, password and writes. It is read again before each request,
-as a program reads a mounted Secret. The lines of the output:
+SETTINGS is a JSON file with endpoints, ca, cert, key, user, password and writes, and optionally seconds, the deadline of
+calls and streams. It is read again before each request, as a program reads a mounted Secret. Each failed call is a line
+on the standard error. The lines of the output:
 
     write KEY REVISION   a write was acknowledged      event KEY REVISION   the watch delivered a change
     read REVISION        a linearizable read           from REVISION        the watch begins, or must after a compaction
@@ -102,7 +103,7 @@ class Connection:
 
     def call(self, method: str, fields: dict) -> Fields:
         send = self.channel.unary_unary(f"/etcdserverpb.{method}")
-        return parse(send(message(fields), timeout=5, metadata=self.metadata))
+        return parse(send(message(fields), timeout=settings().get("seconds") or 5, metadata=self.metadata))
 
     def stream(self, method: str, fields: dict) -> Iterator[Fields]:
         """Sends one request and yields the responses for some seconds, so that new settings are noticed."""
@@ -113,7 +114,7 @@ class Connection:
             ended.wait()
 
         send = self.channel.stream_stream(f"/etcdserverpb.{method}")
-        responses = send(requests(), timeout=3, metadata=self.metadata)
+        responses = send(requests(), timeout=settings().get("seconds") or 3, metadata=self.metadata)
         try:
             yield from map(parse, responses)
         except grpc.RpcError as error:

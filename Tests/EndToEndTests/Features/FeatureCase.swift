@@ -9,9 +9,10 @@ struct FeatureCase: Hashable, Sendable, CustomTestStringConvertible {
     enum Protection: CaseIterable { case open, tls, users, both }
     enum Provider: CaseIterable { case local, hosts, imported }
     enum Beside: CaseIterable { case nothing, changeLog, standby, trialRestore }
+    enum Route: CaseIterable { case direct, gateway }
     enum Operation: CaseIterable {
         case create, scale, upgrade, changePassword, rotateCertificates, replaceMember, fillQuota, recover, restore
-        case migrate, restoreKeys
+        case migrate, restoreKeys, maintain, migrateAndReturn
     }
 
     let operation: Operation
@@ -19,13 +20,14 @@ struct FeatureCase: Hashable, Sendable, CustomTestStringConvertible {
     let provider: Provider
     let beside: Beside
     let protection: Protection
+    let route: Route
 
     init(
         _ operation: Operation, _ etcd: RealEtcd.Version, _ provider: Provider, _ beside: Beside,
-        _ protection: Protection = .both
+        _ protection: Protection = .both, through route: Route = .direct
     ) {
         (self.operation, self.etcd, self.provider, self.beside) = (operation, etcd, provider, beside)
-        self.protection = protection
+        (self.protection, self.route) = (protection, route)
     }
 
     var testDescription: String { values.joined(separator: ", ") }
@@ -36,20 +38,35 @@ struct FeatureCase: Hashable, Sendable, CustomTestStringConvertible {
     var newer: RealEtcd.Version? { etcd == .v3_4 || etcd == .v3_5_16 ? .v3_5_30 : nil }
 
     /// The number of members at the start: one, unless a quorum is the subject.
-    var size: Int { [.create, .upgrade, .replaceMember].contains(operation) ? 3 : 1 }
+    var size: Int { [.create, .upgrade, .replaceMember, .maintain].contains(operation) ? 3 : 1 }
+
+    /// Whether no call of a client may fail: the work is planned, and a gateway hides it.
+    var isUnnoticed: Bool {
+        guard route == .gateway else { return false }
+        return switch operation {
+        case .create, .scale, .replaceMember, .migrate, .restoreKeys, .maintain, .migrateAndReturn: true
+        // The test itself restarts Imported members.
+        case .upgrade: provider != .imported
+        case .changePassword, .rotateCertificates, .fillQuota, .recover, .restore: false
+        }
+    }
 
     /// Whether the product offers this combination.
     var isPossible: Bool {
-        switch operation {
+        // With TLS, these clusters have an authority whose key the test does not keep.
+        if route == .gateway, hasTLS, provider == .imported || operation == .rotateCertificates { return false }
+        return switch operation {
         case .scale, .replaceMember, .recover: provider != .imported
         case .changePassword: hasUsers
         case .rotateCertificates: hasTLS
         case .upgrade: newer != nil
-        case .create, .fillQuota, .restore, .migrate, .restoreKeys: true
+        case .create, .fillQuota, .restore, .migrate, .restoreKeys, .maintain, .migrateAndReturn: true
         }
     }
 
-    private var values: [String] { ["\(operation)", "\(etcd)", "\(provider)", "\(beside)", "\(protection)"] }
+    private var values: [String] {
+        ["\(operation)", "\(etcd)", "\(provider)", "\(beside)", "\(protection)", "\(route)"]
+    }
 
     /// Each two of the values.
     var pairs: Set<[String]> {
@@ -66,10 +83,12 @@ struct FeatureCase: Hashable, Sendable, CustomTestStringConvertible {
         FeatureCase(.scale, .v3_5_16, .hosts, .changeLog),
         FeatureCase(.changePassword, .v3_5_30, .imported, .standby),
         FeatureCase(.fillQuota, .v3_5_30, .local, .standby),
-        FeatureCase(.recover, .v3_5_30, .local, .nothing),
+        FeatureCase(.recover, .v3_5_30, .local, .nothing, through: .gateway),
         FeatureCase(.restore, .v3_4, .imported, .trialRestore),
         FeatureCase(.migrate, .v3_5_30, .local, .changeLog),
         FeatureCase(.restoreKeys, .v3_5_30, .imported, .nothing),
+        FeatureCase(.maintain, .v3_5_30, .local, .nothing, through: .gateway),
+        FeatureCase(.migrateAndReturn, .v3_5_30, .local, .nothing, through: .gateway),
     ]
 
     /// All combinations that are possible with these versions.
@@ -78,7 +97,11 @@ struct FeatureCase: Hashable, Sendable, CustomTestStringConvertible {
             versions.flatMap { etcd in
                 Provider.allCases.flatMap { provider in
                     Beside.allCases.flatMap { beside in
-                        Protection.allCases.map { FeatureCase(operation, etcd, provider, beside, $0) }
+                        Protection.allCases.flatMap { protection in
+                            Route.allCases.map {
+                                FeatureCase(operation, etcd, provider, beside, protection, through: $0)
+                            }
+                        }
                     }
                 }
             }

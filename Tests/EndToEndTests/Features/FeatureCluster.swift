@@ -12,16 +12,20 @@ struct FeatureCluster {
     /// The record that clients use; a restore or a migration leads to another one.
     var name = "orders"
 
+    /// The arguments with which a controller or a host finds all versions.
+    static var etcdDirectories: [String] {
+        RealEtcd.availableReleases.compactMap(\.directory).filter { $0 != "/usr/bin" }.flatMap { ["--etcd-dir", $0] }
+    }
+
     /// Runs `body` with a controller and a cluster that is ready.
     static func run(_ features: FeatureCase, _ body: (FeatureCluster) async throws -> Void) async throws {
-        let versions = RealEtcd.availableReleases.compactMap(\.directory).filter { $0 != "/usr/bin" }.flatMap {
-            ["--etcd-dir", $0]
-        }
+        let versions = etcdDirectories
         try await ControllerFixture.run(extraArguments: versions + ["--upgrade-watch", "1s"]) { controller, _ in
             let agent = features.provider == .hosts ? try await controller.addHost(arguments: versions) : nil
             let imported = features.provider == .imported ? try await startMembers(features, controller) : nil
             let cluster = FeatureCluster(features: features, controller: controller, imported: imported)
             try await cluster.create()
+            if features.route == .gateway { try await cluster.createGateway() }
             try await body(cluster)
             try await imported?.stopAll()
             try await agent?.end()
@@ -45,6 +49,27 @@ struct FeatureCluster {
                 access.password = try #require(try await controller.record(Secret.self, secret)?.text("password"))
             }
             return access
+        }
+    }
+
+    /// Like `access`, but with the endpoints of the gateway if there is one.
+    var clientAccess: ClientAccess {
+        get async throws {
+            var access = try await access
+            guard features.route == .gateway else { return access }
+            access.endpoints = try #require(try await controller.record(EtcdGateway.self, "front")).status.endpoints
+            return access
+        }
+    }
+
+    /// Creates the gateway, or sends it to the present record, and waits until both instances serve.
+    func createGateway() async throws {
+        try await apply([
+            "apiVersion": "lodestone.dev/v1alpha1", "kind": "EtcdGateway", "metadata": ["name": "front"],
+            "spec": ["clusterRef": ["name": .string(name)], "replicas": 2, "hold": ["maxWait": "2m"]],
+        ])
+        try await controller.wait(for: EtcdGateway.self, "front", until: "serves \(name)") { [name] in
+            $0.status.route?.cluster == name && $0.status.readyInstances == 2
         }
     }
 
@@ -87,7 +112,7 @@ struct FeatureCluster {
         try await apply(["apiVersion": "v1", "kind": "Secret", "metadata": ["name": .string(name)], "stringData": data])
     }
 
-    private func apply(_ document: Value) async throws {
+    func apply(_ document: Value) async throws {
         let result = try await controller.apply(document.json)
         try #require(result.status == 0, "\(result.errors)")
     }
@@ -121,7 +146,11 @@ struct FeatureCluster {
             spec["maintenance"] = ["compaction": ["keep": "1h"]]
         } else {
             (spec["version"], spec["size"]) = (.string(features.etcd.number), features.size == 3 ? 3 : 1)
-            if features.hasUsers { spec["args"] = ["bcrypt-cost": "4"] }
+            var flags: Value = [:]
+            if features.hasUsers { flags["bcrypt-cost"] = "4" }
+            // No gateway hides an election that a loaded machine causes.
+            if features.isUnnoticed { flags["election-timeout"] = "5000" }
+            spec["args"] = flags
             if features.provider == .hosts { spec["placement"] = ["hostSelector": ["rack": "2"]] }
             if features.operation == .fillQuota { spec["storage"] = ["quota": "64Mi"] }
         }

@@ -30,6 +30,8 @@ struct FeatureOperation {
         case .restore: try await restore()
         case .migrate: try await migrate()
         case .restoreKeys: try await restoreKeys()
+        case .maintain: try await maintain()
+        case .migrateAndReturn: try await migrateAndReturn()
         }
     }
 
@@ -49,7 +51,7 @@ struct FeatureOperation {
             try await controller.wait(for: EtcdCluster.self, "orders", until: "has a member of the new version") {
                 $0.status.members.contains { $0.version == newer.number }
             }
-            if cluster.features.hasUsers { try await changePassword() }
+            if cluster.features.hasUsers, !cluster.features.isUnnoticed { try await changePassword() }
         }
         try await cluster.settle("is upgraded") { $0.status.members.allSatisfy { $0.version == newer.number } }
     }
@@ -158,25 +160,52 @@ struct FeatureOperation {
         #expect(try await client.get("ballast")?.valueText == "kept")
     }
 
-    /// A source with users cannot be frozen, so its clients stop before the cut-over.
-    private mutating func migrate() async throws {
-        let freeze = cluster.features.hasUsers ? ["--freeze", "None"] : []
-        try await controller.succeed(all: ["migrate", "orders", "copy", "--size", "1"] + freeze)
+    /// Moves the leader, and defragments and restarts it.
+    private func maintain() async throws {
+        var commands = ["move-leader", "defrag"]
+        if cluster.imported == nil { commands.append("restart") }
+        for command in commands {
+            let leader = try await cluster.settle("has a leader") { !$0.status.leader.isEmpty }.status.leader
+            try await controller.succeed(all: [command, "orders"] + (command == "move-leader" ? [] : [leader]))
+            try await cluster.settle("has another leader than \(leader)") { $0.status.leader != leader }
+            try await verifier.waitForProgress()
+        }
+    }
+
+    /// A source with users cannot be frozen, so its clients stop before a cut-over, unless a gateway holds their writes.
+    private var stopsWriters: Bool { cluster.features.hasUsers && cluster.features.route == .direct }
+
+    private mutating func migrate(_ flags: [String] = []) async throws {
+        let freeze = stopsWriters ? ["--freeze", "None"] : []
+        try await controller.succeed(all: ["migrate", "orders", "copy", "--size", "1"] + freeze + flags)
         try await verifier.waitForProgress()
-        if cluster.features.hasUsers { try await verifier.pause() }
+        if stopsWriters { try await verifier.pause() }
         try await controller.succeed("migrate", "approve", "orders-to-copy")
         try await moveClients()
     }
 
-    /// The clients get new endpoints and nothing else.
-    private mutating func moveClients() async throws {
-        cluster.name = "copy"
+    /// The writes to the destination are in the source after the rollback.
+    private mutating func migrateAndReturn() async throws {
+        try await migrate(["--way-back"])
+        try await verifier.waitForProgress()
+        if stopsWriters { try await verifier.pause() }
+        try await controller.succeed("migrate", "rollback", "orders-to-copy")
+        try await moveClients(to: "orders")
+    }
+
+    /// The clients get new endpoints and nothing else; those of a gateway get nothing.
+    private mutating func moveClients(to name: String = "copy") async throws {
+        cluster.name = name
+        if cluster.features.route == .gateway {
+            if cluster.features.operation == .restore { try await cluster.createGateway() }
+            #expect(try await controller.record(EtcdGateway.self, "front")?.clusterName == name)
+        }
         try await cluster.settle()
         try await followEndpoints()
     }
 
     private func followEndpoints() async throws {
-        let endpoints = try await cluster.record.status.members.map(\.endpoint)
+        let endpoints = try await cluster.clientAccess.endpoints
         try verifier.update { $0.endpoints = endpoints }
     }
 

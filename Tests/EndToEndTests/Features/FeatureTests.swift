@@ -10,7 +10,7 @@ struct FeatureTests {
         let start = ContinuousClock.now
         try await FeatureCluster.run(features) { original in
             let controller = original.controller
-            let verifier = try await Verifier(original.access)
+            let verifier = try await Verifier(original.clientAccess, isPatient: features.isUnnoticed)
             try await Self.begin(features.beside, controller)
 
             var operation = FeatureOperation(original, verifier)
@@ -19,7 +19,10 @@ struct FeatureTests {
 
             try await verifier.waitForProgress()
             try await verifier.pause()
-            let compacts = [.fillQuota, .recover].contains(features.operation)
+            if features.isUnnoticed { #expect(verifier.errors.isEmpty, "\(verifier.errors.prefix(10))") }
+            let compacts =
+                [.fillQuota, .recover].contains(features.operation)
+                || features.operation == .restore && features.route == .gateway
             try await verifier.expectContent(lost: operation.lost, mayBeCompacted: compacts)
             try await controller.succeed("backup", cluster.name, "--wait")
             try await Self.expectCaughtUp(features, original)

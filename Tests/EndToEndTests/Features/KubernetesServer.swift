@@ -6,7 +6,7 @@ import Transport
 
 /// A kube-apiserver on loopback, whose ConfigMaps a test writes and lists.
 final class KubernetesServer: Sendable {
-    private static let path = "/api/v1/namespaces/default/configmaps"
+    static let path = "/api/v1/namespaces/default/configmaps"
 
     let access: ClientAccess
     private let directory: TemporaryDirectory
@@ -89,7 +89,9 @@ final class KubernetesServer: Sendable {
         try await client.stream(HTTPClientRequest(path: path))
     }
 
-    private func send(_ method: String, _ path: String, _ body: [UInt8]? = nil, accepting codes: [Int] = [200])
+    /// Sends a request once.
+    @discardableResult
+    func send(_ method: String, _ path: String, _ body: [UInt8]? = nil, accepting codes: [Int] = [200])
         async throws -> Value?
     {
         guard process.isRunning else {

@@ -11,9 +11,12 @@ final class Verifier: Sendable {
     private let directory: TemporaryDirectory
     private let process = Mutex<ChildProcess?>(nil)
     private let settings: Mutex<(access: ClientAccess, writes: Bool)>
+    /// Whether calls and streams last long, so that a gateway must hold and move them.
+    private let isPatient: Bool
 
     /// Starts the client, and waits until it works.
-    init(_ access: ClientAccess) async throws {
+    init(_ access: ClientAccess, isPatient: Bool = false) async throws {
+        self.isPatient = isPatient
         directory = try TemporaryDirectory("verifier", holdsMembers: false)
         settings = Mutex((access, true))
         try change { _ in }
@@ -31,6 +34,13 @@ final class Verifier: Sendable {
 
     var history: ClientHistory { ClientHistory(readTextFile(directory.file("history")) ?? "") }
     var access: ClientAccess { settings.withLock { $0.access } }
+
+    /// The calls that failed, except for an expired login, after which clientv3 logs in and repeats by itself.
+    var errors: [String] {
+        let logins = ["invalid auth token", "revision of auth store is old"]
+        return (readTextFile(directory.file("errors")) ?? "").split(separator: "\n").map { String($0) }
+            .filter { line in !logins.contains { line.contains($0) } }
+    }
 
     /// Gives the client other endpoints or credentials.
     func update(_ edit: (inout ClientAccess) -> Void) throws { try change { edit(&$0.access) } }
@@ -90,6 +100,7 @@ final class Verifier: Sendable {
                 "endpoints": .array(access.endpoints.map { .string($0) }), "ca": .string(access.authority),
                 "cert": .string(access.certificate), "key": .string(access.key), "password": .string(access.password),
                 "user": access.password.isEmpty ? "" : "root", "writes": settings.writes ? true : false,
+                "seconds": isPatient ? 25 : 0,
             ]
             try writeTextFile(directory.file("settings.new"), document.json, mode: 0o600)
             rename(directory.file("settings.new"), directory.file("settings"))
