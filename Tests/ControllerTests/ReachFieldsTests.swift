@@ -57,6 +57,14 @@ struct ReachFieldsTests {
         spec.cutover: mode approved maxLag maxPause freeze source
         spec.verification: interval kubernetesPrefix accept[]
         """,
+        "EtcdGateway": """
+        spec: clusterRef.name replicas routing hold.maxWait hold.maxBytes advertisedURLs[] analysis
+        spec.placement: hostSelector replaceAfter
+        spec.tls: secretRef.name hosts[] clientCASecretRef.name users[] clientSecretRefs[].name
+        """,
+        "EtcdTrafficPolicy": """
+        spec: gatewayRef.name mode exempt[] classes[] rules[]
+        """,
         "Secret": """
         : data stringData type immutable
         """,

@@ -163,6 +163,7 @@ struct RandomRecords {
                 "credentialsSecretRef": reference(Secret.kind, &random),
             ]
         case "clusterRef", "sourceRef": return reference(EtcdCluster.kind, &random)
+        case "gatewayRef": return reference(EtcdGateway.kind, &random)
         case "destinationRef": return ["name": .string("moved-\(latest)")]
         case "backupRef": return reference(EtcdBackup.kind, &random)
         case "migrationRef": return reference(EtcdMigration.kind, &random)

@@ -1,0 +1,67 @@
+import Model
+import Report
+import Store
+import Testing
+
+@testable import Admission
+@testable import Controller
+
+/// What users may write about gateways, and what the report shows.
+struct GatewayAdmissionTests {
+    @Test("Ports, addresses, machines and routes of gateways are protected")
+    func admission() async throws {
+        try await ControllerParts.run { parts in
+            var world = GatewayWorld()
+            world.settle()
+            var stored = try await parts.store.create(world.gateway)
+            stored.status = world.gateway.status
+            stored = try await parts.store.updateStatus(stored)
+            func refused(_ record: some Resource, rights: String) async -> [String] {
+                await parts.services.reach.admit(
+                    record.document, replacing: nil, of: type(of: record).kind, isStatus: false
+                ) { rights.isEmpty || $0 == rights }.problems.map(\.path.description)
+            }
+            var fixed = stored
+            fixed.spec.port = 2379
+            #expect(await refused(stored, rights: "default") == [])
+            #expect(await refused(fixed, rights: "default") == ["spec.port"])
+            #expect(await refused(fixed, rights: "") == [])
+            var imported = EtcdCluster()
+            imported.metadata = ObjectMeta(name: "theirs", namespace: "team")
+            (imported.spec.provider, imported.spec.endpoints) = (.imported, [stored.status.endpoints[0]])
+            #expect(await refused(imported, rights: "team") == ["spec.endpoints[0]"])
+
+            let admission = RecordAdmission(store: parts.store)
+            let missing = await admission.problems(stored.document, replacing: nil, of: EtcdGateway.kind)
+            #expect(missing.map(\.path.description) == ["spec.clusterRef.name"])
+            var host = EtcdHost()
+            host.metadata = ObjectMeta(name: "a", namespace: "")
+            let objection = await admission.objection(toRemoving: host.document, of: EtcdHost.kind)
+            #expect(objection?.contains("gateway default/orders") == true)
+
+            for (epoch, count) in [(Int64(1_000_000_000), 1), (1, 0)] {
+                var switched = stored
+                switched.point(to: "next", epoch: epoch, continuesHistory: false, cause: GatewayRoute.byUser)
+                let problems = await admission.problems(
+                    switched.document, replacing: stored.document, of: EtcdGateway.kind)
+                #expect(problems.count == count)
+            }
+            stored.point(to: "next", continuesHistory: true, cause: "migration move")
+            try await parts.store.update(stored)
+            let warnings = await admission.warnings(world.gateway.document, of: EtcdGateway.kind)
+            #expect(warnings.first?.contains("lodestone expose orders --name orders --switch") == true)
+        }
+    }
+
+    @Test("The report shows a gateway with its cluster, and an old status as unknown")
+    func report() throws {
+        var world = GatewayWorld()
+        world.settle()
+        let records = FleetRecords(clusters: [GatewayWorld.cluster("orders")], gateways: [world.gateway])
+        for (age, state) in [(10, "Serving"), (600, "Unknown")] {
+            let cluster = try #require(records.report(at: world.now + .seconds(age)).clusters.first)
+            #expect(cluster.gateways.map(\.state) == [state])
+            #expect(cluster.findings.contains { $0.finding.code == .gatewayUnknown } == (state == "Unknown"))
+        }
+    }
+}
