@@ -87,6 +87,8 @@ let package = Package(
 
         // Layer 4: machines that run members; reconciling in general, which knows nothing of etcd.
         library("Nodes", ["Model", "System", "Threads", "Crypto", "Transport", "Etcd", "Archive", "CPlatform"], quick),
+        library(
+            "Gateway", ["Model", "System", "Threads", "Crypto", "HTTP2", "Transport", "Etcd", "Traffic", "CPlatform"]),
         library("ControllerRuntime", ["Model", "Store", "Telemetry"]),
         library("Past", ["Model", "System", "Threads", "Etcd", "Archive"]),
         library("Plans", ["Model", "Inspectors"], quick),

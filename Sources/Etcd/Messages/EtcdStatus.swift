@@ -36,6 +36,9 @@ public struct EtcdStatus: Sendable, Hashable {
     /// Creates an empty status.
     public init() {}
 
+    /// Reads the answer to Status, without the prefix of gRPC.
+    package init(message: UnsafeRawBufferPointer) throws(ProtobufError) { try self.init(decoding: message) }
+
     /// Whether the member is the leader.
     public var isLeader: Bool { leader != 0 && leader == header.memberID }
 }

@@ -1,0 +1,246 @@
+import CPlatform
+import Glibc
+import HTTP2
+import Model
+import Synchronization
+import System
+import Threads
+import Traffic
+
+/// The thread of a gateway, and the owner of all its parts.
+///
+/// Each turn reads from the sockets that are ready, runs the timers that are due, and then writes once to each socket.
+final class GatewayLoop {
+    /// The time of this turn in nanoseconds, on a clock that never goes back.
+    private(set) var now: Int64 = .monotonic
+    private(set) var setup: Setup
+    let bounds: GatewayBounds
+    let mailbox: Mailbox
+    let startTime: Timestamp = .now
+    let buffers: LinkBuffers = LinkBuffers()
+    let calls: CallTable = CallTable()
+    let limiter: TrafficLimiter = TrafficLimiter()
+    let tokens: TokenMarks = TokenMarks()
+    let recorder: TrafficRecorder = TrafficRecorder()
+    /// The members that get the calls.
+    private(set) lazy var cluster: MemberSet = MemberSet(setup.configuration.cluster, setup.credentials, loop: self)
+    private(set) lazy var dispatcher: Dispatcher = Dispatcher(loop: self)
+    private(set) lazy var clients: ClientTable = ClientTable(loop: self, listener: listener)
+    private(set) lazy var desk: OrderDesk = OrderDesk(loop: self, store: store)
+    /// What runs when the loop has ended.
+    var afterEnd: [() -> Void] = []
+    private(set) var isRetiring: Bool = false
+    /// When the instance last switched to a cluster that lacks the revisions of the one before.
+    private(set) var historyChanged: Int64?
+
+    private let poller: Poller
+    private let listener: SharedListener
+    private let store: GatewayServer.Store
+    /// The connections, by their descriptors.
+    private var links: [Link?] = []
+    private var awake: [Link] = []
+    private var timers: Timers = Timers()
+    /// What follows the work of other threads.
+    private var continuations: [UInt64: () -> Void] = [:]
+    private var isRunning: Bool = true
+
+    init(
+        _ setup: Setup, bounds: GatewayBounds, poller: Poller, listener: SharedListener, mailbox: Mailbox,
+        store: @escaping GatewayServer.Store
+    ) {
+        (self.setup, self.bounds, self.listener, self.mailbox, self.store) = (setup, bounds, listener, mailbox, store)
+        self.poller = poller
+    }
+
+    var configuration: GatewayConfiguration { setup.configuration }
+
+    /// Counts the switches to a cluster that lacks the revisions of the one before.
+    var history: Int { cluster.history }
+
+    /// Serves until `stop()`.
+    func run() {
+        lodestone_set_thread_name("gateway")
+        watch(mailbox.bell, events: EPOLLIN.rawValue)
+        configureParts()
+        cluster.start()
+        clients.listen()
+        tick()
+        let events = UnsafeMutablePointer<epoll_event>.allocate(capacity: 256)
+        defer { events.deallocate() }
+        while isRunning {
+            finishTurn()
+            guard isRunning else { break }
+            let count = Int(epoll_wait(poller.descriptor, events, 256, timeout))
+            now = .monotonic
+            for index in 0..<max(count, 0) { handle(events[index].data.fd, events: events[index].events) }
+        }
+        clients.stopListening()
+        cluster.retire()
+        for link in links { link?.close() }
+        flush()
+        desk.close()
+        mailbox.close()
+        for work in afterEnd { work() }
+    }
+
+    /// Runs `work` in the first turn after `instant`.
+    func at(_ instant: Int64, _ work: @escaping () -> Void) { timers.add(at: instant, work) }
+
+    /// Runs work that may block on another thread, and gives its result to `use` on this one.
+    func elsewhere<Value: Sendable>(_ work: @escaping @Sendable () -> Value, then use: @escaping (Value) -> Void) {
+        let (id, result) = (calls.nextID(), Outcome<Value>())
+        continuations[id] = { if let value = result.value.withLock({ $0 }) { use(value) } }
+        DetachedThread.start { [mailbox] in
+            let value = work()
+            result.value.withLock { $0 = value }
+            mailbox.post { $0?.continuations.removeValue(forKey: id)?() }
+        }
+    }
+
+    /// Begins a call whose answer goes to `sink`.
+    func begin(peer: Peer, sink: any CallSink) -> Call { Call(loop: self, peer: peer, sink: sink) }
+
+    /// Uses another configuration, and `members` in place of the present ones if it has another cluster.
+    func use(_ next: Setup, members: MemberSet?) {
+        let former = configuration
+        setup = next
+        configureParts()
+        clients.verifyAgain(after: former)
+        guard let members else { return cluster.update(next.configuration.cluster, next.credentials) }
+        let old = cluster
+        members.generation = old.generation + 1
+        members.history = old.history
+        if !members.settings.continuesHistory || members.settings.epoch != former.cluster.epoch + 1 {
+            members.history += 1
+            historyChanged = now
+        }
+        cluster = members
+        dispatcher.leaveCluster()
+        old.retire()
+        log("The cluster \(members.settings.name) gets the requests now.")
+    }
+
+    func retire() {
+        guard !isRetiring else { return }
+        isRetiring = true
+        clients.retire()
+        calls.forEach { $0.retire() }
+        at(now + 10 * .second) { [unowned self] in stop() }
+    }
+
+    func stop() { isRunning = false }
+
+    /// The answer to `/health`, in the form of etcd's.
+    func health() -> (isHealthy: Bool, body: String) {
+        let reason = isRetiring ? "the gateway is stopping" : "the gateway reaches no member with a leader"
+        let isHealthy = !isRetiring && cluster.members.contains { $0.view.serves }
+        return (isHealthy, #"{"health":"\#(isHealthy)","reason":"\#(isHealthy ? "" : reason)"}"#)
+    }
+
+    /// The answer to `/metrics`.
+    func metrics() -> String { recorder.metrics(self) }
+
+    /// Writes a line to the log of the process.
+    func log(_ sentence: String) {
+        let line = "\(Timestamp.now) \(sentence)".utf8.map { $0 < 0x20 || $0 == 0x7f ? 0x20 : $0 } + [0x0a]
+        _ = write(STDERR_FILENO, line, line.count)
+    }
+
+    func register(_ link: Link, events: UInt32) {
+        let index = Int(link.descriptor)
+        if index >= links.count { links += repeatElement(nil, count: index + 1 - links.count) }
+        links[index] = link
+        watch(link.descriptor, events: events)
+    }
+
+    /// Closes the socket of a connection.
+    func unregister(_ link: Link) {
+        forget(link.descriptor)
+        links[Int(link.descriptor)] = nil
+        _ = Glibc.close(link.descriptor)
+    }
+
+    func watch(_ descriptor: Int32, events: UInt32) {
+        var event = epoll_event()
+        event.events = events
+        event.data.fd = descriptor
+        if epoll_ctl(poller.descriptor, EPOLL_CTL_MOD, descriptor, &event) != 0 {
+            _ = epoll_ctl(poller.descriptor, EPOLL_CTL_ADD, descriptor, &event)
+        }
+    }
+
+    /// Stops watching a descriptor; closing it is not enough while another process has a copy.
+    func forget(_ descriptor: Int32) { _ = epoll_ctl(poller.descriptor, EPOLL_CTL_DEL, descriptor, nil) }
+
+    func flushLater(_ link: Link) { awake.append(link) }
+
+    private func configureParts() {
+        limiter.configure(configuration.limits, now: now)
+        recorder.configure(configuration, now: now)
+        dispatcher.configure(configuration)
+    }
+
+    /// The milliseconds until the next timer.
+    private var timeout: Int32 {
+        let next = min(timers.next ?? .max, limiter.nextDeadline() ?? .max, now + .second)
+        return Int32((max(next - now, 0) + .millisecond - 1) / .millisecond)
+    }
+
+    private func handle(_ descriptor: Int32, events: UInt32) {
+        if Int(descriptor) < links.count, let link = links[Int(descriptor)] {
+            link.handle(events: events)
+        } else if descriptor == mailbox.bell {
+            for letter in mailbox.take() { letter(self) }
+        } else {
+            clients.accept()
+        }
+    }
+
+    private func finishTurn() {
+        while let work = timers.pop(until: now) { work() }
+        repeat {
+            dispatcher.finishTurn()
+            if calls.bufferedBytes > bounds.bufferedBytes { calls.shed(to: bounds.bufferedBytes * 3 / 4, loop: self) }
+            flush()
+        } while dispatcher.needsReview
+        desk.finishTurn()
+        if isRetiring, clients.count == 0 { stop() }
+    }
+
+    private func flush() {
+        // Writing to one connection can wake another.
+        var index = 0
+        while index < awake.count {
+            let link = awake[index]
+            link.flush()
+            index += 1
+        }
+        awake.removeAll(keepingCapacity: true)
+    }
+
+    private func tick() {
+        calls.forEach { $0.tick() }
+        clients.tick()
+        cluster.tick()
+        recorder.tick(self)
+        at(now + .second) { [unowned self] in tick() }
+    }
+}
+
+/// The result of work on another thread.
+private final class Outcome<Value: Sendable>: Sendable {
+    let value: Mutex<Value?> = Mutex(nil)
+}
+
+/// An epoll descriptor that closes with its last reference.
+final class Poller: Sendable {
+    let descriptor: Int32
+
+    init() throws(GatewayError) {
+        let descriptor = epoll_create1(Int32(EPOLL_CLOEXEC))
+        guard descriptor >= 0 else { throw GatewayError("the gateway cannot open a file (\(SystemError.text(errno)))") }
+        self.descriptor = descriptor
+    }
+
+    deinit { _ = Glibc.close(descriptor) }
+}

@@ -1,0 +1,172 @@
+import Etcd
+import HTTP2
+import Model
+import Traffic
+
+/// Asks one member for its status again and again, on a connection of its own.
+///
+/// With users on, newer etcd answers Status only to a user. If the member refuses, the probe logs in if it can.
+/// Meanwhile the header `hasleader` still shows whether the member has a leader, because etcd checks it first.
+final class StatusProbe: CallSink {
+    /// How long a member may be silent, and how long its status may be overdue, before it counts as slow.
+    private static let patience: (silence: Int64, status: Int64) = (2 * .second, 5 * .second)
+    /// After this time without any byte, even in answer to a ping, the connections to a member are closed.
+    private static let deadTime: Int64 = 15 * .second
+
+    private unowned let member: Member
+    private var status: Call?
+    private var login: Call?
+    private var token: [UInt8] = []
+    private var isDenied: Bool = false
+    private var isStopped: Bool = false
+    private var nextRun: Int64 = .max
+    private var askedAt: Int64 = 0
+    private var pingedAt: Int64 = 0
+    private var loginAt: Int64?
+
+    init(_ member: Member) { self.member = member }
+
+    private var loop: GatewayLoop { member.loop }
+
+    /// Asks now, or as soon as the member is not asked too often.
+    func hurry() { run(at: max(loop.now, askedAt + 10 * .millisecond)) }
+
+    func stop() {
+        isStopped = true
+        status.take()?.close()
+        login.take()?.close()
+    }
+
+    private func run(at instant: Int64) {
+        guard instant < nextRun else { return }
+        nextRun = instant
+        loop.at(instant) { [weak member] in
+            if let member, member.probe.nextRun == instant { member.probe.run() }
+        }
+    }
+
+    private func run() {
+        nextRun = .max
+        guard !isStopped else { return }
+        if let status {
+            supervise(status)
+        } else {
+            status = begin(.status, message: [], token: token)
+            if status != nil { askedAt = loop.now }
+        }
+        // A member that has been away for long is asked less often, unless calls wait for it.
+        let isTroubled = !member.view.serves || member.cluster?.routes.primary == nil || isLeaderMissing
+        let isRecent = loop.now - member.view.servedAt < 10 * .second
+        let isUrgent = isTroubled && (isRecent || loop.dispatcher.waitingCount > 0)
+        run(at: loop.now + (isUrgent ? 100 : 500) * .millisecond)
+    }
+
+    private var isLeaderMissing: Bool { !isDenied && member.cluster?.routes.leader == nil }
+
+    private func supervise(_ status: Call) {
+        let (overdue, silence) = (loop.now - status.sentAt, loop.now - max(member.heardAt, status.sentAt))
+        guard silence >= Self.patience.silence || overdue >= Self.patience.status else { return }
+        if member.view.health == .up { member.note(.slow, problem: "its status is overdue") }
+        // A member that defragments answers pings. etcd tolerates one every 5 seconds.
+        if loop.now - pingedAt > 6 * .second {
+            pingedAt = loop.now
+            status.link?.ping()
+        }
+        if silence >= Self.deadTime { member.disconnect("it has been silent for 15s") }
+    }
+
+    private func begin(_ method: TrafficMethod, message: [UInt8], token: [UInt8]) -> Call? {
+        guard let link = member.link(for: .probe, isStream: false) else { return nil }
+        let call = Call(loop: loop, peer: .gateway, sink: self, isOwn: true)
+        // Without a deadline, a token of another cluster would let the call wait forever.
+        var headers = HTTP2Headers([(":path", method.path), ("grpc-timeout", "20S")])
+        if isDenied { headers.append("hasleader", "true") }
+        if !token.isEmpty { headers.append("token", String(decoding: token, as: UTF8.self)) }
+        headers.each(call.header)
+        call.headersEnded()
+        call.request.appendPrefix(length: message.count)
+        message.withUnsafeBytes { call.request.append($0) }
+        call.requestEnded()
+        return call.send(on: link) ? call : nil
+    }
+
+    func requestTaken(_ call: Call, count: Int) {}
+
+    func answerChanged(_ call: Call) {
+        guard let result = call.status else { return }
+        var message = call.answer.bytes
+        _ = message.takeFirst(5)
+        if call === login {
+            login = nil
+            token = result.code == 0 ? Self.token(in: message) : []
+            if !token.isEmpty { hurry() }
+        } else if call === status {
+            status = nil
+            if result.code == 0 { read(message) } else { refused(result) }
+        }
+        call.close()
+    }
+
+    private func read(_ message: UnsafeRawBufferPointer) {
+        guard let status = try? EtcdStatus(message: message) else { return member.fail("its status is damaged") }
+        let wanted = member.cluster?.settings.clusterID ?? ""
+        guard wanted.isEmpty || UInt64(wanted, radix: 16) == status.header.clusterID else {
+            member.fail("it belongs to the cluster \(String(status.header.clusterID, radix: 16)), not to \(wanted)")
+            return loop.dispatcher.rescue(from: member)
+        }
+        isDenied = false
+        member.version = EtcdVersion(status.version)
+        member.database = (status.databaseSize, status.databaseQuota)
+        let hasChanged = member.view.leader != status.leader
+        (member.view.id, member.view.leader) = (status.header.memberID, status.leader)
+        member.view.term = status.raftTerm
+        guard !status.isLearner else { return member.fail("it is a learner") }
+        answered(hasLeader: status.leader != 0)
+        if hasChanged { member.cluster?.probeAll() }
+    }
+
+    private func refused(_ result: CallStatus) {
+        guard result != .noLeader else { return answered(hasLeader: false) }
+        token = []
+        // The Maintenance service of etcd 3.4 and 3.5 reports these errors with the code Unknown.
+        let texts = ["user name is empty", "permission denied", "invalid auth token", "revision of auth store is old"]
+        guard [7, 16].contains(result.code) || texts.contains(where: result.message.hasSuffix) else {
+            if result == .deadlineExceeded || result == .interrupted { return }
+            return member.fail("it does not report its status (\(result.message))")
+        }
+        logIn()
+        guard isDenied else {
+            isDenied = true
+            return hurry()
+        }
+        // Tokens expire. What is known stays until the next login has had its chance.
+        if login == nil { (member.view.id, member.view.leader, member.view.term, member.database) = (0, 0, 0, nil) }
+        answered(hasLeader: true)
+    }
+
+    private func answered(hasLeader: Bool) {
+        member.view.hasLeader = hasLeader
+        if hasLeader { member.view.servedAt = loop.now } else { member.view.leader = 0 }
+        member.note(.up, problem: hasLeader ? nil : "it has no leader")
+    }
+
+    private func logIn() {
+        guard login == nil, let settings = member.cluster?.settings, !settings.probeUser.isEmpty,
+            loginAt.map({ loop.now - $0 > 10 * .second }) ?? true
+        else { return }
+        loginAt = loop.now
+        var request = ProtobufWriter()
+        request.string(1, settings.probeUser)
+        request.string(2, settings.probePassword)
+        login = begin(.authenticate, message: request.bytes, token: [])
+    }
+
+    private static func token(in message: UnsafeRawBufferPointer) -> [UInt8] {
+        var reader = ProtobufReader(message)
+        while let field = try? reader.next() {
+            if field.number == 2 { return (try? reader.array(field)) ?? [] }
+            guard (try? reader.skip(field)) != nil else { break }
+        }
+        return []
+    }
+}
