@@ -341,4 +341,13 @@ extension APIClient {
     func records<Record: Resource>(_ query: RecordQuery) async throws -> [Record] {
         try await list(query).items.map { try Record(answer: $0) }
     }
+
+    /// The gateways of a namespace, or of all; none if the controller has no such kind or the user may not list it.
+    func gateways(in namespace: String?) async throws -> [EtcdGateway] {
+        do {
+            return try await records(RecordQuery(EtcdGateway.kind, namespace: namespace))
+        } catch let error as APIError where error.hidesKind {
+            return []
+        }
+    }
 }

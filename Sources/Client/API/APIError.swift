@@ -35,6 +35,9 @@ enum APIError: Error, Sendable, Equatable, CustomStringConvertible {
     /// Whether the record does not exist.
     var isNotFound: Bool { status?.code == 404 }
 
+    /// Whether a list failed because the controller or the user's role is older than its kind.
+    var hidesKind: Bool { isNotFound || status?.code == 403 }
+
     /// Whether the record has changed since it was read.
     var isConflict: Bool { status?.code == 409 && status?.reason != "AlreadyExists" }
 

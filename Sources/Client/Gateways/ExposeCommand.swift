@@ -95,14 +95,3 @@ struct ExposeCommand: Command {
         if !advertised.isEmpty { record.spec.advertisedURLs = advertised }
     }
 }
-
-extension APIClient {
-    /// The gateways of a namespace, or of all; none if the controller has no such kind or the user may not list it.
-    func gateways(in namespace: String?) async throws -> [EtcdGateway] {
-        do {
-            return try await records(RecordQuery(EtcdGateway.kind, namespace: namespace))
-        } catch let error as APIError where error.isNotFound || error.status?.code == 403 {
-            return []
-        }
-    }
-}

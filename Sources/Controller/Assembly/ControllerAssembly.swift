@@ -105,7 +105,7 @@ public struct ControllerAssembly: Sendable {
         migrations = JobBoard("migrations", limit: 5000, wakeups: wakeups, logger: logger)
         gatewayInstances = GatewayInstances(hosts: local.hosts) { try await store.list(EtcdGateway.self, in: $0) }
         trafficPolicies = TrafficPolicyKeeper(store: store, wakeups: wakeups)
-        gatewayOrphans = GatewayOrphans(store: store, hosts: local.hosts, instances: gatewayInstances)
+        gatewayOrphans = GatewayOrphans(store: store, hosts: local.hosts, instances: gatewayInstances, events: events)
         self.engine = engine
         drillTurns = Limiter(limit: 1)
         profiles = ProfileShelf(in: profileDirectory)

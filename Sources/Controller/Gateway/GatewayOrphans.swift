@@ -7,8 +7,8 @@ import Synchronization
 
 /// Searches all hosts for instances of gateways that no record lists, at the start and every minute.
 ///
-/// They exist if records were lost, or if a host was given up and has joined again. Clients may use them, and their
-/// cluster may have moved since, so they are reported; only a person knows whether they are still needed.
+/// An instance that its gateway has given up with its host is removed, because it may serve a cluster that the others have
+/// left. One whose record was lost may be the only address that clients have, so it is only reported.
 final class GatewayOrphans: Component {
     private static let interval: Duration = .seconds(60)
 
@@ -16,11 +16,12 @@ final class GatewayOrphans: Component {
     private let store: RecordStore
     private let hosts: HostBoard
     private let instances: GatewayInstances
+    private let events: EventRecorder
     /// The names of the instances by host; nil before the first search.
     private let found: Mutex<[String: [String]]?> = Mutex(nil)
 
-    init(store: RecordStore, hosts: HostBoard, instances: GatewayInstances) {
-        (self.store, self.hosts, self.instances) = (store, hosts, instances)
+    init(store: RecordStore, hosts: HostBoard, instances: GatewayInstances, events: EventRecorder) {
+        (self.store, self.hosts, self.instances, self.events) = (store, hosts, instances, events)
     }
 
     /// Whether a search has ended.
@@ -58,12 +59,20 @@ final class GatewayOrphans: Component {
                 continue
             }
             guard !keys.isEmpty else { continue }
-            let listed = try await store.list(EtcdGateway.self).flatMap { gateway in
+            let gateways = try await store.list(EtcdGateway.self)
+            let listed = gateways.flatMap { gateway in
                 gateway.status.instances.filter { $0.host == name }.map(gateway.key(of:))
             }
             let unlisted = keys.filter { !listed.contains($0) }
             guard !unlisted.isEmpty else { continue }
-            result[name] = (await instances.keys(on: name) ?? keys).filter(unlisted.contains).sorted()
+            for key in (await instances.keys(on: name) ?? keys).filter(unlisted.contains).sorted() {
+                let owner = gateways.first { key.hasPrefix("\($0.metadata.uid)-") }
+                if let owner, await instances.remove(key, from: name) {
+                    events.normal(owner, "InstanceRemoved", "a former instance on machine \(name) was removed")
+                } else {
+                    result[name, default: []].append(key)
+                }
+            }
         }
         found.withLock { $0 = result }
     }

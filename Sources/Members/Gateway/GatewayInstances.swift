@@ -133,13 +133,23 @@ package struct GatewayInstances: Sendable {
         return try? await Self.within(Self.margin) { try await host.gateways() }
     }
 
+    /// Ends an instance that its gateway no longer lists; returns whether it has ended.
+    package func remove(_ key: String, from name: String) async -> Bool {
+        let result = await call(name, limit: Self.processLimit) { host in
+            try await host.removeGateway(key)
+            return .removed
+        }
+        return if case .removed = result { true } else { false }
+    }
+
     private func call(
         _ name: String, limit: Duration, _ work: @escaping @Sendable (any MemberHost) async throws -> GatewayResult
     ) async -> GatewayResult {
         guard let host = hosts[name] else {
             return hosts.others.contains(name) ? .silent("its record cannot be used") : .hostGone
         }
-        guard !hosts.isSilent(name) else { return .silent("the last heartbeat got no answer") }
+        // After the start of a controller, a host counts as silent until its first heartbeat.
+        guard !hosts.isSilent(name) || hosts.expectsAnswers else { return .silent("the last heartbeat got no answer") }
         do {
             return try await Self.within(limit) { try await work(host) }
         } catch let error as HostError where error.code == .unsupported {
