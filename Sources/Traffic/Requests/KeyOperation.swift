@@ -82,4 +82,31 @@ public struct KeyOperation {
         return end.count == prefix.count && Int(end[end.count - 1]) == Int(last) + 1
             && end.begins(with: UnsafeRawBufferPointer(rebasing: prefix.dropLast()))
     }
+
+    /// Whether all keys are among those that keep Kubernetes alive: a delay of 2 s on the health key fails `/livez`.
+    var keepsKubernetesAlive: Bool {
+        if lies(within: Self.bytes("/registry/leases/")) || lies(within: Self.bytes("/registry/masterleases/")) {
+            return true
+        }
+        return isSingleKey
+            && (key.isEqual(to: Self.bytes("/registry/health")) || key.isEqual(to: Self.bytes("compact_rev_key")))
+    }
+
+    /// The first segments that all keys share, up to `depth`, with their last slash.
+    ///
+    /// A range that spans several prefixes of the depth gets a shorter one, so that its pages share one bucket.
+    func sharedPrefix(depth: Int) -> UnsafeRawBufferPointer {
+        var (shared, segments) = (UnsafeRawBufferPointer.nothing, 0)
+        for index in key.indices.dropFirst() where key[index] == UInt8(ascii: "/") {
+            let longer = UnsafeRawBufferPointer(rebasing: key[...index])
+            guard isSingleKey || lies(within: longer) else { break }
+            (shared, segments) = (longer, segments + 1)
+            if segments == depth { break }
+        }
+        return shared
+    }
+
+    private static func bytes(_ text: StaticString) -> UnsafeRawBufferPointer {
+        UnsafeRawBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount)
+    }
 }
