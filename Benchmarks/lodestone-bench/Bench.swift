@@ -28,6 +28,7 @@ struct Bench {
     ]
     private static let onTheirOwn = [
         "exact", "legacy", "fleet", "members", "start", "list", "watch", "records", "dashboard", "logs", "gateway",
+        "flood",
     ]
     private static let all = onDatabase + onTheirOwn
 
@@ -60,6 +61,7 @@ struct Bench {
         case "dashboard": try await DashboardBenchmark(options).run()
         case "logs": try await LogsBenchmark(options).run()
         case "gateway": try await GatewayBenchmark(options).run()
+        case "flood": try await FloodBenchmark(options).run()
         case "records": try await RecordsBenchmark(options).run()
         case "watch": try await WatchBenchmark(options).run()
         default: try await StartBenchmark(options).run()

@@ -30,9 +30,7 @@ struct CallLoad {
                 "--header=content-type: application/grpc", "--header=te: trailers", "--log-file=\(log)",
                 "\(url)/etcdserverpb.KV/\(method)",
             ], timeout: .seconds(600))
-        // The line ends with "2.5MB (2630000) data".
-        let traffic = result.output.split(separator: "\n").first { $0.hasPrefix("traffic:") }
-        let received = traffic?.split(separator: "(").last.flatMap { Int($0.prefix { $0.isNumber }) } ?? 0
+        let received = Self.receivedBytes(in: result.output)
         guard result.output.contains(" \(count) succeeded"), received >= count * answerBytes else {
             throw BenchError("\(name) at \(url) failed: \(result.output) \(result.errors)")
         }
@@ -40,5 +38,11 @@ struct CallLoad {
             $0.split(separator: "\t").last.flatMap { Double($0) }
         }
         return Spread(times).median
+    }
+
+    /// The bytes of all answers, from the line of `h2load` that ends with "2.5MB (2630000) data".
+    static func receivedBytes(in output: String) -> Int {
+        let traffic = output.split(separator: "\n").first { $0.hasPrefix("traffic:") }
+        return traffic?.split(separator: "(").last.flatMap { Int($0.prefix { $0.isNumber }) } ?? 0
     }
 }

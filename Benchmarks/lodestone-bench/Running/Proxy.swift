@@ -16,14 +16,14 @@ struct Proxy {
     let process: ChildProcess
     let url: String
 
-    /// Starts a proxy, which uses TLS on both sides if the member does.
-    init(_ kind: Kind, before etcd: RealEtcd, _ options: BenchOptions) async throws {
+    /// Starts a proxy, which uses TLS on both sides if the member does; `limits` replace the gateway's 20 rules.
+    init(_ kind: Kind, before etcd: RealEtcd, _ options: BenchOptions, limits: GatewayLimits? = nil) async throws {
         let port = try FreePort.next()
         let directory = "\(etcd.scratchDirectory)/proxy-\(port)"
         mkdir(directory, 0o700)
         let command =
             switch kind {
-            case .gateway: try Self.gateway(at: port, before: etcd, in: directory, options)
+            case .gateway: try Self.gateway(at: port, before: etcd, in: directory, options, limits: limits)
             case .haproxy: try Self.haproxy(at: port, before: etcd, in: directory)
             case .grpcProxy: Self.grpcProxy(at: port, before: etcd, in: directory)
             }
@@ -37,7 +37,7 @@ struct Proxy {
 
     /// The gateway enforces 20 rules. The one with the lowest priority matches, and its rate is never reached.
     private static func gateway(
-        at port: Int, before etcd: RealEtcd, in directory: String, _ options: BenchOptions
+        at port: Int, before etcd: RealEtcd, in directory: String, _ options: BenchOptions, limits: GatewayLimits?
     ) throws -> [String] {
         var configuration = GatewayConfiguration()
         (configuration.instance, configuration.port, configuration.requiresClientCertificate) = ("bench", port, false)
@@ -58,6 +58,7 @@ struct Proxy {
             rule.rule.bucketPer.prefixDepth = 3
             return rule
         }
+        configuration.limits = limits ?? configuration.limits
         try writeTextFile("\(directory)/configuration.json", configuration.encoded.json, mode: 0o600)
         return [options.lodestone, "gateway", "--data-dir=\(directory)"]
     }
