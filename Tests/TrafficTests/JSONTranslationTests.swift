@@ -37,7 +37,7 @@ import Testing
     }
 
     @Test func aSequenceOfObjectsBecomesMessages() throws {
-        let text = #" {"key":"YQ==","rangeEnd":"Yg==","limit":"7","x":["}\"\\"],"revision":null}"# + "\n{}"
+        let text = #" {"key":"YQ==","rangeEnd":"Yg","limit":"7","x":["}\"\\"],"revision":null}"# + "\n{}"
         let expected = [SampleRequest.range("a", to: "b", limit: 7).message, []].map(SampleRequest.framed)
         #expect(try messages("/v3/kv/range", Array(text.utf8)) == expected)
         let largest = SampleRequest.framed(SampleRequest(.moveLeader) { $0.uint64(1, .max) }.message)
@@ -46,7 +46,7 @@ import Testing
 
     @Test func aWrongRequestIsRejectedWithItsCause() {
         let cases = [
-            (#"{"key":"foo"}"#, "key must be a string in base64"), (#"{"limit":1.5}"#, "limit must be a whole number"),
+            (#"{"key":"f!o"}"#, "key must be a string in base64"), (#"{"limit":1.5}"#, "limit must be a whole number"),
             (#"{"sort_order":"UP"}"#, "sort_order must be one of NONE"), ("[]", "the request is not a JSON object"),
             (#"{"key":}"#, "the request is not valid JSON"),
             (#"{"x":["# + String(repeating: "0,", count: 70000), "etcdserver: request is too large"),

@@ -92,8 +92,7 @@ package struct JSONRequestReader {
         _ value: Value, as field: MessageLayout.Field, to writer: inout ProtobufWriter
     ) throws(WebRefusal) {
         func mismatch(_ expected: String) -> WebRefusal { WebRefusal(400, "\(field.name) must be \(expected)") }
-        let digits =
-            if case .numeral(let text) = value { text } else { value.string ?? value.integer.map { String($0) } }
+        let digits = digits(of: value)
         switch field.content {
         case .int64:
             guard let number = digits.flatMap({ Int64($0) }) else { throw mismatch("a whole number") }
@@ -108,7 +107,7 @@ package struct JSONRequestReader {
             guard let text = value.string else { throw mismatch("a string") }
             writer.bytes(field.number, [UInt8](text.utf8), isRequired: true)
         case .bytes:
-            guard let bytes = value.string.flatMap(Base64.decode) else { throw mismatch("a string in base64") }
+            guard let bytes = value.string.flatMap(decode) else { throw mismatch("a string in base64") }
             writer.bytes(field.number, bytes, isRequired: true)
         case .choice(let names):
             let named = value.string.flatMap { names.firstIndex(of: $0) }.map { Int64($0) }
@@ -117,5 +116,17 @@ package struct JSONRequestReader {
         case .message(let layout):
             writer.bytes(field.number, try encode(value, as: layout, name: field.name), isRequired: true)
         }
+    }
+
+    /// The text of a number, which may be in quotes or have a fraction of zero.
+    private static func digits(of value: Value) -> String? {
+        guard case .numeral(let text) = value else { return value.string ?? value.integer.map { String($0) } }
+        return UInt64(text) != nil ? text : Double(text).flatMap { Int64(exactly: $0) }.map { String($0) }
+    }
+
+    /// Newer versions of etcd also accept the alphabet for URLs, and no padding.
+    private static func decode(base64 text: String) -> [UInt8]? {
+        Base64.decode(text) ?? EtcdKey(encoded: text)?.bytes
+            ?? Base64.decode(text + String(repeating: "=", count: (4 - text.utf8.count % 4) % 4))
     }
 }
