@@ -57,6 +57,9 @@ package struct HTTP1Parser {
     /// Creates a parser that expects a request.
     package init() {}
 
+    /// The bytes of a head or a line that has begun but not ended.
+    package var bufferedBytes: Int { state == .headers ? used.bytes : line.count }
+
     /// Reads from `input` up to the next part of a request; nil if the input is used up before.
     package mutating func next(from input: inout UnsafeRawBufferPointer) throws(WebRefusal) -> Event? {
         while true {
