@@ -1,0 +1,219 @@
+import HTTP2
+import Model
+import Traffic
+
+/// One HTTP request that is not gRPC, over either version of HTTP.
+///
+/// A request of the JSON API becomes an ordinary `Call`, so identity, limits, holds and the analysis apply to it as to
+/// any other. The gateway answers `/version`, `/health` and `/metrics` itself, and relays no other path.
+final class WebCall: CallSink {
+    /// The start of an answer.
+    struct Head {
+        let status: Int
+        var contentType: String = "application/json"
+        /// The size of the body; nil if it is not known yet.
+        var length: Int?
+    }
+
+    enum State {
+        case open
+        /// `text` has the rest of the body.
+        case complete
+        /// The answer failed after its head, so only a broken transfer can report it.
+        case broken
+    }
+
+    /// An answer up to this size is sent only when its status is known; it also bounds the text that waits.
+    private static let batch: Int = 64 << 10
+
+    private(set) var head: Head?
+    private(set) var state: State = .open
+    private var text: [UInt8] = []
+    private var call: Call?
+    private var translation: (reader: JSONRequestReader, writer: JSONAnswerWriter)?
+    private var shape: TrafficMethod.Shape = .unary
+    private var hasRequest: Bool = false
+    /// The bytes of a stream's requests that the call has not passed on.
+    private var unsent: Int = 0
+    private let omitsBody: Bool
+    private let changed: () -> Void
+
+    /// Begins the request; `changed` is called when `advance` may find more.
+    init(_ request: WebRequestHead, on connection: ClientConnection, changed: @escaping () -> Void) {
+        (omitsBody, self.changed) = (request.method == "HEAD", changed)
+        let (loop, path) = (connection.loop, request.path)
+        guard path.hasPrefix("/v3/") || path.hasPrefix("/v3beta/") else {
+            answerOwn(path, method: request.method, loop: loop)
+            return
+        }
+        guard !loop.cluster.settings.hasUsers || connection.peer.certificateName.isEmpty else {
+            // etcd's own rule and words.
+            let words =
+                "CommonName of client sending a request against gateway will be ignored and not used as expected"
+            answer(400, plain: words)
+            return
+        }
+        guard let route = JSONRoute(path: path) else {
+            fail(CallStatus(5, "Not Found"))
+            return
+        }
+        guard request.method == "POST" else {
+            fail(CallStatus(12, "Method Not Allowed"))
+            return
+        }
+        (translation, shape) = ((JSONRequestReader(route), JSONAnswerWriter(route)), route.method.shape)
+        let call = loop.begin(peer: connection.peer, sink: self)
+        self.call = call
+        // With grpcgateway-accept, etcd takes no user from the certificate of the connection.
+        var headers = HTTP2Headers([(":path", route.method.path), ("grpcgateway-accept", "*/*")])
+        for name in ["authorization", "grpc-timeout"] {
+            if let value = request.headers[name] { headers.append(name, value) }
+        }
+        for name in ["token", "authorization", "hasleader"] {
+            if let value = request.headers["grpc-metadata-" + name] { headers.append(name, value) }
+        }
+        headers.each(call.header)
+        call.headersEnded()
+    }
+
+    /// The bytes that are held outside the call.
+    var bufferedBytes: Int { text.count + (translation.map { $0.reader.bufferedBytes + $0.writer.bufferedBytes } ?? 0) }
+
+    /// Whether the whole body was taken.
+    var isDrained: Bool { state != .open && text.isEmpty }
+
+    /// Takes bytes of the request's body; as in etcd, a call with one request ignores what follows its first object.
+    func receive(_ bytes: UnsafeRawBufferPointer) {
+        var input = bytes
+        do {
+            while let call, call.status == nil, shape == .bidirectional || !hasRequest,
+                let message = try translation?.reader.next(from: &input)
+            {
+                // The body has no flow control, so a stream whose requests pile up must end.
+                guard unsent <= 16 * Self.batch else { return call.finish(.tooManyRequests) }
+                (hasRequest, unsent) = (true, unsent + message.count)
+                message.withUnsafeBytes(call.receive)
+            }
+        } catch {
+            call?.finish(CallStatus(3, error.message))
+        }
+    }
+
+    func requestEnded() {
+        guard let call, call.status == nil else { return }
+        guard translation?.reader.bufferedBytes == 0 else {
+            return call.finish(CallStatus(3, "the request is not valid JSON: it ends inside an object"))
+        }
+        if !hasRequest, shape != .bidirectional { [UInt8](repeating: 0, count: 5).withUnsafeBytes(call.receive) }
+        if call.status == nil { call.requestEnded() }
+    }
+
+    /// Translates more of the answer, unless enough text waits for the client; it can set `head` and `state`.
+    func advance() {
+        guard let call else { return }
+        while text.count < Self.batch, !call.answer.isEmpty {
+            let bytes = UnsafeRawBufferPointer(rebasing: call.answer.bytes.prefix(Self.batch / 2))
+            guard translation?.writer.write(bytes, to: &text) == true else {
+                return fail(CallStatus(13, "gateway: the answer of etcd cannot be translated to JSON"))
+            }
+            call.answerTaken(bytes.count)
+        }
+        if let status = call.status, call.answer.isEmpty {
+            guard status.code == 0, !call.isCut else { return fail(status.code == 0 ? .interrupted : status) }
+            head = head ?? Head(status: 200, length: text.count)
+            end(.complete)
+        } else if head == nil, text.count >= (shape == .unary ? Self.batch : 1) {
+            head = Head(status: 200)
+        }
+    }
+
+    /// Removes up to `limit` bytes of the body, once there is a head.
+    func takeText(upTo limit: Int, _ body: (UnsafeRawBufferPointer) -> Void) {
+        let count = min(limit, text.count)
+        guard head != nil, count > 0 else { return }
+        text.withUnsafeBytes { body(UnsafeRawBufferPointer(rebasing: $0[..<count])) }
+        if count == text.count { text = [] } else { text.removeFirst(count) }
+    }
+
+    /// Ends the client's interest in the call.
+    func close() {
+        call.take()?.close()
+        translation = nil
+    }
+
+    func answerChanged(_ call: Call) { changed() }
+
+    func requestTaken(_ call: Call, count: Int) { unsent -= count }
+
+    private func answerOwn(_ path: String, method: String, loop: GatewayLoop) {
+        guard ["/version", "/health", "/readyz", "/livez", "/metrics"].contains(path) else {
+            return answer(404, plain: "404 page not found")
+        }
+        guard method == "GET" || method == "HEAD" else { return answer(405, plain: "Method Not Allowed") }
+        switch path {
+        case "/version":
+            guard let version = loop.cluster.lowestVersion else {
+                return answer(503, plain: "the gateway does not know the version of a member yet")
+            }
+            let cluster = "\(version.major).\(version.minor).0"
+            answer(Head(status: 200), ["etcdserver": .string("\(version)"), "etcdcluster": .string(cluster)])
+        case "/metrics": answer(Head(status: 200, contentType: "text/plain; version=0.0.4"), text: loop.metrics())
+        case "/livez": answer(200, plain: "ok")
+        default:
+            let health = loop.health()
+            answer(Head(status: health.isHealthy ? 200 : 503), text: health.body)
+        }
+    }
+
+    /// Reports an error with the fields of all versions of etcd.
+    private func fail(_ status: CallStatus) {
+        let (code, message) = (Value.integer(Int64(status.code)), Value.string(status.message))
+        let http = Self.httpStatus(of: status.code)
+        guard shape != .unary else {
+            guard head == nil else { return end(.broken) }
+            return answer(Head(status: http), ["error": message, "code": code, "message": message])
+        }
+        let line: Value = [
+            "error": ["code": code, "grpc_code": code, "http_code": .integer(Int64(http)), "message": message]
+        ]
+        guard head != nil || !text.isEmpty else { return answer(Head(status: http), line) }
+        head = head ?? Head(status: 200)
+        guard translation?.writer.isBetweenMessages == true else { return end(.broken) }
+        text += line.jsonBytes + [0x0a]
+        end(.complete)
+    }
+
+    private func answer(_ status: Int, plain line: String) {
+        answer(Head(status: status, contentType: "text/plain; charset=utf-8"), text: line + "\n")
+    }
+
+    private func answer(_ start: Head, _ body: Value) { answer(start, text: body.json) }
+
+    private func answer(_ start: Head, text body: String) {
+        head = Head(status: start.status, contentType: start.contentType, length: body.utf8.count)
+        text = omitsBody ? [] : Array(body.utf8)
+        end(.complete)
+    }
+
+    private func end(_ state: State) {
+        self.state = state
+        close()
+    }
+
+    /// The HTTP status of a gRPC code, as grpc-gateway maps it.
+    private static func httpStatus(of code: Int) -> Int {
+        switch code {
+        case 1: 499
+        case 3, 9, 11: 400
+        case 4: 504
+        case 5: 404
+        case 6, 10: 409
+        case 7: 403
+        case 8: 429
+        case 12: 501
+        case 14: 503
+        case 16: 401
+        default: 500
+        }
+    }
+}
