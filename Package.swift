@@ -137,8 +137,7 @@ let package = Package(
             dependencies: [
                 "Model", "Telemetry", "Transport", "Crypto", "Manifests", "Store", "Etcd", "EtcdStore", "Archive",
                 "Nodes", "Inspectors", "ControllerRuntime", "Members", "Admission", "Services", "Controller", "API",
-                "Client", "Build", "CPlatform",
-                "KeyRestore",
+                "Client", "Build", "CPlatform", "KeyRestore", "Gateway", "System", "Threads",
             ], swiftSettings: quick),
 
         // Programs that compare with stock tools; scripts/bench runs them.

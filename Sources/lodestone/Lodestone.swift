@@ -10,7 +10,7 @@ struct Lodestone {
     /// The commands that use the data directory of the controller.
     private static let serviceCommands: [any Command.Type] = [
         ControllerCommand.self, HostCommand.self, HostJoinCommand.self, SecretsKeyRotateCommand.self,
-        SecretsKeyListCommand.self, SecretsKeyPruneCommand.self, StoreMoveCommand.self,
+        SecretsKeyListCommand.self, SecretsKeyPruneCommand.self, StoreMoveCommand.self, GatewayCommand.self,
     ]
 
     static func main() {
