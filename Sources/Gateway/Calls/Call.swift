@@ -258,14 +258,7 @@ final class Call {
 
     /// Begins an attempt on a connection; false if the connection takes no more calls.
     func send(on link: MemberLink) -> Bool {
-        var token = head.token
-        if !token.isEmpty, !isOwn {
-            guard let own = loop.tokens.forMember(token, cluster: loop.cluster.settings) else {
-                finish(kind.isStream && hasAnswered ? .unavailable(CallStatus.invalidToken.message) : .invalidToken)
-                return true
-            }
-            token = own
-        }
+        let token = head.token.isEmpty || isOwn ? head.token : loop.tokens.forMember(head.token)
         guard let stream = link.open(self, token: token, timeout: deadline.map { $0 - loop.now }) else { return false }
         let isProposing = kind.isProposal && kind != .blockingWrite && !isOwn
         attempt = Attempt(link: link, stream: stream, isProposing: isProposing)

@@ -15,7 +15,6 @@ struct CallStatus: Equatable {
     static let noConnection: CallStatus = .unavailable("there is no connection available")
     static let noLeader: CallStatus = .unavailable("etcdserver: no leader")
     static let tooManyRequests: CallStatus = CallStatus(8, "etcdserver: too many requests")
-    static let invalidToken: CallStatus = CallStatus(16, "etcdserver: invalid auth token")
     static let interrupted: CallStatus = .unavailable("gateway: the connection to the member ended")
     static let unknownResult: CallStatus = .unavailable(
         "gateway: the connection to the member ended; the request may have been applied")

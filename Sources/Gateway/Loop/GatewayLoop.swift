@@ -178,6 +178,7 @@ final class GatewayLoop {
         limiter.configure(configuration.limits, now: now)
         recorder.configure(configuration, now: now)
         dispatcher.configure(configuration)
+        tokens.configure(configuration)
     }
 
     /// The milliseconds until the next timer.

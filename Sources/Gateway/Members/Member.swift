@@ -15,6 +15,8 @@ final class Member {
     var index: Int = 0
     var view: MemberView = MemberView()
     var version: EtcdVersion?
+    /// The revision in its last status; 0 if it has reported none.
+    var revision: Int64 = 0
     /// The size of the database, and the quota if the member reports it.
     var database: (size: Int64, quota: Int64?)?
     /// Why the member gets no calls.

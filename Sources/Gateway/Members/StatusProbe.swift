@@ -115,7 +115,7 @@ final class StatusProbe: CallSink {
             return loop.dispatcher.rescue(from: member)
         }
         isDenied = false
-        member.version = EtcdVersion(status.version)
+        (member.version, member.revision) = (EtcdVersion(status.version), status.header.revision)
         member.database = (status.databaseSize, status.databaseQuota)
         let hasChanged = member.view.leader != status.leader
         (member.view.id, member.view.leader) = (status.header.memberID, status.leader)

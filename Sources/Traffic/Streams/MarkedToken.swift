@@ -14,7 +14,7 @@ package struct MarkedToken: Equatable {
     package var scheme: [UInt8] = []
     /// The token as etcd issued it.
     package var issued: [UInt8]
-    /// The mark of the cluster; empty if the token has no mark.
+    /// The epoch of the cluster; empty if the token has no mark.
     package var cluster: [UInt8] = []
     /// The name of the user in hexadecimal.
     package var user: [UInt8] = []

@@ -23,14 +23,17 @@ package final class WatchStream {
     private var progress: ProgressRequests = ProgressRequests()
     private var header: ResponseHeader = ResponseHeader()
     private var place: StreamPlace?
+    private var history: Int
+    /// When the stream came to another history; the requests of that moment have waited since before the switch.
+    private var historyChanged: Int64?
     private var isAttached: Bool = false
     private var hasMoved: Bool = false
     private var isBetweenFragments: Bool = false
     private var hasAskedForProgress: Bool = false
     private var awaitsProgress: Bool = false
 
-    /// Creates a stream without watches.
-    package init() {}
+    /// Creates a stream without watches, for a client that knows the revisions of this history.
+    package init(history: Int = 0) { self.history = history }
 
     /// The number of watches that deliver events.
     package var watchCount: Int { watches.values.count { !$0.isCompacted } }
@@ -45,8 +48,8 @@ package final class WatchStream {
 
     /// Continues at a member, the first or a later one.
     package func attach(at next: StreamPlace, now: Int64, to outlet: some StreamOutlet) {
-        let isOtherHistory = place.map { $0.history != next.history } ?? false
-        (hasMoved, place, isAttached) = (place != nil, next, true)
+        let isOtherHistory = history != next.history
+        (hasMoved, place, history, isAttached) = (place != nil, next, next.history, true)
         progress.restart(now: now)
         let known = watches.sorted { $0.key < $1.key }.map(\.value).filter { !$0.isCompacted }
         let new = unconfirmed.filter { $0.clientID == nil }
@@ -54,9 +57,9 @@ package final class WatchStream {
         if isOtherHistory {
             // The client learns it without the member, which may not accept its token.
             for watch in known { endAsCompacted(watch, at: next.revision, to: outlet) }
-            for watch in new { watch.isOfFormerHistory = watch.request.start > 0 }
+            historyChanged = now
         }
-        for watch in (isOtherHistory ? [] : known) + new { send(watch, to: outlet) }
+        for watch in (isOtherHistory ? [] : known) + new { send(watch, now: now, to: outlet) }
         proceed(now: now, to: outlet)
     }
 
@@ -121,7 +124,7 @@ package final class WatchStream {
     private func proceed(now: Int64, to outlet: some StreamOutlet) {
         while isAttached, let request = waiting.first {
             switch request {
-            case .create(let creation): send(Watch(creation), to: outlet)
+            case .create(let creation): send(Watch(creation), now: now, to: outlet)
             case .cancel(let id):
                 guard unconfirmed.isEmpty, !isInsideAnswer else { return }
                 cancel(id, to: outlet)
@@ -140,7 +143,8 @@ package final class WatchStream {
         }
     }
 
-    private func send(_ watch: Watch, to outlet: some StreamOutlet) {
+    private func send(_ watch: Watch, now: Int64, to outlet: some StreamOutlet) {
+        if now == historyChanged, watch.request.start > 0 { watch.isOfFormerHistory = true }
         watch.repeatsThrough = watch.position ?? 0
         watch.firstProgress = progress.sent + 1
         unconfirmed.append(watch)

@@ -150,6 +150,7 @@ struct WatchStreamTests {
         try script.answer(.created(0, at: 100))
         (script.place.history, script.place.revision, script.place.distrustsFutureUntil) = (1, 60, 1_000)
         try script.move()
+        script.now += 1
         try script.ask(.create(key: 4, start: 101), .create(key: 5, start: 61))
         for id: Int64 in 0..<4 { try script.answer(.created(id, at: 60)) }
         script.wait(seconds: 1)
