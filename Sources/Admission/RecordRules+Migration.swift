@@ -44,6 +44,27 @@ extension RecordRules {
             }
     }
 
+    /// The changes that the way back does not permit.
+    private static func wayBackProblems(_ new: EtcdMigration, _ old: EtcdMigration) -> [FieldProblem] {
+        if new.spec.wayBack, !old.spec.wayBack, old.status.phase == .cutOver || old.status.phase.isOver {
+            return [
+                FieldProblem(
+                    "spec.wayBack", .forbidden,
+                    "can be set only before the cut-over; to return with all writes, migrate the destination to a new "
+                        + "cluster")
+            ]
+        }
+        var kept = new.spec
+        kept.goal = old.spec.goal
+        guard let name = old.spec.reverses?.name, !old.status.phase.isOver, kept != old.spec else { return [] }
+        return [
+            FieldProblem(
+                "spec", .forbidden,
+                "follows EtcdMigration \"\(name)\", except for its goal; change that record, or run "
+                    + "\(old.metadata.command("migrate rollback \(name)")) to cut over")
+        ]
+    }
+
     static func problems(
         ofMigration new: EtcdMigration, replacing old: EtcdMigration?, at now: Timestamp = .now
     ) -> [FieldProblem] {
@@ -53,6 +74,10 @@ extension RecordRules {
                 problems.append(FieldProblem("spec.goal", .invalid, "must be Migrated in a new record"))
             }
             if new.spec.cutover.source == .removed { problems.append(removal) }
+            if new.spec.reverses != nil {
+                problems.append(
+                    FieldProblem("spec.reverses", .forbidden, "is set only by the controller; use spec.wayBack"))
+            }
             return problems + destinationProblems(new)
         }
         var problems = new.spec.destination == old.spec.destination ? [] : destinationProblems(new)
@@ -64,13 +89,14 @@ extension RecordRules {
                 // It may be corrected until the destination is created from it.
                 new.spec.destination != old.spec.destination && old.status.phase != .preflight
             ),
+            ("spec.reverses", new.spec.reverses != old.spec.reverses),
             ("spec.method", new.spec.method != old.spec.method),
             ("spec.selection", new.spec.selection != old.spec.selection),
             ("spec.hiddenPaths", new.spec.hiddenPaths != old.spec.hiddenPaths),
             ("spec.conflictPolicy", new.spec.conflictPolicy != old.spec.conflictPolicy),
             ("spec.padRevisions", new.spec.padRevisions != old.spec.padRevisions),
         ]
-        problems += fixed.filter(\.1).map { immutable($0.0) }
+        problems += fixed.filter(\.1).map { immutable($0.0) } + wayBackProblems(new, old)
         if new.spec.cutover.source == .removed, old.status.phase != .completed { problems.append(removal) }
         if new.spec.cutover.source == .removed, old.spec.cutover.source != .removed,
             let late = old.status.lateWrites, let first = late.conflicts.first
@@ -106,7 +132,13 @@ extension RecordRules {
         }
         // A cancellation that came after the cut-over may be followed by a rollback.
         let isLate = old.spec.goal == .cancelled && new.spec.goal == .rolledBack && old.status.phase == .completed
-        if old.spec.goal == .cancelled || old.spec.goal == .rolledBack, new.spec.goal != old.spec.goal, !isLate {
+        // A rollback that waits for its way back may be given up.
+        let isWithdrawn =
+            old.spec.goal == .rolledBack && new.spec.goal == .migrated && old.status.phase == .completed
+            && old.spec.wayBack && old.status.wayBack != nil
+        if old.spec.goal == .cancelled || old.spec.goal == .rolledBack, new.spec.goal != old.spec.goal, !isLate,
+            !isWithdrawn
+        {
             problems.append(
                 FieldProblem(
                     "spec.goal", .forbidden,

@@ -21,6 +21,13 @@ enum FreezeRemedy {
             return "Wait for the end of the cut-over. To stop it, run \(metadata.command("migrate cancel \(name)"))."
         }
         let clients = migration.status.gateways == nil ? "the clients" : "clients that use no gateway"
+        if let original = migration.spec.reverses?.name {
+            return
+                "Connect \(clients) to \(migration.spec.destinationRef.name). To lift the freeze, run \(metadata.command("delete em \(original)"))."
+        }
+        guard migration.status.wayBack?.isActive != true else {
+            return "Connect \(clients) to \(migration.spec.destinationRef.name). This cluster then follows it."
+        }
         return
             "Connect \(clients) to \(migration.spec.destinationRef.name). To return to this cluster without the later "
             + "writes, run \(metadata.command("migrate rollback \(name)"))."

@@ -43,6 +43,7 @@ public struct MigrationReport: Structure {
         // While the destination is refilled repeatedly, the phase alone looks like normal progress.
         let steady = status.conditions[.steady]
         message = steady?.status == .false ? steady?.message ?? "" : status.message
+        if let wayBack = Self.troubledWayBack(migration) { message = "the way back is not in step: \(wayBack.message)" }
         if let late = Self.lateWrites(migration) { message = late.message }
         state = Self.state(migration)
     }
@@ -64,6 +65,7 @@ public struct MigrationReport: Structure {
         switch status.phase {
         case .failed: return .attention
         case .completed where lateWrites(migration) != nil: return .critical
+        case .completed where troubledWayBack(migration) != nil: return .attention
         case .completed, .cancelled, .rolledBack: return .ok
         case .ready where synced?.status == .true && isProven: return .ok
         // After the first comparison, a destination that is far behind is a problem and not the normal start.
@@ -73,6 +75,13 @@ public struct MigrationReport: Structure {
         case .preflight, .seeding, .replaying, .ready, .opening, .cutOver:
             return status.failures > 0 || status.cutoverFailures > 0 ? .attention : .unknown
         }
+    }
+
+    /// The way back if it is wanted, but would not keep all writes now.
+    private static func troubledWayBack(_ migration: EtcdMigration) -> MigrationWayBack? {
+        guard migration.status.phase == .completed, migration.spec.wayBack, let wayBack = migration.status.wayBack
+        else { return nil }
+        return [.notInStep, .broken].contains(wayBack.state) ? wayBack : nil
     }
 
     /// The condition that says that the source has writes which the destination lacks; nil if it has none.

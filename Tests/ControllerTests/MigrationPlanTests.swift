@@ -110,7 +110,8 @@ struct MigrationPlanTests {
             $0.spec.cutover.mode = .automatic
             $0.spec.method = .copy
         }
-        #expect(next(copy, facts(nil)) == .freeze)
+        #expect(next(copy, facts(nil)) == .verify)
+        #expect(next(copy, facts(nil) { ($0.verification, $0.isVerified) = (.underway, true) }) == .freeze)
         let old = migration(.ready) { $0.status.proof = proof(.equal, age: .seconds(700)) }
         #expect(next(old, facts()) == .prove)
     }
@@ -306,7 +307,15 @@ struct MigrationPlanTests {
         // If the source is lost at this moment, no replication starts.
         #expect(migration(.opening).needsLeaseKeeper && !migration(.completed).needsLeaseKeeper)
         let approved = migration(.opening) { $0.spec.cutover.approved = true }
-        #expect(next(approved, facts(.opening, isOpen: true)) == .freeze)
+        func verifying(_ state: MigrationJobState, isVerified: Bool = false) -> MigrationPlan.Decision {
+            next(approved, facts(.opening, isOpen: true) { ($0.verification, $0.isVerified) = (state, isVerified) })
+        }
+        #expect(verifying(.none) == .verify && verifying(.done(.ended), isVerified: true) == .verify)
+        #expect(verifying(.underway) == .wait("verifying source and destination before the cut-over"))
+        #expect(verifying(.underway, isVerified: true) == .freeze)
+        #expect(
+            verifying(.done(.proof(proof(.different))))
+                == .revertCutOver(MigrationFailure("EndsDiffer", "compared", .again, proof: proof(.different))))
         #expect(next(migration(.opening), facts(.opening, isOpen: true)) == .advance(.ready))
         let paused = migration(.opening) {
             $0.spec.cutover.approved = true

@@ -34,7 +34,12 @@ extension RecordDescription {
                 }
             ),
             ("Removed", status.removedKeys.map { "\($0) keys from the source" }),
-            ("Rollback", status.rollbackUntil.map { rollback(until: $0) }),
+            ("Reverses", migration.spec.reverses.map { "EtcdMigration \($0.name), whose way back this is" }),
+            ("Way back", migration.wayBackSummary),
+            (
+                "Rollback",
+                status.rollbackUntil.map { rollback(until: $0, keepsWrites: status.wayBack?.isActive == true) }
+            ),
             ("Cut-overs", status.cutoverFailures > 0 ? "\(status.cutoverFailures) failed and were undone" : nil),
             ("Started", status.startTime.map { moment($0) }), ("Finished", status.completionTime.map { moment($0) }),
         ]
@@ -42,10 +47,11 @@ extension RecordDescription {
         return facts(rows) + section("Comparison", proof(status.proof))
     }
 
-    private func rollback(until end: Timestamp) -> String {
+    private func rollback(until end: Timestamp, keepsWrites: Bool) -> String {
         end < now
             ? "rejected since \(moment(end)); spec.rollbackWindow sets this time"
-            : "possible until \(moment(end)); it loses all writes to the destination since the cut-over"
+            : "possible until \(moment(end)); "
+                + (keepsWrites ? "it keeps all writes" : "it loses the writes that only the destination has")
     }
 
     private func proof(_ proof: MigrationProof?) -> [String] {
@@ -73,5 +79,16 @@ extension RecordDescription {
         lines += table.lines(paint)
         let more = proof.differenceCount - Int64(min(50, proof.differences.count))
         return more > 0 ? lines + ["and \(more) more; \"lodestone get em NAME -o yaml\" lists up to 100"] : lines
+    }
+}
+
+extension EtcdMigration {
+    /// The state of the way back in one line; nil if there is none and none is planned.
+    var wayBackSummary: String? {
+        guard let wayBack = status.wayBack else {
+            return spec.wayBack && !status.phase.isOver ? "begins at the cut-over" : nil
+        }
+        let lag = wayBack.lagRevisions.map { " (\($0) revisions behind)" } ?? ""
+        return wayBack.state.rawValue + lag + (wayBack.message.isEmpty ? "" : ": \(wayBack.message)")
     }
 }

@@ -17,6 +17,7 @@ struct MigrateCommand: Command {
     var standby = false
     var freeze: MigrationFreeze?
     var releaseSource = false
+    var wayBack: Bool = false
     var dryRun = false
     var waits = true
     var timeout = Duration.seconds(86400)
@@ -27,8 +28,8 @@ struct MigrateCommand: Command {
     static let discussion = """
         The command creates an EtcdMigration and shows its progress. First the controller copies the data and verifies
         that both clusters have the same data. Then the migration waits for "lodestone migrate approve"; with
-        --automatic it continues without approval. At the cut-over the controller freezes the source, copies the last
-        changes, verifies both clusters again and opens the destination for clients.
+        --automatic it continues without approval. The controller verifies both clusters again, freezes the source,
+        copies and verifies the last changes, and opens the destination for clients.
 
         Method Exact creates the destination with the revisions, versions, leases and users of the source, so watches
         and resource versions stay valid. Method Copy writes into a cluster that is already in use; with --etcd-version
@@ -42,8 +43,8 @@ struct MigrateCommand: Command {
         placement, backups and labels. --without leaves settings out.
 
         The migration continues if you interrupt the command: "lodestone migrate watch" shows it again, and
-        "lodestone migrate cancel" cancels it. The migration writes nothing to the source, except the alarm that freezes
-        it.
+        "lodestone migrate cancel" cancels it. Without --way-back, the migration writes nothing to the source, except the
+        alarm that freezes it.
         """
     static let operands: [Operand<MigrateCommand>] = [
         Operand("SOURCE", \.source, completing: .records(EtcdCluster.kind), "Name of the EtcdCluster to copy from"),
@@ -79,6 +80,9 @@ struct MigrateCommand: Command {
                     + "or Gateway for a source with users and a gateway"),
             CommandOption("release-source", \.releaseSource, "Let the source take writes again after the cut-over"),
             CommandOption(
+                "way-back", \.wayBack,
+                "Let the source follow the destination after the cut-over, so that a rollback keeps all writes"),
+            CommandOption(
                 "dry-run", \.dryRun, "Check the record on the controller and print it as YAML, but change nothing"),
             CommandOption(
                 "wait", \.waits,
@@ -90,6 +94,8 @@ struct MigrateCommand: Command {
             "lodestone migrate orders orders2 --etcd-version 3.5.30", "Move a cluster to a newer version of etcd."),
         CommandExample("lodestone migrate orders orders2 --automatic", "Move a cluster and cut over without approval."),
         CommandExample(
+            "lodestone migrate orders orders2 --way-back", "Move a cluster, and keep the old one up to date."),
+        CommandExample(
             "lodestone migrate k8s events --method Copy --select /registry/events/",
             "Copy the keys with one prefix into a cluster that is already in use."),
     ]
@@ -97,6 +103,8 @@ struct MigrateCommand: Command {
 
     func complaint() -> String? {
         if automatic, standby { return "\"--automatic\" and \"--standby\" cannot be used together" }
+        if wayBack, method != .exact { return "\"--way-back\" needs \"--method Exact\"" }
+        if wayBack, releaseSource { return "\"--way-back\" and \"--release-source\" cannot be used together" }
         if method != .copy, method != .v2ToV3, select != nil {
             return "\"--select\" needs \"--method Copy\" or \"--method V2ToV3\""
         }
@@ -153,6 +161,7 @@ struct MigrateCommand: Command {
         record.spec.method = method
         record.spec.conflictPolicy = conflictPolicy
         record.spec.padRevisions = padRevisions
+        record.spec.wayBack = wayBack
         record.spec.cutover.mode = standby ? .never : automatic ? .automatic : .manual
         record.spec.cutover.freeze = freeze
         // If only selected keys move, the clients of all other keys still write to the source.

@@ -3,24 +3,34 @@ import Model
 /// `lodestone migrate rollback`: returns to the source after the cut-over.
 struct MigrateRollbackCommand: Command {
     var isSure = false
+    var losesWrites: Bool = false
     var change = MigrationChange()
 
     static let name = "migrate rollback"
     static let summary = "Return to the source after the cut-over"
     static let discussion = """
-        The source takes writes again, and gateways return to it. Connect all other clients to the source yourself.
+        The source takes writes again, and gateways return to it. Connect all other clients to the source yourself. A
+        rollback is possible until spec.rollbackWindow ends.
 
-        Writes to the destination after the cut-over are not copied back, so the command needs --yes. A rollback is
-        possible until spec.rollbackWindow ends.
+        With a way back ("lodestone migrate --way-back"), the source has followed the destination. The rollback is then a
+        cut-over in the other direction, and keeps all writes, leases, users and revisions. It waits while the way back
+        is not in step; --lose-writes ends the way back instead.
+
+        Without a way back, writes to the destination after the cut-over are not copied back, so the command needs --yes.
 
         No rollback is possible once "lodestone migrate remove" has begun to remove keys.
         """
     static let operands = [MigrationChange.operand.within(\MigrateRollbackCommand.change)]
     static let options: [CommandOption<MigrateRollbackCommand>] =
-        [CommandOption("yes", \.isSure, "Confirm the loss of writes to the destination")]
-        + MigrationChange.options.map { $0.within(\.change) }
+        [
+            CommandOption("yes", \.isSure, "Confirm the loss of writes to the destination if there is no way back"),
+            CommandOption(
+                "lose-writes", \.losesWrites, "Do not wait for the way back, and lose the writes that the source lacks"),
+        ] + MigrationChange.options.map { $0.within(\.change) }
     static let examples = [
-        CommandExample("lodestone migrate rollback orders-to-orders2 --yes", "Return to the source.")
+        CommandExample("lodestone migrate rollback orders-to-orders2", "Return to the source on the way back."),
+        CommandExample(
+            "lodestone migrate rollback orders-to-orders2 --yes", "Return to the source without a way back."),
     ]
     static let exitCodes = [ExitCode.unreachable, .timedOut]
 
@@ -31,14 +41,18 @@ struct MigrateRollbackCommand: Command {
                     "etcdmigration/\(change.name) is not completed; use "
                         + "\(record.metadata.command("migrate cancel \(change.name)"))")
             }
-            guard isSure else {
+            record.spec.goal = .rolledBack
+            let wayBack = record.status.wayBack
+            if record.spec.wayBack, wayBack?.isActive == true, !losesWrites { return }
+            guard isSure || losesWrites else {
+                let revision = wayBack?.applied ?? record.status.frozenRevision ?? record.status.applied ?? 0
                 throw CommandFailure(
-                    "writes to \(record.spec.destinationRef.name) after revision "
-                        + "\(record.status.frozenRevision ?? record.status.applied ?? 0) are missing in "
+                    (wayBack == nil ? "" : "the way back has ended: ")
+                        + "writes to \(record.spec.destinationRef.name) after revision \(revision) are missing in "
                         + "\(record.spec.sourceRef.name) and would be lost; use --yes to continue"
                 )
             }
-            record.spec.goal = .rolledBack
+            record.spec.wayBack = false
         }
     }
 }

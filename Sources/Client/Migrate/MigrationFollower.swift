@@ -38,7 +38,7 @@ struct MigrationFollower {
                 var progress = RestoreProgressLine(console: console)
                 return { document in
                     let migration = try EtcdMigration(answer: document)
-                    _ = seen.replace(with: migration.status.message)
+                    _ = seen.replace(with: migration.status.presentWork)
                     try progress.show(migration.status)
                     guard Self.hasReached(migration, goal) else { return false }
                     try progress.finish()
@@ -50,6 +50,8 @@ struct MigrationFollower {
         for line in MigrationFigures(finished).lines(session.console.paint) { try session.console.print(line) }
         switch finished.status.phase {
         case .failed: throw CommandFailure("etcdmigration/\(name) failed: \(finished.status.message)")
+        case .completed where finished.isRollbackBlocked:
+            throw CommandFailure("etcdmigration/\(name) cannot roll back: \(finished.status.wayBack?.message ?? "")")
         // Another user can cancel a migration at the same time, or a cut-over can end before it is cancelled.
         case .cancelled where goal == .moved, .rolledBack where goal == .moved, .completed where goal == .undone:
             throw CommandFailure(
@@ -94,11 +96,24 @@ struct MigrationFollower {
         }
         return switch goal {
         case .moved, .undone:
-            status.phase.isOver && !(status.phase == .completed && migration.spec.goal == .rolledBack)
+            status.phase.isOver
+                && !(status.phase == .completed && migration.spec.goal == .rolledBack && !migration.isRollbackBlocked)
         case .ready: status.phase.isOver || status.phase == .ready
         case .removed: status.removedKeys != nil
         }
     }
+}
+
+extension EtcdMigration {
+    /// Whether a rollback that is to keep all writes has lost its way back.
+    fileprivate var isRollbackBlocked: Bool {
+        spec.goal == .rolledBack && spec.wayBack && [.broken, .ended].contains(status.wayBack?.state)
+    }
+}
+
+extension EtcdMigrationStatus {
+    /// What the migration does now: after the cut-over, that is the work of its way back.
+    var presentWork: String { wayBack.flatMap { $0.isActive && !$0.message.isEmpty ? $0.message : nil } ?? message }
 }
 
 /// The state and result of a migration as text.
@@ -119,7 +134,8 @@ struct MigrationFigures {
             ("HashKV", proof?.hashKV.map { String($0) }), ("Keys", proof?.keys.map { String($0) }),
             ("Leases", proof?.leases.map { String($0) }), ("Pause", status.pause?.goText),
             ("Removed", status.removedKeys.map { "\($0) keys from the source" }), ("API server", status.apiServerFlag),
-            ("Gateways", status.gateways.flatMap { $0.isSwitched ? $0.summary : nil }), ("Took", took),
+            ("Gateways", status.gateways.flatMap { $0.isSwitched ? $0.summary : nil }),
+            ("Way back", status.phase == .rolledBack ? nil : migration.wayBackSummary), ("Took", took),
         ]
         rows = all.compactMap { name, value in value.flatMap { $0.isEmpty ? nil : (name, $0) } }
     }

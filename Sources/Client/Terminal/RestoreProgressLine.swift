@@ -47,7 +47,7 @@ extension RestoreProgressLine {
             case .completed, .failed, .cancelled, .rolledBack: 100
             }
         let lag = status.lagRevisions.map { status.phase.isOver ? "" : "; \($0) revisions behind" } ?? ""
-        let message = status.message.isEmpty ? "waiting for the controller" : status.message
+        let message = status.message.isEmpty ? "waiting for the controller" : status.presentWork
         try show(status.phase.rawValue, percent, message + lag)
     }
 }

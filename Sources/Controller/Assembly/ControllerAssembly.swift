@@ -329,7 +329,7 @@ public struct ControllerAssembly: Sendable {
             reader: MigrationReader(ends: migrationEnds, jobs: migrations, board: migrationBoard, reach: reach),
             executor: MigrationExecutor(
                 ends: migrationEnds, jobs: migrations, board: migrationBoard, spools: spools, connections: connections,
-                hosts: local.hosts, staging: local.staging, events: events,
+                hosts: local.hosts, staging: local.staging, events: events, scratch: archives.scratchDirectory,
                 gateways: MigrationGatewayAccess(store: store, instances: gatewayInstances) { [gatewayConfigurator] in
                     try await gatewayConfigurator.upstream($0, for: $1)
                 }))

@@ -62,7 +62,8 @@ public enum ControllerLoops {
                 metrics: metrics),
             ControllerLoop(
                 parts.migrationReconciler, store: parts.store, wakeups: parts.wakeups,
-                related: [destinations, sources(parts)], clock: ContinuousClock(), logger: logger, metrics: metrics),
+                related: [destinations, waysBack, originals, sources(parts)], clock: ContinuousClock(), logger: logger,
+                metrics: metrics),
             ControllerLoop(
                 parts.gatewayReconciler, store: parts.store, wakeups: parts.wakeups, options: hosts,
                 related: [servedClusters(parts), secrets(parts, of: EtcdGateway.kind), TrafficPolicyKeeper.changes],
@@ -114,6 +115,29 @@ public enum ControllerLoops {
     /// The progress of a cluster that a migration fills concerns the migration.
     private static let destinations = RelatedRecords(EtcdCluster.kind, when: drills) { record in
         guard let name = record.document[path: "spec", "restore", "migrationRef", "name"]?.string else { return [] }
+        return [RecordID(EtcdMigration.kind, namespace: record.id.namespace, name: name)]
+    }
+
+    /// The state of a way back concerns the migration that it reverses.
+    private static let waysBack: RelatedRecords = RelatedRecords(
+        EtcdMigration.kind,
+        when: ChangeFilter { old, new in
+            ["phase", "conditions", "message", "gateways"].contains {
+                old[path: "status", $0] != new[path: "status", $0]
+            }
+        }
+    ) { record in
+        guard let name = record.document[path: "spec", "reverses", "name"]?.string else { return [] }
+        return [RecordID(EtcdMigration.kind, namespace: record.id.namespace, name: name)]
+    }
+
+    /// The end of a freeze concerns the way back, which waits for it.
+    private static let originals: RelatedRecords = RelatedRecords(
+        EtcdMigration.kind, when: ChangeFilter { $0[path: "status", "freezeTime"] != $1[path: "status", "freezeTime"] }
+    ) { record in
+        guard let name = record.document[path: "status", "wayBack", "migration"]?.string, !name.isEmpty else {
+            return []
+        }
         return [RecordID(EtcdMigration.kind, namespace: record.id.namespace, name: name)]
     }
 

@@ -40,33 +40,18 @@ struct ComparisonJob: MigrationJob {
             let result = revision == nil ? try await replication.compareLive() : try await replication.compare()
             proof = MigrationProof(result, isAtRest: revision != nil)
         } else if migration.spec.method == .copy {
-            var options = KeyspaceComparison.Options()
-            options.timeout = .seconds(30)
-            let comparison = KeyspaceComparison(
-                source: source.endpoints, destination: destination.endpoints, name: work.copyName,
-                selection: try work.selection(), options: options)
-            proof = MigrationProof(try await comparison.run(sourceRevision: revision))
-            if let registry = migration.spec.verification.kubernetesPrefix {
-                let objects = try KubernetesComparison(
-                    source: source.endpoints, destination: destination.endpoints, name: work.copyName,
-                    selection: try work.selection(), registry: registry.hasSuffix("/") ? registry : "\(registry)/")
-                proof.add(try await objects.run(sourceRevision: revision))
+            proof = MigrationProof(try await keys(source, destination).run(sourceRevision: revision))
+            if let objects = try await objects(source, destination)?.run(sourceRevision: revision) {
+                proof.add(objects)
             }
         } else {
-            var options = ExactProof.Options()
+            var options = work.proofOptions
             options.isAtRest = revision != nil
             let exact = ExactProof(source: source.endpoints, destination: destination.endpoints, options: options)
             guard let reached = revision ?? work.progress?.applied, reached > 0 else {
                 throw MigrationFailure("NotFollowing", "the destination does not follow yet", .again)
             }
-            guard source.silent.isEmpty, destination.silent.isEmpty else {
-                proof = MigrationProof()
-                proof.message =
-                    "the comparison needs every member, but "
-                    + "\((source.silent + destination.silent).joined(separator: ", ")) does not serve now"
-                proof.time = .now
-                return proof
-            }
+            if let proof = Self.silence(source, destination) { return proof }
             // The member's own counter: counting the keys would take a tenth of a second while writes are stopped.
             async let keys = destination.members[0].client.keysTotal(timeout: .seconds(2))
             let evidence =
@@ -77,6 +62,33 @@ struct ComparisonJob: MigrationJob {
         }
         proof.time = .now
         proof.duration = (ContinuousClock.now - start).wholeMilliseconds
+        return proof
+    }
+
+    /// The comparison of the keys of a copy.
+    func keys(_ source: MigrationEnd, _ destination: MigrationEnd) throws -> KeyspaceComparison {
+        var options = KeyspaceComparison.Options()
+        options.timeout = .seconds(30)
+        return KeyspaceComparison(
+            source: source.endpoints, destination: destination.endpoints, name: work.copyName,
+            selection: try work.selection(), options: options)
+    }
+
+    /// The comparison of its Kubernetes objects; nil if the spec asks for none.
+    func objects(_ source: MigrationEnd, _ destination: MigrationEnd) throws -> KubernetesComparison? {
+        guard let registry = migration.spec.verification.kubernetesPrefix else { return nil }
+        return try KubernetesComparison(
+            source: source.endpoints, destination: destination.endpoints, name: work.copyName,
+            selection: try work.selection(), registry: registry.hasSuffix("/") ? registry : "\(registry)/")
+    }
+
+    /// The result of an exact comparison that is not possible because a member does not serve; nil if all serve.
+    static func silence(_ source: MigrationEnd, _ destination: MigrationEnd) -> MigrationProof? {
+        let silent = source.silent + destination.silent
+        guard !silent.isEmpty else { return nil }
+        var proof = MigrationProof()
+        proof.message = "the comparison needs every member, but \(silent.joined(separator: ", ")) does not serve now"
+        proof.time = .now
         return proof
     }
 }

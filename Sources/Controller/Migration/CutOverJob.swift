@@ -9,8 +9,8 @@ import Store
 /// check (``GatewayBallot``); the next steps switch or release them.
 ///
 /// The source is frozen only when the destination is less than 0.05 s behind, or up to 0.5 s after ten seconds of
-/// waiting. Most of the pause is the HashKV of all members. A source that is not frozen must not change for 12 seconds,
-/// or for half of `spec.cutover.maxPause` if that is shorter.
+/// waiting. The bulk of the data was verified before (``CutOverCheck``). A source that is not frozen must not change for
+/// 12 seconds, or for half of `spec.cutover.maxPause` if that is shorter.
 struct CutOverJob: MigrationJob {
     let work: MigrationWork
 
@@ -25,7 +25,9 @@ struct CutOverJob: MigrationJob {
         let isFrozen = try await freezer.isFrozen(source)
         var hold = try await GatewayHold(work)
         try await hold.prepare(for: destination.cluster)
+        let check = try CutOverCheck(work: work, source, destination)
         if !isFrozen {
+            try await check.approach(until: deadline)
             try await work.board.waitForSmallLag(of: migration.metadata.uid, within: min(.seconds(10), pause / 3))
         }
         var start = ContinuousClock.now
@@ -41,7 +43,7 @@ struct CutOverJob: MigrationJob {
             }
             // One more than the source, so that a client that missed only the last change is also behind it.
             let padded = migration.spec.padRevisions ? try await work.pad(destination, to: revision + 1) : nil
-            let proof = try await proveAtRest(source, destination, at: revision, until: deadline)
+            let proof = try await check.finish(at: revision, until: deadline)
             guard MigrationPlan.allows(proof, migration.spec) else {
                 throw MigrationFailure("EndsDiffer", proof.message, .again, proof: proof)
             }
@@ -79,19 +81,6 @@ struct CutOverJob: MigrationJob {
             : "although it should be frozen; stop its writers"
         return MigrationFailure(
             "WritersActive", "the source changed from revision \(revision) to \(now) \(cause)", .again)
-    }
-
-    /// Leases without keys are copied every other second, so a missing one may only be late.
-    private func proveAtRest(
-        _ source: MigrationEnd, _ destination: MigrationEnd, at revision: Int64, until deadline: ContinuousClock.Instant
-    ) async throws -> MigrationProof {
-        let patience = min(deadline, .now + .seconds(6))
-        while true {
-            let proof = try await ComparisonJob(work: work).compare(source, destination, at: revision, since: .now)
-            let isLate = proof.verdict == .different && proof.differences.allSatisfy { $0.code == "Leases" }
-            guard isLate, migration.spec.method == .exact, ContinuousClock.now < patience else { return proof }
-            try await Task.sleep(for: .milliseconds(100))
-        }
     }
 
     /// Waits until the source's revision has not changed for a while, which shows that its writers are stopped.

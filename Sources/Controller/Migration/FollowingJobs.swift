@@ -41,7 +41,13 @@ struct FollowingJob: MigrationJob {
     private static let patience: Duration = .seconds(20)
 
     func run() async throws -> MigrationResult {
-        guard !migration.spec.method.restoresDestination else { return try await followExactly() }
+        guard !migration.spec.method.restoresDestination else {
+            do {
+                return try await followExactly()
+            } catch let error as ReplicationError where migration.spec.reverses != nil {
+                throw MigrationFailure(onWayBack: error, of: migration)
+            }
+        }
         let source = try await work.source()
         let destination = try await work.destination()
         defer { work.endReports() }
@@ -117,14 +123,24 @@ struct FollowingJob: MigrationJob {
         // A cut-over needs hashes that can be compared.
         options.space = ExactReplication.Space(
             patience: migration.spec.cutover.mode == .never ? Self.patience : nil)
-        try await ExactReplication(
-            source: source.endpoints, destination: roomy, spool: try await work.spool(), options: options
-        ).run { work.report(MigrationProgress($0)) }
+        let replication = ExactReplication(
+            source: source.endpoints, destination: roomy, spool: try await work.spool(), options: options)
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            defer { group.cancelAll() }
+            group.addTask {
+                try await replication.run(leases: work.board.leases(of: migration)) {
+                    work.report(MigrationProgress($0))
+                }
+            }
+            group.addTask { try await UserFollowing(work: work).run(from: source, to: destination) }
+            // Both end only with an error.
+            try await group.next()
+        }
     }
 
     /// Gives a full destination the quota of the source, if that was raised and the migration names none.
     private func followQuota(of source: MigrationEnd) async {
-        guard migration.spec.destination?.quota == nil else { return }
+        guard migration.spec.destination?.quota == nil, migration.spec.reverses == nil else { return }
         while (try? await Task.sleep(for: .seconds(2))) != nil {
             // A failure is repeated in the next round.
             if work.progress?.isFull ?? false { try? await raiseQuota(to: source) }

@@ -49,7 +49,7 @@ struct LateWritesJob: MigrationJob {
 
     /// The revision of the source up to which late writes were handled.
     fileprivate var handled: Int64 {
-        max(migration.status.lateWrites?.revision ?? 0, migration.status.frozenRevision ?? 0)
+        max(migration.status.lateWrites?.revision ?? 0, migration.commonRevision ?? 0)
     }
 
     fileprivate func lateWrites(of source: MigrationEnd) async throws -> LateWrites {

@@ -1,5 +1,6 @@
 import Model
 import Plans
+import Replication
 import Store
 import Synchronization
 
@@ -11,6 +12,15 @@ final class MigrationBoard: Sendable {
     private let allProgress = Mutex<[String: Report]>([:])
     private let sources = Mutex<[RecordID: Set<RecordID>]>([:])
     private let freezes = Mutex<Freezes>(Freezes())
+    private let allShared: Mutex<[String: Shared]> = Mutex([:])
+
+    /// What the jobs of one migration share; the keys name the filling or the attempt to which a value belongs.
+    private struct Shared {
+        let leases: LeaseSynchronizer = LeaseSynchronizer()
+        var replications: [Int64: UserReplication] = [:]
+        var users: (seeding: Int64, state: MigrationUsers)?
+        var verified: [[Int64]: Verified] = [:]
+    }
 
     private struct Report {
         var progress: MigrationProgress
@@ -58,6 +68,7 @@ final class MigrationBoard: Sendable {
     /// Removes a deleted migration.
     func forget(_ migration: EtcdMigration) {
         let (source, tag) = (Self.source(of: migration), migration.freezeTag)
+        allShared.withLock { $0[migration.metadata.uid] = nil }
         freezes.withLock { freezes in
             freezes.owners[tag] = nil
             freezes.seen.remove(tag)
@@ -66,6 +77,53 @@ final class MigrationBoard: Sendable {
             sources[source]?.remove(RecordID(of: migration))
             if sources[source]?.isEmpty ?? false { sources[source] = nil }
         }
+    }
+
+    private func shared<Result: Sendable>(_ migration: EtcdMigration, _ body: (inout Shared) -> Result) -> Result {
+        allShared.withLock { body(&$0[migration.metadata.uid, default: Shared()]) }
+    }
+
+    /// The way to the leases of a migration's replication.
+    func leases(of migration: EtcdMigration) -> LeaseSynchronizer { shared(migration) { $0.leases } }
+
+    /// Stores the verification of the present attempt to cut over; nil when it has ended.
+    func note(_ verified: Verified?, of migration: EtcdMigration) {
+        shared(migration) { $0.verified[[migration.status.seeding, migration.status.cutoverFailures]] = verified }
+    }
+
+    /// The verification of the present attempt to cut over; nil until its bulk is done.
+    func verified(_ migration: EtcdMigration) -> Verified? {
+        shared(migration) { $0.verified[[migration.status.seeding, migration.status.cutoverFailures]] }
+    }
+
+    /// Stores the replication of users to the present filling; nil when it has ended.
+    func note(_ replication: UserReplication?, of migration: EtcdMigration) {
+        shared(migration) { $0.replications[migration.status.seeding] = replication }
+    }
+
+    /// The replication of users to the present filling; nil while none runs.
+    func userReplication(of migration: EtcdMigration) -> UserReplication? {
+        shared(migration) { $0.replications[migration.status.seeding] }
+    }
+
+    /// Why the users of the destination stay different; nil if they do not, or if the spec accepts that.
+    func userProblem(of migration: EtcdMigration) -> String? {
+        guard let replication = userReplication(of: migration) else { return nil }
+        if let failure = replication.lastingFailure { return "users and roles are not copied: \(failure)" }
+        guard !migration.spec.verification.accept.contains("Users") else { return nil }
+        return replication.finding?.differences.first.map {
+            "\($0) The controller cannot copy this; to continue without it, add Users to spec.verification.accept"
+        }
+    }
+
+    /// Stores when the users of the present filling were last equal to those of the source.
+    func note(_ users: MigrationUsers, of migration: EtcdMigration) {
+        shared(migration) { $0.users = (migration.status.seeding, users) }
+    }
+
+    /// When the users of the present filling were last equal to those of the source; nil if that was not reported.
+    func users(of migration: EtcdMigration) -> MigrationUsers? {
+        shared(migration) { $0.users?.seeding == migration.status.seeding ? $0.users?.state : nil }
     }
 
     /// Stores the progress of a migration.

@@ -15,6 +15,8 @@ struct MigrationExecutor: EffectExecutor {
     let hosts: HostBoard
     let staging: SnapshotStaging
     let events: EventRecorder
+    /// A directory for temporary files.
+    let scratch: String
     let gateways: MigrationGatewayAccess
 
     func perform(_ effect: MigrationEffect, for migration: EtcdMigration) async throws {
@@ -28,6 +30,9 @@ struct MigrationExecutor: EffectExecutor {
         case .forgetFreeze: board.forgetFreeze(migration.freezeTag)
         case .forgetMigration: board.forget(migration)
         case .create(let cluster): _ = try await ends.store.create(cluster)
+        case .storeWayBack(let record) where record.metadata.uid.isEmpty: _ = try await ends.store.create(record)
+        case .storeWayBack(let record): try await change(record)
+        case .deleteWayBack(let record): _ = try await ends.store.delete(record)
         case .holdSource: try await holdSource(of: migration)
         case .releaseSource: try await releaseSource(of: migration)
         // Files that cannot be removed now only use disk space; the next migration has its own directory.
@@ -40,17 +45,21 @@ struct MigrationExecutor: EffectExecutor {
     func work(_ id: MigrationJobID, of migration: EtcdMigration) -> MigrationWork {
         MigrationWork(
             id: id, migration: migration, ends: ends, board: board, spools: spools, connections: connections,
-            gateways: gateways)
+            scratch: scratch, gateways: gateways)
     }
 
     private func job(_ work: MigrationWork) -> any Job<Never, MigrationResult> {
         switch work.id.kind {
         case .check: MigrationPreflight(work: work, hosts: hosts, staging: staging, events: events)
+        case .record where work.migration.spec.reverses != nil: WayBackRecordingJob(work: work)
         case .record: RecordingJob(work: work)
         case .follow: FollowingJob(work: work, events: events)
         case .applyRecorded: RecordedReplayJob(work: work)
         case .keepLeases: LeaseKeepingJob(work: work)
         case .prove: ComparisonJob(work: work)
+        case .verify: VerificationJob(work: work)
+        case .keepSourceLeases: SourceLeaseJob(work: work)
+        case .freeze where work.migration.status.wayBack != nil: WayBackClosingJob(work: work)
         case .freeze: FreezeJob(work: work)
         case .checkFreeze: FreezeCheckJob(work: work)
         case .thaw: ThawJob(work: work)
@@ -103,6 +112,15 @@ struct MigrationExecutor: EffectExecutor {
             guard record.metadata.finalizers.contains(where: names.contains) else { return }
             record.metadata.finalizers.removeAll(where: names.contains)
             if try await replace(record) { return }
+        }
+    }
+
+    /// Stores the spec of the way back; if its own pass has changed the record, the next pass repeats this.
+    private func change(_ wayBack: EtcdMigration) async throws {
+        do throws(StoreError) {
+            _ = try await ends.store.update(wayBack)
+        } catch {
+            guard case .conflict = error else { throw error }
         }
     }
 

@@ -19,7 +19,9 @@ extension MigrationJob {
     var name: String { work.id.name }
     /// Replications of many standbys must not keep a freeze from being lifted.
     var resource: String { isLasting ? "replication" : "" }
-    private var isLasting: Bool { [.follow, .record, .keepLeases, .lateWrites].contains(work.id.kind) }
+    private var isLasting: Bool {
+        [.follow, .record, .keepLeases, .lateWrites, .verify, .keepSourceLeases].contains(work.id.kind)
+    }
 
     @concurrent func run(_ handle: JobHandle<Never>) async throws -> MigrationResult {
         guard isLasting else { return try await run() }
@@ -38,6 +40,8 @@ struct MigrationWork: Sendable {
     let board: MigrationBoard
     let spools: MigrationSpools
     let connections: ClusterConnections
+    /// A directory for temporary files.
+    let scratch: String
     let gateways: MigrationGatewayAccess
 
     func source() async throws -> MigrationEnd { try await ends.source(of: migration) }
@@ -48,6 +52,22 @@ struct MigrationWork: Sendable {
     var progress: MigrationProgress? { board.progress(of: migration.metadata.uid) }
     func report(_ progress: MigrationProgress) { board.note(progress, of: migration.metadata.uid) }
     func endReports() { board.forget(migration.metadata.uid) }
+
+    /// How both clusters are compared; an old source compacts by itself.
+    var proofOptions: ExactProof.Options {
+        var options = ExactProof.Options()
+        options.mayCompareKeys = migration.spec.reverses != nil
+        return options
+    }
+
+    /// The replication of users; it waits briefly for one that is starting.
+    func users() async throws -> UserReplication {
+        for _ in 0..<100 {
+            if let users = board.userReplication(of: migration) { return users }
+            try await Task.sleep(for: .milliseconds(50))
+        }
+        throw MigrationFailure("NotFollowing", "the destination does not follow now", .again)
+    }
 
     func spool() async throws -> RevisionSpool {
         try await spools.open(for: migration, into: try await ends.destinationRecord(of: migration))

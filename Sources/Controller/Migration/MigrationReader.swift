@@ -20,6 +20,14 @@ struct MigrationReader: Sendable {
         let progress = board.progress(of: migration.metadata.uid)
         var facts = MigrationFacts(migration, source: source, destination: destination, jobs: await jobs(of: migration))
         (facts.progress, facts.seesFreeze) = (progress, board.seesFreeze(migration.freezeTag))
+        (facts.isVerified, facts.users) = (board.verified(migration) != nil, board.users(of: migration))
+        if let name = migration.spec.reverses?.name ?? migration.status.wayBack.map({ _ in migration.wayBackName }) {
+            facts.partner = try await ends.store.find(EtcdMigration.self, named: name, in: migration.metadata.namespace)
+        }
+        // The users of a way back may differ in ways that it cannot repair.
+        if let problem = board.userProblem(of: migration), facts.progress?.lastingFailure == nil {
+            facts.progress?.lastingFailure = problem
+        }
         facts.hasOtherControllers = ends.store.standing != nil
         if migration.dependsOnGateways {
             facts.gateways = try await ends.store.list(EtcdGateway.self, in: migration.metadata.namespace)

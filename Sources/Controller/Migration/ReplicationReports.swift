@@ -86,7 +86,8 @@ extension MigrationProof {
         self.init()
         verdict = evidence.isEqual ? .equal : evidence.differences.isEmpty ? .unknown : .different
         revision = evidence.revision
-        hashKV = evidence.source.first.map { Int64($0.hash) }
+        hashKV = evidence.isByKeys ? nil : evidence.source.first.map { Int64($0.hash) }
+        (hashRevision, keys) = (evidence.isByKeys ? nil : evidence.hashRevision, evidence.keys)
         members = Int64(evidence.source.count + evidence.destination.count)
         leases = evidence.leasesCompared > 0 ? Int64(evidence.leasesCompared) : nil
         differenceCount = Int64(evidence.differences.count)
@@ -97,11 +98,13 @@ extension MigrationProof {
         {
             verdict = .unknown
         }
+        let base = evidence.hashRevision ?? evidence.revision
         message =
             switch verdict {
             case .equal:
-                "\(evidence.source.count) and \(evidence.destination.count) members have the HashKV \(hashKV ?? 0) at "
-                    + "revision \(evidence.revision)"
+                "\(evidence.source.count) and \(evidence.destination.count) members have "
+                    + "\(hashKV.map { "the HashKV \($0)" } ?? "the same keys") at revision \(base)"
+                    + (base < evidence.revision ? ", and the same changes up to revision \(evidence.revision)" : "")
             case .different, .unknown:
                 "\(differenceCount) differences at revision \(evidence.revision): "
                     + (evidence.differences.first?.description ?? "")
@@ -174,10 +177,11 @@ extension MigrationDifference {
     fileprivate init(_ difference: ExactDifference) {
         let code =
             switch difference {
-            case .hash: "HashKV"
+            case .hash, .changes, .skipped, .ahead: "HashKV"
+            case .keys: "Keyspace"
             case .compaction: "Compaction"
             case .leaseMissing, .leaseUnexpected, .leaseTimeToLive, .leaseKeys: "Leases"
-            case .user, .role, .authentication: "Users"
+            case .user, .password, .role, .authentication: "Users"
             }
         self.init(code: code, subject: "", message: difference.description)
     }

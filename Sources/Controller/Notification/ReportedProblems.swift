@@ -125,7 +125,7 @@ enum ReportedProblems {
     /// The conditions that are not met, or else the message of the report.
     private static func trouble(of migration: EtcdMigration, _ report: MigrationReport) -> String {
         let conditions = migration.status.conditions
-        let types: [ConditionType] = [.proven, .synced, .sourceFrozen, .steady]
+        let types: [ConditionType] = [.proven, .synced, .sourceFrozen, .steady, .wayBack]
         let unmet: [Condition] = types.compactMap { type in
             // A source that accepts writes is no problem by itself.
             guard let condition = conditions[type], condition.status == .false, condition.reason != "NotFrozen",

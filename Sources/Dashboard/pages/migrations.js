@@ -67,7 +67,9 @@ export function migrationPage(namespace, name) {
     const { facts, fields, typed } = {
       approve: { fields: { cutover: { ...spec.cutover, approved: true } }, typed: source, facts: [`${source} takes no writes while the last changes are copied and both clusters are compared. It takes them again if a step fails.`, `${destination} then serves clients. Gateways switch to it; connect other clients yourself.`, status.lagRevisions != null && `${destination} is ${num(status.lagRevisions)} revisions behind.`] },
       cancel: { fields: { goal: "Cancelled" }, facts: [`${source} takes writes as before.`, `The members of ${destination} stop, if the migration created them. Their data is kept until the record of ${destination} is deleted.`] },
-      rollback: { fields: { goal: "RolledBack" }, typed: source, facts: [`${source} takes writes again. Gateways return to it; connect other clients yourself.`, `Writes to ${destination} after revision ${num(frozen)} are lost.`] },
+      rollback: hasWayBack(record.status)
+        ? { fields: { goal: "RolledBack" }, typed: source, facts: [`${source} takes writes again. Gateways return to it; connect other clients yourself.`, `The rollback waits until ${source} has all writes to ${destination}.`] }
+        : { fields: { goal: "RolledBack", ...(record.spec.wayBack && { wayBack: false }) }, typed: source, facts: [`${source} takes writes again. Gateways return to it; connect other clients yourself.`, `Writes to ${destination} after revision ${num(record.status?.wayBack?.applied ?? frozen)} are lost.`] },
       failover: { fields: { goal: "FailedOver" }, typed: destination, facts: [`Use this only if ${source} is lost. ${destination} serves clients without the missing changes.`, "If the data is that of Kubernetes, its revision is raised, so that clients read everything again.", `${destination} will have revision ${num(kept)}. ${source} was last seen at revision ${num(seen)}${status.sourceTime ? ` at ${status.sourceTime}` : ""}. ${seen > kept ? `At least ${num(seen - kept)} revisions are` : "An unknown number of later writes is"} lost.`, status.recordedElsewhere != null && `A former leader has the changes up to revision ${num(status.recordedElsewhere)}. They are kept only if it answers.`] },
     }[verb];
     propose({ title: `${action}: ${source} → ${destination}`, action, name: typed, facts: () => facts, steps: () => [setSpec("etcdmigrations", record, fields)], text: () => `lodestone migrate ${verb} ${name}${["rollback", "failover"].includes(verb) ? " --yes" : ""}${scope}`, done: load });
@@ -122,8 +124,15 @@ export function migrationPage(namespace, name) {
   return { title: name, node, update: () => { load(); if (record) show(); }, follows: { detail: "brief" } };
 }
 
+/** Whether the source follows the destination, or will follow it. */
+function hasWayBack(status) {
+  return Boolean(status?.wayBack) && !["Returned", "Broken", "Ended"].includes(status.wayBack.state);
+}
+
 /** What a user can do now: [command, explanation, action]. */
-function nextSteps(phase, { cutover = {}, method, goal, rollbackWindow }, status) {
+function nextSteps(phase, { cutover = {}, method, goal, rollbackWindow, reverses }, status) {
+  if (reverses && !ended.includes(phase)) return [["", `This is the way back of ${reverses.name}. To cut over, roll back ${reverses.name}.`]];
+  if (phase === "Completed" && hasWayBack(status)) return [["rollback", `The way back is ${status.wayBack.state}: ${status.wayBack.message ?? ""}`, "Roll back"]];
   if (phase === "Completed") return cutover.source === "Removed" ? [] : [["rollback", `The source keeps its data. You can return to it${rollbackWindow ? ` within ${rollbackWindow} after the cut-over` : ""}.`, "Roll back"]];
   if (ended.includes(phase) || (goal && goal !== "Migrated")) return [];
   const hasCopy = method !== "Snapshot" && (["Replaying", "Ready"].includes(phase) || (phase === "Seeding" && method === "Exact" && status.applied != null));

@@ -1,3 +1,4 @@
+import Model
 import Transport
 
 extension EtcdClient {
@@ -59,6 +60,18 @@ extension EtcdClient {
         try await change(.userChangePassword, timeout) { writer in
             writer.string(1, user)
             writer.string(2, password)
+        }
+    }
+
+    /// Gives a user the password of a bcrypt hash.
+    ///
+    /// etcd before 3.5 ignores the hash and stores `password`; without one, it would accept the empty password.
+    package func userChangePassword(_ user: String, hash: [UInt8], otherwise password: String) async throws(EtcdError) {
+        try require(user, "user")
+        try await change(.userChangePassword, nil) { writer in
+            writer.string(1, user)
+            writer.string(2, password)
+            writer.string(3, Base64.encode(hash))
         }
     }
 

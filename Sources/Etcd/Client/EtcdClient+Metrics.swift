@@ -13,6 +13,22 @@ extension EtcdClient {
         return Self.metric("etcd_debugging_mvcc_keys_total", in: text).map { Int64($0) }
     }
 
+    /// The number of changes of users and roles that the member has applied; nil if it does not serve that metric.
+    package func authRevisionMetric() async throws(EtcdError) -> Int64? {
+        let page = try await page("/metrics", nil)
+        return page.flatMap { Self.metric("etcd_debugging_auth_revision", in: $0) }.flatMap { Int64(exactly: $0) }
+    }
+
+    /// How many writes of keys the member has rejected because of an alarm CORRUPT; nil if it serves no metrics.
+    package func writesRejectedAsCorrupt() async throws(EtcdError) -> Int64? {
+        guard let page = try await page("/metrics", nil) else { return nil }
+        let names = ["Put", "Txn", "DeleteRange"].map {
+            "grpc_server_handled_total{grpc_code=\"DataLoss\",grpc_method=\"\($0)\",grpc_service=\"etcdserverpb.KV\","
+                + "grpc_type=\"unary\"}"
+        }
+        return Int64(exactly: names.compactMap { Self.metric($0, in: page) }.reduce(0, +))
+    }
+
     /// The stacks of the member's goroutines, each with its count; nil if the member does not show them
     /// (`--enable-pprof`).
     ///
@@ -62,8 +78,9 @@ extension EtcdClient {
 
     /// The value of a metric without labels, in the text format of Prometheus.
     static func metric(_ name: String, in text: String) -> Double? {
-        for line in text.split(separator: "\n") where line.hasPrefix(name) {
-            let words = line.split(separator: " ")
+        // A cut-over waits for this, and a search among characters takes many times longer.
+        for line in text.utf8.split(separator: 10) where line.starts(with: name.utf8) {
+            let words = Substring(line).split(separator: " ")
             if words.count >= 2, words[0] == name { return Double(words[1]) }
         }
         return nil

@@ -48,6 +48,8 @@ enum MaintenanceProgress {
         let migration = facts.migrations.first {
             ($0.spec.sourceRef.name == name || $0.spec.destinationRef.name == name)
                 && [.seeding, .opening, .cutOver].contains($0.status.phase)
+                // A way back can wait for hours in this phase, and takes no snapshot.
+                && ($0.status.phase != .seeding || $0.spec.reverses == nil)
         }
         return migration.map { "the migration \($0.metadata.name) must end its present step first" }
     }

@@ -18,7 +18,7 @@ enum MigrationConditions {
         let synced = synced(migration, failure)
         return [
             ready(migration, synced, failure), synced, proven(status), frozen(migration),
-            MigrationRefill.condition(status),
+            MigrationRefill.condition(status), WayBackFigures.condition(status),
         ].compactMap { $0 }
     }
 
@@ -124,14 +124,18 @@ enum MigrationConditions {
                     + "revision \(status.applied ?? 0); stop the clients of \(migration.spec.sourceRef.name), then "
                     + "delete the migration")
         }
-        if status.phase == .completed, migration.isSourceFrozen, let frozen = status.frozenRevision,
+        if status.phase == .completed, migration.isSourceFrozen, let frozen = migration.commonRevision,
             let now = status.sourceRevision, now > frozen
         {
+            let cause =
+                status.wayBack == nil
+                ? "the freeze was lifted by hand" : "a client wrote to the source, or a lease expired"
+            let remedy = migration.spec.wayBack ? "spec.wayBack to false and " : ""
             return Condition(
                 .sourceFrozen, .false, reason: "WritesAfterCutover",
                 message:
-                    "the freeze was lifted by hand: the source changed from revision \(frozen) to \(now), and the destination "
-                    + "does not have these changes; set spec.cutover.source to Released to copy them")
+                    "\(cause): the source changed from revision \(frozen) to \(now), and the destination does not have "
+                    + "these changes; set \(remedy)spec.cutover.source to Released to copy them")
         }
         return migration.isSourceFrozen
             ? Condition(
@@ -139,7 +143,11 @@ enum MigrationConditions {
                 message:
                     "the migration froze the source at \(migration.status.freezeTime.map { "\($0)" } ?? ""); it "
                     + "rejects all writes")
-            : Condition(.sourceFrozen, .false, reason: "NotFrozen", message: "the source accepts writes")
+            : Condition(
+                .sourceFrozen, .false, reason: "NotFrozen",
+                message: status.wayBack?.isActive == true
+                    ? "the source follows the destination; a write of a client to it ends the way back"
+                    : "the source accepts writes")
     }
 }
 

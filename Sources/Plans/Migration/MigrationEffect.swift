@@ -16,6 +16,10 @@ package enum MigrationEffect: Sendable, Equatable {
     case forgetMigration
     /// Creates the record of the destination.
     case create(EtcdCluster)
+    /// Creates the migration of the way back, or changes its spec if it has a uid.
+    case storeWayBack(EtcdMigration)
+    /// Deletes the migration of the way back.
+    case deleteWayBack(EtcdMigration)
     /// Adds the migration's finalizer to the source's record, so that a deletion waits until the freeze is lifted.
     case holdSource
     /// Removes that finalizer.

@@ -42,7 +42,17 @@ package struct MigrationFacts: Sendable {
     var recovery: MigrationJobState = .none
     /// The job that compares source and destination.
     var proof: MigrationJobState = .none
-    /// The job that freezes the source for method Snapshot, or after a failover.
+    /// The job that verifies both clusters before the cut-over, and then every change.
+    var verification: MigrationJobState = .none
+    /// Whether that job has verified all but the newest changes.
+    package var isVerified: Bool = false
+    /// When users and roles were last equal, as the replication has reported it.
+    package var users: MigrationUsers?
+    /// The record that has the name of this migration's way back, or the migration that this one reverses.
+    package var partner: EtcdMigration?
+    /// The cluster ID in the source's record; empty if it has none.
+    var sourceClusterID: String = ""
+    /// The job that freezes the source for method Snapshot, after a failover, or at the end of the way back.
     var freeze: MigrationJobState = .none
     /// Whether any cut-over attempt, including abandoned ones, may still raise the alarm.
     var isFreezing = false
@@ -100,7 +110,7 @@ package struct MigrationFacts: Sendable {
             ["", record.metadata.uid].contains(status.destinationUID)
         {
             destinationUID = record.metadata.uid
-            if record.spec.restore?.migrationRef?.name == migration.metadata.name {
+            if record.spec.restore?.migrationRef?.name == migration.metadata.name, migration.spec.reverses == nil {
                 restore = record.status.restore ?? ClusterRestoreStatus()
                 // The members of an earlier filling are about to be quarantined.
                 if restore?.seeding != status.seeding { restore?.isOpen = false }
@@ -120,6 +130,7 @@ package struct MigrationFacts: Sendable {
         func name(_ kind: MigrationJobID.Kind) -> String { MigrationJobID(kind, status, isOpen: isOpen).name }
         func state(_ kind: MigrationJobID.Kind) -> MigrationJobState { jobs[name(kind)] ?? .none }
         self.jobs = jobs
+        (verification, sourceClusterID) = (state(.verify), source?.status.clusterID ?? "")
         (check, recording, following) = (state(.check), state(.record), state(.follow))
         (recovery, leaseKeeping, proof) = (state(.applyRecorded), state(.keepLeases), state(.prove))
         (freeze, cutover, thaw, freezeLook) = (state(.freeze), state(.cutOver), state(.thaw), state(.checkFreeze))
@@ -157,6 +168,8 @@ package struct MigrationProgress: Sendable, Equatable {
     package var recordedAfter: Int64?
     /// The last revision that is recorded on this host, so that the destination can get it without the source.
     package var recorded: Int64?
+    /// Whether clients have stopped sending writes to the old source, so that it can follow on the way back.
+    package var isDestinationQuiet: Bool = false
 
     /// Creates the progress of a replication that has done nothing.
     package init() {}

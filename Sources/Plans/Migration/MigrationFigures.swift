@@ -8,6 +8,7 @@ enum MigrationFigures {
     /// Updates the figures of a migration that has not ended.
     static func update(_ status: inout EtcdMigrationStatus, by facts: MigrationFacts, at now: Timestamp) {
         guard !status.phase.isOver else { return }
+        if status.phase != .seeding { status.users = facts.users ?? status.users }
         if case .done(.applied(let revision)) = facts.recovery { status.applied = revision }
         if status.phase == .seeding, let restore = facts.restore { status.progress = restore.progress }
         if let seen = facts.observedSource, seen.revision >= status.sourceRevision ?? 0 {

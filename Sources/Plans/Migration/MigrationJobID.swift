@@ -8,7 +8,7 @@ package struct MigrationJobID: Sendable, Equatable {
     /// What a job does.
     package enum Kind: Sendable {
         case check, record, follow, applyRecorded, keepLeases, prove, freeze, cutOver, lateWrites, remove, tidy, thaw,
-            checkFreeze
+            checkFreeze, verify, keepSourceLeases
         case sealGateways, switchGateways
     }
 
@@ -30,6 +30,8 @@ package struct MigrationJobID: Sendable, Equatable {
             // An abandoned attempt may still succeed; it must not be mistaken for the next one.
             case .freeze: "freeze \(status.seeding).\(status.cutoverFailures)"
             case .cutOver: "cut over \(status.seeding).\(status.cutoverFailures)"
+            case .verify: "verify \(status.seeding).\(status.cutoverFailures)"
+            case .keepSourceLeases: "keep the source's leases"
             case .lateWrites: "late writes"
             case .remove: "remove"
             case .tidy: "tidy"
@@ -88,6 +90,8 @@ package enum MigrationResult: Sendable, Equatable {
     case sealed
     /// The gateways point to their new cluster; with the time that writes waited, and the instances that did not confirm.
     case switched(pause: Duration?, late: [String])
+    /// The old source is at that revision after the way back, and its history is the destination's up to `common`.
+    case closed(revision: Int64, common: Int64, isFrozen: Bool)
 }
 
 /// Why a job of a migration failed, and what the migration does next.

@@ -28,6 +28,10 @@ package enum MigrationPlan {
         case prove
         /// Store the result of a comparison.
         case take(MigrationProof)
+        /// Verify the bulk of the data before the cut-over, and every later change as it arrives.
+        case verify
+        /// Take a step of the way back.
+        case wayBack(WayBackPlan.Decision)
         /// Store the next phase.
         case advance(MigrationPhase)
         /// Store that the source is about to be frozen.
@@ -90,7 +94,7 @@ package enum MigrationPlan {
         let spec = migration.spec
         if let step = GatewayHandover.switching(migration, facts) ?? leftover(status, facts) { return step }
         if status.phase.isOver {
-            return GatewayHandover.returning(before: afterwards(spec, status, facts), migration, facts, at: now)
+            return GatewayHandover.returning(before: afterwards(migration, facts, at: now), migration, facts, at: now)
         }
         if spec.goal == .cancelled || spec.goal == .rolledBack {
             guard status.freezeTime == nil else { return thaw(facts) }
@@ -103,6 +107,7 @@ package enum MigrationPlan {
         // A freeze without a running cut-over is lifted.
         // During a failover the lost source may stay frozen.
         if status.freezeTime != nil, status.phase != .cutOver, spec.goal != .failedOver { return thaw(facts) }
+        if let step = WayBackPlan.beginning(migration, facts) { return step }
         switch status.phase {
         case .preflight: return preflight(spec, facts)
         case .seeding:
@@ -120,10 +125,10 @@ package enum MigrationPlan {
         }
     }
 
-    private static func afterwards(
-        _ spec: EtcdMigrationSpec, _ status: EtcdMigrationStatus, _ facts: MigrationFacts
-    ) -> Decision {
-        switch status.phase {
+    private static func afterwards(_ migration: EtcdMigration, _ facts: MigrationFacts, at now: Timestamp) -> Decision {
+        let (spec, status) = (migration.spec, migration.status)
+        if let step = WayBackPlan.next(migration, facts, at: now) { return step }
+        return switch status.phase {
         case .completed where spec.goal == .rolledBack:
             status.freezeTime != nil
                 ? thaw(facts)
@@ -202,7 +207,7 @@ package enum MigrationPlan {
     private static func following(_ migration: EtcdMigration, _ facts: MigrationFacts, at now: Timestamp) -> Decision {
         let (spec, status) = (migration.spec, migration.status)
         // Method Snapshot copies a frozen source, so no replication runs before.
-        guard spec.method != .snapshot else { return cutover(migration, at: now) }
+        guard spec.method != .snapshot else { return cutover(migration, facts, at: now) }
         if let step = lostDestination(spec, facts) { return step }
         if spec.goal == .failedOver { return failingOver(migration, facts) }
         if let step = engine(facts) { return step }
@@ -225,7 +230,7 @@ package enum MigrationPlan {
             return .wait(objection(proof, migration))
         }
         guard status.phase == .ready else { return .advance(.ready) }
-        return cutover(migration, at: now)
+        return cutover(migration, facts, at: now)
     }
 
     /// The step of a standby that cannot follow, which must not look like a healthy one; nil if it follows.
@@ -236,12 +241,13 @@ package enum MigrationPlan {
             Decision.wait)
     }
 
-    private static func cutover(_ migration: EtcdMigration, at now: Timestamp) -> Decision {
+    private static func cutover(_ migration: EtcdMigration, _ facts: MigrationFacts, at now: Timestamp) -> Decision {
         let (spec, status) = (migration.spec, migration.status)
         switch spec.cutover.mode {
         case .never: return .wait("following the source as a standby")
         case .manual where !spec.cutover.approved:
-            let command = migration.metadata.command("migrate approve \(migration.metadata.name)")
+            let command = migration.metadata.command(
+                spec.reverses.map { "migrate rollback \($0.name)" } ?? "migrate approve \(migration.metadata.name)")
             return .wait("ready; to cut over, run \(command)")
         case .manual, .automatic: break
         }
@@ -251,10 +257,26 @@ package enum MigrationPlan {
             return .end(.failed, "3 cut-over attempts failed; the last reason: \(status.reseedReason)")
         }
         if let time = status.nextCutoverTime, time > now { return .wait("the cut-over is retried at \(time)") }
-        return spec.method == .exact ? .advance(.opening) : .freeze
+        return switch spec.method {
+        case .exact where spec.reverses == nil: .advance(.opening)
+        case .exact, .copy: verifying(facts)
+        // These sources do not change during the whole comparison.
+        case .snapshot, .v2ToV3: .freeze
+        }
     }
 
-    private static func lostDestination(_ spec: EtcdMigrationSpec, _ facts: MigrationFacts) -> Decision? {
+    /// The last steps before the freeze: all that takes longer with more data is verified while clients still write.
+    private static func verifying(_ facts: MigrationFacts) -> Decision {
+        switch facts.verification {
+        case .done(.proof(let proof)):
+            .revertCutOver(MigrationFailure("EndsDiffer", proof.message, .again, proof: proof))
+        case .failed(let failure): .revertCutOver(failure)
+        case .underway: facts.isVerified ? .freeze : .wait("verifying source and destination before the cut-over")
+        case .none, .done: .verify
+        }
+    }
+
+    static func lostDestination(_ spec: EtcdMigrationSpec, _ facts: MigrationFacts) -> Decision? {
         guard facts.hasDestination else {
             return .end(.failed, "EtcdCluster \"\(spec.destinationRef.name)\" was deleted before the cut-over")
         }
@@ -283,7 +305,7 @@ package enum MigrationPlan {
         case .never: return .advance(.ready)
         case .manual, .automatic: break
         }
-        return spec.paused ? .wait("spec.paused is true") : .freeze
+        return spec.paused ? .wait("spec.paused is true") : verifying(facts)
     }
 
     private static func cuttingOver(
@@ -420,6 +442,7 @@ package enum MigrationPlan {
     /// The next step of a failover before the destination opens.
     static func failingOver(_ migration: EtcdMigration, _ facts: MigrationFacts) -> Decision {
         guard migration.spec.method.restoresDestination else { return .failOver }
+        guard migration.spec.reverses == nil else { return afterRecorded(migration, facts, .failOver) }
         guard let restore = facts.restore else { return .wait("the destination has not started yet") }
         guard restore.seeding == migration.status.seeding else {
             return facts.recording == .none ? .useCopy(restore.seeding) : .endFormer
@@ -551,31 +574,5 @@ package enum MigrationPlan {
         case .done: .remove
         case .failed(let failure): .retry(failure)
         }
-    }
-}
-
-extension EtcdMigration {
-    /// Whether the destination runs with leases that expire, with their keys, while no replication renews them.
-    var needsLeaseKeeper: Bool {
-        spec.method == .exact && [.replaying, .ready, .opening, .cutOver].contains(status.phase)
-    }
-
-    /// Stores which generation of the spec is carried out.
-    ///
-    /// A failover gives up recorded changes after several failures. Those of the lost source do not count, except for
-    /// one, because the destination still does not follow.
-    mutating func observeSpec() {
-        if spec.goal == .failedOver, status.observedGeneration != metadata.generation {
-            status.failures = min(status.failures, 1)
-        }
-        status.observedGeneration = metadata.generation
-    }
-
-    /// Counts a failure.
-    ///
-    /// A failover that waits for the destination has not failed, so it does not give up recorded changes sooner.
-    mutating func count(_ failure: MigrationFailure) {
-        let isWaiting = spec.goal == .failedOver && !status.phase.isOver && failure.reason == "ClusterUnavailable"
-        status.failures = isWaiting ? max(1, status.failures) : status.failures + 1
     }
 }

@@ -8,21 +8,21 @@ package import Model
 ///
 /// The new record and the events state what the effects have achieved, so they count only if all effects succeed.
 package struct MigrationStep {
-    private static let pollInterval: Duration = .milliseconds(500)
+    static let pollInterval: Duration = .milliseconds(500)
     /// How often a source is checked that should not change, and one that does not answer.
-    private static let watchInterval: Duration = .seconds(30)
+    static let watchInterval: Duration = .seconds(30)
     /// The end of the message of a completed migration while its source is frozen.
-    private static let frozenNote: String = "; the source stays frozen"
+    static let frozenNote: String = "; the source stays frozen"
 
     /// The status before this step, by which the jobs are named.
     private let stored: EtcdMigrationStatus
-    private let facts: MigrationFacts
-    private let now: Timestamp
-    private var step: Step<EtcdMigration, MigrationEffect>
+    let facts: MigrationFacts
+    let now: Timestamp
+    var step: Step<EtcdMigration, MigrationEffect>
     private var question: MigrationFacts.Question?
 
-    private var spec: EtcdMigrationSpec { step.record.spec }
-    private var status: EtcdMigrationStatus {
+    var spec: EtcdMigrationSpec { step.record.spec }
+    var status: EtcdMigrationStatus {
         get { step.record.status }
         set { step.record.status = newValue }
     }
@@ -50,10 +50,14 @@ package struct MigrationStep {
             status.startTime = now.wholeSeconds
             outcome = .again(after: .zero, because: "the finalizer is stored first")
         case (nil, true): outcome = proceed()
-        case (_, true): outcome = GatewayHandover.switching(migration, facts).flatMap { take($0) } ?? finalize()
+        case (_, true): outcome = finalize()
         case (_, false): outcome = .settled
         }
         step.next = outcome
+    }
+
+    private mutating func finalize() -> Outcome {
+        GatewayHandover.switching(step.record, facts).flatMap { take($0) } ?? MigrationDeletion.finalize(&self)
     }
 
     private mutating func proceed() -> Outcome? {
@@ -66,7 +70,9 @@ package struct MigrationStep {
         }
         MigrationFigures.update(&step.record.status, by: facts, at: now)
         if MigrationRefill.isStable(status, at: now) { status.refills = 0 }
+        WayBackFigures.update(&step.record, by: facts.partner)
         guard let outcome = take(MigrationPlan.next(step.record, facts, at: now)) else { return nil }
+        WayBackStep.keepLeases(&self)
         status.rollbackUntil = status.lacksMovedKeys ? nil : step.record.wayBackEnds
         MigrationConditions.set(in: &step.record, failure: facts.progress?.lastingFailure, at: now)
         return outcome
@@ -80,6 +86,8 @@ package struct MigrationStep {
         case .follow: start(.follow)
         case .applyRecorded: start(.applyRecorded)
         case .prove: start(.prove)
+        case .verify: start(.verify)
+        case .wayBack(let decision): WayBackStep.take(decision, &self)
         case .freezeSource: start(.freeze)
         case .cutOver: start(.cutOver)
         case .findLateWrites: start(.lateWrites)
@@ -90,7 +98,8 @@ package struct MigrationStep {
         case .begin(let source, let destination): begin(source: source, destination: destination)
         case .makeDestination: makeDestination()
         case .useCopy(let seeding): useCopy(seeding)
-        case .refill(let why): refill(why)
+        // The destination of a way back is the old source, whose data is never replaced.
+        case .refill(let why): spec.reverses == nil ? refill(why) : giveUp(.failed, why)
         case .take(let proof): take(proof)
         case .advance(let phase): advance(to: phase)
         case .freeze: freeze()
@@ -118,11 +127,11 @@ package struct MigrationStep {
 
     // MARK: Jobs
 
-    private func job(_ kind: MigrationJobID.Kind) -> MigrationJobID {
+    func job(_ kind: MigrationJobID.Kind) -> MigrationJobID {
         MigrationJobID(kind, stored, isOpen: facts.restore?.isOpen ?? false)
     }
 
-    private mutating func start(_ kind: MigrationJobID.Kind) -> Outcome {
+    mutating func start(_ kind: MigrationJobID.Kind) -> Outcome {
         // A thaw that was not stored has released the source's record, although the freeze is still stored.
         if [.freeze, .cutOver].contains(kind), step.record.isSourceFrozen, facts.canHoldSource {
             step.effects.append(.holdSource)
@@ -131,18 +140,18 @@ package struct MigrationStep {
         return .again(after: .milliseconds(kind == .cutOver ? 50 : 200), because: "the job has started")
     }
 
-    private mutating func forget(_ kinds: [MigrationJobID.Kind]) {
+    mutating func forget(_ kinds: [MigrationJobID.Kind]) {
         let names = kinds.map { job($0).name }
         step.effects += names.map(MigrationEffect.forget)
     }
 
-    private mutating func stop(_ kinds: [MigrationJobID.Kind], because reason: String) -> Outcome {
+    mutating func stop(_ kinds: [MigrationJobID.Kind], because reason: String) -> Outcome {
         forget(kinds)
         return .again(after: .milliseconds(100), because: reason)
     }
 
     /// Stops the replication, whichever addresses it uses.
-    private mutating func endFollowing() {
+    mutating func endFollowing() {
         step.effects += facts.jobs.keys.filter(MigrationJobID.follows).sorted().map(MigrationEffect.forget)
         step.effects.append(.forgetProgress)
     }
@@ -154,7 +163,7 @@ package struct MigrationStep {
     }
 
     /// Stops all jobs; returns how long to wait for them, or nil if none was running.
-    private mutating func stopJobs() -> Outcome? {
+    mutating func stopJobs() -> Outcome? {
         step.effects.append(.forgetJobs)
         guard !facts.jobs.values.contains(.underway) else {
             return .again(after: Self.pollInterval, because: "its jobs are stopping")
@@ -171,11 +180,15 @@ package struct MigrationStep {
     }
 
     private mutating func advance(to phase: MigrationPhase) -> Outcome {
+        // The members restart before the next attempt, and are verified again.
+        if status.phase == .opening, phase != .cutOver { forget([.verify]) }
         status.phase = phase
         status.failures = 0
         status.message =
             switch phase {
+            case .seeding where spec.reverses != nil: "recording the changes of \(spec.sourceRef.name)"
             case .seeding: "filling the destination"
+            case .replaying where spec.reverses != nil: "copying the changes since the cut-over"
             case .replaying: "copying the changes since the snapshot"
             case .ready where spec.method == .snapshot: "ready; the destination is filled after the source is frozen"
             case .ready: "ready; source and destination are equal"
@@ -211,7 +224,7 @@ package struct MigrationStep {
         step.record.status.conditions.set(condition, at: now, generation: generation)
     }
 
-    private mutating func end(_ phase: MigrationPhase, _ message: String) -> Outcome {
+    mutating func end(_ phase: MigrationPhase, _ message: String) -> Outcome {
         GatewayHandover.note(end: phase, in: &step.record, facts)
         (status.phase, status.message, status.completionTime) = (phase, message, now.wholeSeconds)
         if phase == .failed { step.warning("MigrationFailed", message) } else { step.normal(phase.rawValue, message) }
@@ -233,6 +246,11 @@ package struct MigrationStep {
     private mutating func begin(source: String, destination: String) -> Outcome {
         (status.sourceClusterID, status.destinationClusterID) = (source, destination)
         guard spec.method != .snapshot else { return advance(to: .ready) }
+        if spec.reverses != nil, let forward = facts.partner?.status {
+            // The cut-over has just proven that both clusters are equal.
+            (status.applied, status.proof) = (forward.frozenRevision, forward.proof)
+            status.users = forward.users?.reversed ?? MigrationUsers()
+        }
         // An earlier migration of the same name may have filled it partly.
         status.seeding = (facts.restore?.seeding ?? 0) + 1
         return advance(to: .seeding)
@@ -264,12 +282,12 @@ package struct MigrationStep {
 
     private mutating func refill(_ why: String) -> Outcome {
         endFollowing()
-        forget([.record, .prove, .cutOver])
+        forget([.record, .prove, .verify, .cutOver])
         status.seeding += 1
         status.refills += 1
         let pause = MigrationRefill.pause(before: status.refills)
         status.nextFillTime = pause > .zero ? (now + pause).wholeSeconds : nil
-        (status.reseedReason, status.recordedAfter, status.proof) = (why, nil, nil)
+        (status.reseedReason, status.recordedAfter, status.proof, status.users) = (why, nil, nil, nil)
         step.warning("FilledAnew", "refilling the destination: \(why)")
         return advance(to: .seeding)
     }
@@ -311,7 +329,8 @@ package struct MigrationStep {
 
     private mutating func complete(at revision: Int64, pause: Duration, _ proof: MigrationProof) -> Outcome {
         endFollowing()
-        forget([.cutOver])
+        forget([.cutOver, .verify])
+        if spec.wayBack { status.wayBack = MigrationWayBack() }
         (status.frozenRevision, status.pause, status.proof) = (revision, pause.wholeMilliseconds, proof)
         (status.applied, status.sourceRevision) = (revision, revision)
         (status.lagRevisions, status.lag) = (0, .zero)
@@ -333,7 +352,7 @@ package struct MigrationStep {
 
     /// Leaves a failed cut-over, so that its freeze is lifted; it is retried later.
     private mutating func revertCutOver(_ failure: MigrationFailure) -> Outcome {
-        forget([.cutOver, .freeze])
+        forget([.cutOver, .freeze, .verify])
         status.cutoverFailures += 1
         let pause = Backoff(first: .seconds(5), cap: .seconds(300)).delay(afterFailures: status.cutoverFailures + 1)
         status.nextCutoverTime = (now + pause).wholeSeconds
@@ -376,7 +395,7 @@ package struct MigrationStep {
     }
 
     /// Whether the source answers and has all recorded changes; after a failover they are kept anyway.
-    private mutating func sourceHasChanges() -> Bool {
+    mutating func sourceHasChanges() -> Bool {
         guard status.phase != .completed else { return false }
         question = .sourceRevision
         return facts.confirmedRevision.map { $0 >= status.lastRecorded } ?? false
@@ -385,7 +404,7 @@ package struct MigrationStep {
     // MARK: Freezes
 
     /// Stores a freeze, and keeps the source's record for it unless that is already being deleted.
-    private mutating func noteFreeze() {
+    mutating func noteFreeze() {
         if facts.canHoldSource { step.effects.append(.holdSource) }
         step.record.noteFreeze(at: now)
     }
@@ -407,6 +426,7 @@ package struct MigrationStep {
         forget([.thaw])
         step.effects += [.forgetFreeze, .releaseSource]
         step.record.noteThaw()
+        guard status.wayBack?.isActive != true else { return WayBackStep.thawed(&self) }
         if status.phase == .completed {
             let message = status.message
             let rest = message.hasSuffix(Self.frozenNote) ? message.dropLast(Self.frozenNote.count) : message[...]
@@ -513,87 +533,5 @@ package struct MigrationStep {
         let isRemoving = spec.cutover.source == .removed && status.lateWrites?.conflictCount ?? 0 > 0
         guard MigrationPlan.watchesSource(spec, status) || isRemoving else { return .settled }
         return .again(after: wait, because: "clients may still write to the source")
-    }
-
-    // MARK: Deletion
-
-    /// Lifts the freeze in every phase; without the record, its reason would be unknown.
-    private mutating func finalize() -> Outcome {
-        if facts.isSourceServing { (status.recorded, status.recordedElsewhere) = (nil, nil) }
-        // A destination that has not started to serve yet would mistake the deletion for the end of the migration.
-        if [.completed, .rolledBack].contains(status.phase), facts.restore?.isOpen ?? false,
-            facts.restore?.phase == .opening
-        {
-            return .again(after: Self.pollInterval, because: "the destination must serve first")
-        }
-        if let waiting = liftLastFreeze() { return waiting }
-        switch facts.tidying {
-        case .none:
-            endFollowing()
-            step.effects.append(.start(job(.tidy)))
-            fallthrough
-        case .underway:
-            return .again(after: Self.pollInterval, because: "temporary keys are being removed from the destination")
-        // A destination that does not answer keeps one checkpoint key, which does no harm.
-        case .done, .failed: break
-        }
-        if let stopping = stopJobs() { return stopping }
-        let left = step.record.unappliedChanges
-        let reason =
-            "EtcdMigration \(step.record.metadata.name) was deleted, but \(spec.destinationRef.name) lacks "
-            + "\(left) recorded changes of \(spec.sourceRef.name)"
-        let isLastCopy = left > 0 && !sourceHasChanges()
-        step.effects += [
-            isLastCopy ? .quarantineChanges(reason: reason) : .removeChanges, .releaseSource, .forgetMigration,
-        ]
-        step.record.metadata.finalizers.removeAll { $0 == EtcdMigration.finalizer }
-        return .settled
-    }
-
-    /// Returns nil once the deletion need not wait for a freeze.
-    private mutating func liftLastFreeze() -> Outcome? {
-        guard status.freezeTime != nil else {
-            // After the record is deleted, no controller would look for a late freeze.
-            guard facts.seesFreeze, !facts.isFreezing else { return nil }
-            noteFreeze()
-            return .again(after: .zero, because: "the freeze is stored before it is lifted")
-        }
-        guard step.record.metadata.annotations[EtcdMigration.abandonedSource] == nil else {
-            step.warning("SourceAbandoned", "the source may still be frozen; the controller does not lift the freeze")
-            dropFreeze()
-            return nil
-        }
-        switch facts.thaw {
-        case .none where facts.isFreezing: return stop([.cutOver, .freeze], because: "the cut-over is stopping")
-        case .none:
-            endFollowing()
-            step.effects.append(.start(job(.thaw)))
-            fallthrough
-        case .underway: return .again(after: Self.pollInterval, because: "the freeze of the source is being lifted")
-        case .done:
-            forget([.thaw])
-            step.effects.append(.releaseSource)
-            dropFreeze()
-            return nil
-        // A deleted source needs no writers.
-        case .failed(let failure) where failure.reason == "ClusterMissing":
-            forget([.thaw])
-            dropFreeze()
-            return .again(after: .zero, because: "the source is deleted")
-        case .failed(let failure):
-            forget([.thaw])
-            let metadata = step.record.metadata
-            status.message =
-                "the source is still frozen: \(failure); if the source no longer exists, run "
-                + "\(metadata.command("edit em \(metadata.name)")) and set the annotation "
-                + "\(EtcdMigration.abandonedSource) to \"true\""
-            step.warning("DeletionBlocked", status.message)
-            return .again(after: .seconds(5), because: status.message)
-        }
-    }
-
-    private mutating func dropFreeze() {
-        step.effects.append(.forgetFreeze)
-        step.record.noteThaw()
     }
 }

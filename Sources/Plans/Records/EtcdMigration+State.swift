@@ -48,12 +48,24 @@ extension EtcdMigration {
             && spec.cutover.freeze == .alarm
     }
 
-    /// Whether the source is to be frozen: during a cut-over, and after a failover until a person decides which cluster
-    /// takes writes.
+    /// Whether the source is to be frozen: during a cut-over, at the end of the way back, and after a failover until a
+    /// person decides which cluster takes writes.
     package var wantsFreeze: Bool {
         guard status.freezeTime != nil else { return false }
-        return status.phase == .cutOver || status.hasFailedOver && spec.goal != .rolledBack
+        return status.phase == .cutOver || status.hasFailedOver && spec.goal != .rolledBack || isClosingWayBack
     }
+
+    /// Whether the old source has stopped following, and is yet to be checked for writes of clients.
+    package var isClosingWayBack: Bool {
+        guard status.phase == .completed, let wayBack = status.wayBack else { return false }
+        return !wayBack.isActive && wayBack.closeTime == nil && (spec.wayBack || spec.goal != .rolledBack)
+    }
+
+    /// The name of the migration on which the old source follows the destination.
+    package var wayBackName: String { "\(metadata.name.prefix(58))-back" }
+
+    /// The last revision that source and destination have in common after the cut-over; nil without a cut-over.
+    package var commonRevision: Int64? { status.wayBack?.applied ?? status.frozenRevision }
 
     /// Whether the source may be frozen under the shared tag of older migrations.
     package var hasCommonFreeze: Bool { isSourceFrozen && status.freezeTag.isEmpty }
@@ -83,9 +95,42 @@ extension EtcdMigration {
     package func mustHold(_ source: EtcdCluster) -> Bool {
         source.spec.provider != .local && !source.metadata.finalizers.contains(sourceHold)
     }
+
+    /// Whether the destination runs with leases that expire, with their keys, while no replication renews them.
+    var needsLeaseKeeper: Bool {
+        spec.method == .exact && [.replaying, .ready, .opening, .cutOver].contains(status.phase)
+    }
+
+    /// Stores which generation of the spec is carried out.
+    ///
+    /// A failover gives up recorded changes after several failures. Those of the lost source do not count, except for
+    /// one, because the destination still does not follow.
+    mutating func observeSpec() {
+        if spec.goal == .failedOver, status.observedGeneration != metadata.generation {
+            status.failures = min(status.failures, 1)
+        }
+        status.observedGeneration = metadata.generation
+    }
+
+    /// Counts a failure.
+    ///
+    /// A failover that waits for the destination has not failed, so it does not give up recorded changes sooner.
+    mutating func count(_ failure: MigrationFailure) {
+        let isWaiting = spec.goal == .failedOver && !status.phase.isOver && failure.reason == "ClusterUnavailable"
+        status.failures = isWaiting ? max(1, status.failures) : status.failures + 1
+    }
 }
 
 extension EtcdMigrationSpec {
     /// Whether a missing destination is created empty, so that the keys can be copied into it.
     package var createsEmptyDestination: Bool { method == .copy && destination != nil }
+}
+
+extension MigrationUsers {
+    /// The same state with the roles of both clusters exchanged.
+    var reversed: MigrationUsers {
+        var users = self
+        (users.sourceRevision, users.destinationRevision) = (destinationRevision, sourceRevision)
+        return users
+    }
 }

@@ -154,6 +154,10 @@ package struct UserStep {
             set(
                 .false, "Frozen",
                 "a migration has frozen the cluster; users and roles are applied when it accepts writes again")
+        } else if UserTiming.isFollowing(step.record, by: facts.migrations) {
+            set(
+                .false, "Frozen",
+                "the cluster follows the destination of its migration; users and roles are applied after the way back")
         } else if !versions.isEmpty {
             set(
                 .false, "Upgrading",

@@ -18,6 +18,11 @@ enum UserTiming {
         return isUnderWay || oldest.line != newest.line ? versions : []
     }
 
+    /// Whether the cluster is an old source that gets its users from the cluster that it follows.
+    static func isFollowing(_ cluster: EtcdCluster, by migrations: [EtcdMigration]) -> Bool {
+        migrations.contains { $0.spec.sourceRef.name == cluster.metadata.name && $0.status.wayBack?.isActive == true }
+    }
+
     /// Whether a migration may have frozen the cluster.
     ///
     /// The freeze is an alarm, which weakens the permission checks of etcd 3.4 and 3.5. Authentication that is enabled

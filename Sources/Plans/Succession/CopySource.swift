@@ -23,7 +23,8 @@ package struct CopySource: Equatable, Sendable {
     package static func migration(to cluster: EtcdCluster, among migrations: [EtcdMigration]) -> EtcdMigration? {
         let named = cluster.spec.restore?.migrationRef?.name
         let migration = migrations.first {
-            $0.spec.destinationRef.name == cluster.metadata.name
+            // The old source of a way back is no copy of the cluster that it follows.
+            $0.spec.destinationRef.name == cluster.metadata.name && $0.spec.reverses == nil
                 && (named == nil ? !$0.status.phase.isOver : $0.metadata.name == named)
         }
         return migration?.spec.sourceRef.name == cluster.metadata.name ? nil : migration

@@ -11,11 +11,6 @@ struct ComparisonWalk: Sendable {
         var checkpoint: CopyCheckpoint?
         /// The leases that the copy created at the destination, by the ID of the source's lease.
         var leases: [Int64: Int64] = [:]
-
-        /// Whether a key of the destination existed before the copy.
-        func isForeign(_ pair: KeyValueView) -> Bool {
-            checkpoint.map { pair.modRevision <= $0.base } ?? false
-        }
     }
 
     let source: CopySource

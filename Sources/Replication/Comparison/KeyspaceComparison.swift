@@ -20,6 +20,8 @@ public struct KeyspaceComparison: Sendable {
         public var comparesLeases = true
         /// Whether leases must have the same ID without a copy, as after an exact migration.
         public var requiresSameLeases = false
+        /// Whether a key with another version or other revisions counts as another value.
+        var requiresSameRevisions: Bool = false
         /// The time limit of one request.
         public var timeout: Duration = .seconds(15)
 
@@ -27,7 +29,7 @@ public struct KeyspaceComparison: Sendable {
         public init() {}
     }
 
-    private let walk: ComparisonWalk
+    let walk: ComparisonWalk
     private let options: Options
 
     /// Creates a comparison.
@@ -73,7 +75,7 @@ public struct KeyspaceComparison: Sendable {
         try await walk.walk(pin, report: report, differences: { result.differenceCount }) { item, pair in
             if pair.source != nil { result.sourceKeys += 1 }
             if pair.target != nil { result.targetKeys += 1 }
-            if isLeftAlone(pair, pin) {
+            if isLeftAlone(changedAt: pair.target?.modRevision, isAtSource: pair.source != nil, pin) {
                 result.keptKeys += 1
                 if pair.source != nil { result.uncomparedKeys += 1 }
                 return
@@ -90,19 +92,39 @@ public struct KeyspaceComparison: Sendable {
     }
 
     /// Whether the conflict policy of the copy leaves this key of the destination unchanged.
-    private func isLeftAlone(_ pair: KeyspaceMerge.Pair, _ pin: ComparisonWalk.Pin) -> Bool {
-        guard let target = pair.target, pin.isForeign(target), let policy = pin.checkpoint?.policy else { return false }
-        return policy == .keep || (policy == .overwrite && pair.source == nil)
+    private func isLeftAlone(changedAt revision: Int64?, isAtSource: Bool, _ pin: ComparisonWalk.Pin) -> Bool {
+        guard let revision, let checkpoint = pin.checkpoint, revision <= checkpoint.base else { return false }
+        return checkpoint.policy == .keep || (checkpoint.policy == .overwrite && !isAtSource)
+    }
+
+    /// How one key differs; nil if it is equal, or if the copy leaves it unchanged.
+    func difference(_ source: KeyValue?, _ target: KeyValue?, _ pin: ComparisonWalk.Pin) -> KeyspaceDifference.Kind? {
+        guard !isLeftAlone(changedAt: target?.modRevision, isAtSource: source != nil, pin) else { return nil }
+        guard let source else { return target == nil ? nil : .unexpected }
+        guard let target else { return .missing }
+        return source.value == target.value ? difference(ofLease: source.lease, target.lease, pin) : .value
     }
 
     private func difference(_ pair: KeyspaceMerge.Pair, _ pin: ComparisonWalk.Pin) -> KeyspaceDifference.Kind? {
         guard let source = pair.source else { return .unexpected }
         guard let target = pair.target else { return .missing }
         if !source.value.isSame(as: target.value) { return .value }
-        guard options.comparesLeases, source.lease != target.lease || pin.checkpoint != nil else { return nil }
-        if let carried = pin.leases[source.lease] { return carried == target.lease ? nil : .lease }
-        if options.requiresSameLeases { return source.lease == target.lease ? nil : .lease }
-        return (source.lease == 0) == (target.lease == 0) ? nil : .lease
+        if options.requiresSameRevisions,
+            (source.createRevision, source.modRevision, source.version)
+                != (target.createRevision, target.modRevision, target.version)
+        {
+            return .value
+        }
+        return difference(ofLease: source.lease, target.lease, pin)
+    }
+
+    private func difference(
+        ofLease source: Int64, _ target: Int64, _ pin: ComparisonWalk.Pin
+    ) -> KeyspaceDifference.Kind? {
+        guard options.comparesLeases, source != target || pin.checkpoint != nil else { return nil }
+        if let carried = pin.leases[source] { return carried == target ? nil : .lease }
+        if options.requiresSameLeases { return source == target ? nil : .lease }
+        return (source == 0) == (target == 0) ? nil : .lease
     }
 }
 

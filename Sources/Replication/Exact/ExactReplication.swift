@@ -86,16 +86,20 @@ public struct ExactReplication: Sendable {
     ///
     /// - Parameters:
     ///   - recordsElsewhere: whether another `SourceRecorder` already writes the changes to the same spool.
+    ///   - leases: is connected to this replication while it runs.
     ///   - report: receives changes of the progress, at most once in `reportInterval`.
     /// - Throws: `ReplicationError` with `diverged` if the content of the destination is unexpected, which is
     ///   permanent: refill the destination. Also the errors of `SourceRecorder.run`; `CancellationError`.
     public func run(
-        recordsElsewhere: Bool = false, report: @escaping @Sendable (ReplicationProgress) -> Void = { _ in }
+        recordsElsewhere: Bool = false, leases: LeaseSynchronizer? = nil,
+        report: @escaping @Sendable (ReplicationProgress) -> Void = { _ in }
     ) async throws {
         let board = ReplayBoard()
         if !recordsElsewhere { try await resume() }
         let keeper = LeaseKeeper(
             source: source, destination: destination, board: board, interval: options.leaseInterval)
+        leases?.connect(keeper)
+        defer { leases?.connect(nil) }
         let recorder = SourceRecorder(source, into: spool, witnesses: await firstKeys())
         let runner = ReplayRunner(source: source, destination: destination, spool: spool, options: options)
         do {
@@ -123,6 +127,14 @@ public struct ExactReplication: Sendable {
             // A cancelled call reports only that there was no answer.
             throw CancellationError()
         }
+    }
+
+    /// Only records the changes that the destination lacks, until the task is cancelled or an error occurs.
+    ///
+    /// - Throws: the errors of `SourceRecorder.run`.
+    public func record(report: @escaping @Sendable (SourceRecorder.Progress) -> Void) async throws {
+        try await resume()
+        try await SourceRecorder(source, into: spool).run(report: report)
     }
 
     /// Begins the spool shortly before the revision of the destination, if its changes do not continue there.

@@ -20,6 +20,8 @@ final class MigrationJobModel {
     private var life: Life { world.life }
     private var entries: [Entry] = []
     var progress: MigrationProgress?
+    /// Whether the last verification has done its bulk.
+    private(set) var isVerified = false
     /// Whether jobs are slow and answers are lost.
     var hasFaults = true
 
@@ -98,6 +100,7 @@ final class MigrationJobModel {
                 defer { gateways?.releaseAbandonedHolds(of: migration) }
                 return try once(kind, migration)
             }
+        case .verify: verifying()
         case .keepLeases: { [unowned self] in progress?.isFollowing == true ? .ended : nil }
         case .applyRecorded: { [unowned self] in .applied(try applyRecorded(migration)) }
         default: { [unowned self] in try once(kind, migration) }
@@ -133,6 +136,17 @@ final class MigrationJobModel {
         default:
             life.require(false, .modelled, "the job \(kind)")
             return nil
+        }
+    }
+
+    private func verifying() -> Work {
+        isVerified = false
+        return { [unowned self] in
+            guard !isVerified else { return life.chance(10) ? .ended : nil }
+            try world.requireSource()
+            try world.requireDestination()
+            isVerified = !hasFaults || life.chance(90)
+            return isVerified ? nil : .proof(proof(isEqual: false))
         }
     }
 

@@ -129,6 +129,7 @@ final class MigrationWorld {
             migration, source: world.sourceRecord, destination: world.destinationRecord, jobs: jobs.read())
         (facts.progress, facts.seesFreeze) = (jobs.progress, seesFreeze)
         if migration.dependsOnGateways { facts.gateways = gateways?.records ?? [] }
+        facts.isVerified = jobs.isVerified
         switch MigrationStep.question(migration, facts, now: life.now) {
         case nil, .otherFreeze: break
         case .sourceRevision: facts.confirmedRevision = world.isSourceUp ? world.sourceRevision : nil
@@ -154,6 +155,7 @@ final class MigrationWorld {
         case .create(let cluster):
             life.require(world.destinationRecord == nil, .writesKept, "the destination is created twice")
             world.destinationRecord = cluster
+        case .storeWayBack, .deleteWayBack: life.require(false, .modelled, "a way back")
         case .holdSource: world.sourceRecord?.metadata.finalizers = [migration.sourceHold]
         case .releaseSource: world.sourceRecord?.metadata.finalizers = []
         case .removeChanges:

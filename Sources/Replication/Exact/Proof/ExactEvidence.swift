@@ -24,6 +24,12 @@ public struct ExactEvidence: Sendable, Hashable {
 
     /// The compared revision.
     public var revision: Int64
+    /// The revision of the hashes, if the later revisions were compared one by one.
+    public var hashRevision: Int64?
+    /// Whether the keys were compared one by one, because the hashes of both clusters cannot be compared.
+    public var isByKeys: Bool = false
+    /// The number of keys, if they were counted.
+    public var keys: Int64?
     /// The members of the source.
     public var source: [MemberHash] = []
     /// The members of the destination.
@@ -53,6 +59,14 @@ public enum ExactDifference: Sendable, Hashable, CustomStringConvertible {
     /// A member has another compaction, so its hash cannot be compared. The proof compacts a destination that is
     /// behind.
     case compaction(member: String, expected: Int64, found: Int64)
+    /// Two members have made different changes in one revision.
+    case changes(Int64, member: String, other: String)
+    /// The watch of a member has left out a revision.
+    case skipped(member: String, revision: Int64)
+    /// The destination has reached a revision that the source does not have.
+    case ahead(Int64)
+    /// Keys differ: their number, and the first difference.
+    case keys(Int, first: String)
     /// A lease is missing at the destination.
     case leaseMissing(Int64)
     /// A lease exists only at the destination.
@@ -63,6 +77,8 @@ public enum ExactDifference: Sendable, Hashable, CustomStringConvertible {
     case leaseKeys(Int64, onlyAtSource: Int, onlyAtDestination: Int)
     /// A user exists on only one side or has different roles.
     case user(String)
+    /// A user has different passwords.
+    case password(String)
     /// A role exists on only one side or has different permissions.
     case role(String)
     /// Authentication is enabled on only one side.
@@ -75,6 +91,12 @@ public enum ExactDifference: Sendable, Hashable, CustomStringConvertible {
             "\(member) has hash \(found), but \(expected) is expected."
         case .compaction(let member, let expected, let found):
             "\(member) is compacted at \(found) and the source at \(expected), so hashes cannot be compared."
+        case .changes(let revision, let member, let other):
+            "\(member) and \(other) have different changes in revision \(revision)."
+        case .skipped(let member, let revision): "\(member) did not deliver the changes of revision \(revision)."
+        case .ahead(let revision): "The destination is at revision \(revision), which the source does not have."
+        case .keys(let count, let first): "\(count) keys differ, the first is \(first)."
+        case .password(let name): "User \(name) has different passwords at source and destination."
         case .leaseMissing(let id): "Lease \(Self.text(id)) is missing at the destination."
         case .leaseUnexpected(let id): "Lease \(Self.text(id)) exists only at the destination."
         case .leaseTimeToLive(let id, let source, let destination):
@@ -85,6 +107,26 @@ public enum ExactDifference: Sendable, Hashable, CustomStringConvertible {
         case .role(let name): "Role \(name) differs between source and destination."
         case .authentication(let source, let destination):
             "Authentication: \(source ? "on" : "off") at the source, \(destination ? "on" : "off") at the destination."
+        }
+    }
+
+    /// Whether the difference is one of the data, and does not only prevent a comparison.
+    var isConclusive: Bool { if case .compaction = self { false } else { true } }
+
+    /// Whether the replication may still remove the difference, because it concerns a lease that may have no keys.
+    var mayBeLate: Bool {
+        switch self {
+        case .leaseMissing, .leaseUnexpected: true
+        default: false
+        }
+    }
+
+    /// The lease that differs; nil for other differences.
+    var lease: Int64? {
+        switch self {
+        case .leaseMissing(let id), .leaseUnexpected(let id), .leaseTimeToLive(let id, _, _), .leaseKeys(let id, _, _):
+            id
+        default: nil
         }
     }
 

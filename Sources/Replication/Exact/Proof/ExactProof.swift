@@ -16,8 +16,10 @@ public struct ExactProof: Sendable {
         public var attempts = 3
         /// Whether no client writes, so that all members can compute their hashes at the same time.
         public var isAtRest = false
-        /// How many leases are requested at the same time.
-        public var concurrency = 16
+        /// Whether the keys are compared one by one if the destination is compacted further than the source.
+        ///
+        /// Only a destination that compacts by itself needs this.
+        public var mayCompareKeys: Bool = false
 
         /// Creates the default options.
         public init() {}
@@ -43,13 +45,16 @@ public struct ExactProof: Sendable {
     /// - Throws: `ReplicationError` with `unavailable` if a member does not answer or does not reach the revision,
     ///   `compacted` if the revision was compacted. Differences are not an error; see `ExactEvidence.isEqual`.
     public func prove(at revision: Int64) async throws -> ExactEvidence {
-        async let leasesOfSource = leases(of: source)
-        async let leasesOfDestination = leases(of: destination)
+        async let leasesOfSource = LeaseSurvey.readAll(in: source)
+        async let leasesOfDestination = LeaseSurvey.readAll(in: destination)
         async let usersOfSource = AuthSurvey.read(source)
         async let usersOfDestination = AuthSurvey.read(destination)
         var evidence = try await proveKeyspace(at: revision)
-        compareLeases(&evidence, try await leasesOfSource, try await leasesOfDestination)
-        compareUsers(&evidence, try await usersOfSource, try await usersOfDestination)
+        let (leases, users) = try await (leasesOfSource, usersOfSource)
+        (evidence.leasesCompared, evidence.usersCompared) = (leases.count, users.users.count)
+        evidence.rolesCompared = users.roles.count
+        evidence.differences += LeaseSurvey.differences(leases, try await leasesOfDestination)
+        evidence.differences += users.differences(of: try await usersOfDestination)
         return evidence
     }
 
@@ -66,8 +71,37 @@ public struct ExactProof: Sendable {
             guard target > 0 else { continue }
             try await compactDestination(at: target)
         }
-        evidence.differences += differences(evidence)
+        evidence.differences = Self.differences(evidence.source + evidence.destination)
+        guard options.mayCompareKeys, !evidence.differences.allSatisfy(\.isConclusive) else { return evidence }
+        evidence.isByKeys = true
+        evidence.differences = Self.differences(evidence.source) + Self.differences(evidence.destination)
+        evidence.differences += try await compareKeys(at: revision)
         return evidence
+    }
+
+    /// The result if all members of the destination still have the hash that both clusters had at a revision; else nil.
+    func confirm(_ hash: UInt32, at revision: Int64) async throws -> ExactEvidence? {
+        var evidence = ExactEvidence(revision: revision)
+        do {
+            evidence.destination = Self.evidence(destination.clients, try await answers(destination.clients, revision))
+        } catch let error as ReplicationError where error.code == .compacted {
+            return nil
+        }
+        guard let first = evidence.destination.first, evidence.destination.allSatisfy({ $0.hash == hash }) else {
+            return nil
+        }
+        evidence.source = source.clients.map {
+            .init(endpoint: $0.endpoint.url, memberID: 0, hash: hash, compactRevision: first.compactRevision)
+        }
+        return evidence
+    }
+
+    private func compareKeys(at revision: Int64) async throws -> [ExactDifference] {
+        var options = KeyspaceComparison.Options()
+        (options.requiresSameLeases, options.requiresSameRevisions, options.listedDifferences) = (true, true, 1)
+        let result = try await KeyspaceComparison(source: source, destination: destination, name: nil, options: options)
+            .run(sourceRevision: revision, targetRevision: revision)
+        return result.differences.map { .keys(result.differenceCount, first: $0.description) }
     }
 
     /// The revision to which the destination must be compacted; 0 while the source is compacting, nil if all hashes can
@@ -79,9 +113,9 @@ public struct ExactProof: Sendable {
         return behind ? target : nil
     }
 
-    private func differences(_ evidence: ExactEvidence) -> [ExactDifference] {
-        guard let expected = evidence.source.first else { return [] }
-        return (evidence.source.dropFirst() + evidence.destination).compactMap { member in
+    private static func differences(_ members: [ExactEvidence.MemberHash]) -> [ExactDifference] {
+        guard let expected = members.first else { return [] }
+        return members.dropFirst().compactMap { member in
             if member.compactRevision != expected.compactRevision {
                 return .compaction(
                     member: member.endpoint, expected: expected.compactRevision, found: member.compactRevision)
@@ -156,80 +190,6 @@ public struct ExactProof: Sendable {
                 }
             }
             try await Task.sleep(for: .milliseconds(5))
-        }
-    }
-
-    private func compareLeases(
-        _ evidence: inout ExactEvidence, _ expected: [Int64: LeaseStatus], _ found: [Int64: LeaseStatus]
-    ) {
-        evidence.leasesCompared = expected.count
-        for (id, lease) in expected.sorted(by: { $0.key < $1.key }) {
-            guard let other = found[id] else {
-                evidence.differences.append(.leaseMissing(id))
-                continue
-            }
-            if lease.granted != other.granted {
-                evidence.differences.append(
-                    .leaseTimeToLive(
-                        id, source: lease.granted.components.seconds, destination: other.granted.components.seconds))
-            }
-            let (atSource, atDestination) = (Set(lease.keys), Set(other.keys))
-            if atSource != atDestination {
-                evidence.differences.append(
-                    .leaseKeys(
-                        id, onlyAtSource: atSource.subtracting(atDestination).count,
-                        onlyAtDestination: atDestination.subtracting(atSource).count))
-            }
-        }
-        evidence.differences += found.keys.filter { expected[$0] == nil }.sorted().map { .leaseUnexpected($0) }
-    }
-
-    private func leases(of cluster: EtcdEndpoints) async throws -> [Int64: LeaseStatus] {
-        do throws(EtcdError) {
-            let ids = try await cluster.perform { (client) throws(EtcdError) in try await client.leases() }
-            return try await LeaseSurvey.read(
-                ids, in: cluster, includesKeys: true, concurrency: options.concurrency)
-        } catch {
-            throw ReplicationError(error, ClusterHead.name(cluster))
-        }
-    }
-
-    private func compareUsers(_ evidence: inout ExactEvidence, _ expected: AuthSurvey, _ found: AuthSurvey) {
-        evidence.usersCompared = expected.users.count
-        evidence.rolesCompared = expected.roles.count
-        if expected.isEnabled != found.isEnabled {
-            evidence.differences.append(.authentication(source: expected.isEnabled, destination: found.isEnabled))
-        }
-        let users = Set(expected.users.keys).union(found.users.keys).sorted()
-        evidence.differences += users.filter { expected.users[$0] != found.users[$0] }.map { .user($0) }
-        let roles = Set(expected.roles.keys).union(found.roles.keys).sorted()
-        evidence.differences += roles.filter { expected.roles[$0] != found.roles[$0] }.map { .role($0) }
-    }
-}
-
-/// The users and roles of a cluster.
-///
-/// Passwords cannot be read.
-private struct AuthSurvey: Sendable {
-    var isEnabled = false
-    var users: [String: Set<String>] = [:]
-    var roles: [String: Set<EtcdPermission>] = [:]
-
-    static func read(_ cluster: EtcdEndpoints) async throws -> AuthSurvey {
-        do throws(EtcdError) {
-            return try await cluster.perform(rounds: 3) { (client) throws(EtcdError) in
-                var survey = AuthSurvey()
-                for user in try await client.users() { survey.users[user] = Set(try await client.userRoles(user)) }
-                for role in try await client.roles() {
-                    survey.roles[role] = Set(try await client.rolePermissions(role))
-                }
-                // Authentication requires a user named root. Without that user the check, which needs a login attempt,
-                // is skipped.
-                survey.isEnabled = survey.users["root"] == nil ? false : try await client.hasAuthentication()
-                return survey
-            }
-        } catch {
-            throw ReplicationError(error, ClusterHead.name(cluster))
         }
     }
 }

@@ -165,9 +165,8 @@ final class LeaseKeeper: Sendable {
     private func revoke(_ id: Int64) async throws(EtcdError) {
         let applied = board.now.applied
         let mayGo = state.withLock { state in
-            guard state.needed[id] ?? 0 <= applied else { return false }
-            state.condemned.insert(id)
-            return true
+            // A cut-over may be revoking it at the same time.
+            state.needed[id] ?? 0 <= applied && state.condemned.insert(id).inserted
         }
         guard mayGo else { return }
         defer { state.withLock { _ = $0.condemned.remove(id) } }

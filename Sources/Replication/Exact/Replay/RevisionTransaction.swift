@@ -17,15 +17,22 @@ enum RevisionTransaction {
     ///   - conditions: the conditions for applying the revision at the destination.
     ///   - deletesRange: whether one range deletion replaces the deletions. This is correct only if the range contains
     ///     exactly these keys.
-    ///   - width: the maximum number of operations at each level.
+    ///   - width: the maximum number of operations at each level; nil for one that etcd's default limit permits.
     /// - Returns: the transaction.
     static func make(
-        _ changes: RevisionChanges, if conditions: [Compare], deletesRange: Bool = false, width: Int = width
+        _ changes: RevisionChanges, if conditions: [Compare], deletesRange: Bool = false, width: Int? = nil
     ) -> Transaction {
         if deletesRange, let range = deletedRange(changes) {
             return Transaction(if: conditions, then: [.deleteRange(DeleteRangeRequest(range))])
         }
-        var leaves = runs(changes.events, width: width)
+        var leaves = runs(changes.events, width: width ?? Self.width)
+        var levels = 1
+        // etcd subtracts the operations of each level from the limit of the next one (`checkTxnRequest`).
+        while width == nil, levels < 8, !fits(leaves.count, levels: levels) {
+            levels += 1
+            leaves = runs(changes.events, width: Self.width / levels)
+        }
+        let width = width ?? Self.width / levels
         if leaves.count == 1 { return Transaction(if: conditions, then: leaves[0]) }
         while leaves.count > width {
             leaves = stride(from: 0, to: leaves.count, by: width).map { start in
@@ -47,6 +54,11 @@ enum RevisionTransaction {
             previous = event.keyValue.key
         }
         return .range(first.keyValue.key, before: last.keyValue.key + [0])
+    }
+
+    /// Whether so many transactions of the lowest level fit into so many levels.
+    private static func fits(_ leaves: Int, levels: Int) -> Bool {
+        leaves <= (1..<levels).reduce(1) { room, _ in room * (width / levels) }
     }
 
     /// Splits the events where a key repeats and where a level is full.

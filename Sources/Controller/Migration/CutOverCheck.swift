@@ -1,0 +1,95 @@
+import Model
+import Plans
+import Replication
+
+/// The proof of a cut-over: it completes the verification that ``VerificationJob`` has begun.
+///
+/// Without one, everything is compared while writes are stopped. This is so with methods Snapshot and V2ToV3, and if the
+/// controller was restarted during the cut-over.
+struct CutOverCheck {
+    private let work: MigrationWork
+    private let source: MigrationEnd
+    private let destination: MigrationEnd
+    private let rest: Verified.Rest
+
+    /// Takes the verification.
+    ///
+    /// - Throws: `MigrationFailure` if other members serve now than were verified.
+    init(work: MigrationWork, _ source: MigrationEnd, _ destination: MigrationEnd) throws(MigrationFailure) {
+        let verified = work.board.verified(work.migration)
+        if let verified, case .revisions = verified.rest,
+            verified.members != Verified.members(source, destination) || !(source.silent + destination.silent).isEmpty
+        {
+            throw MigrationFailure(
+                "ClusterUnavailable", "a member has stopped or joined since both clusters were verified", .again)
+        }
+        (self.work, self.source, self.destination, rest) = (work, source, destination, verified?.rest ?? .everything)
+    }
+
+    /// Does what can still be done before writes stop.
+    func approach(until deadline: ContinuousClock.Instant) async throws {
+        // A lease that expires under the freeze would end the way back.
+        if work.migration.spec.wayBack { try await OldSource(source.endpoints).renewLeases() }
+        if work.migration.spec.padRevisions { try await work.pad(destination, to: try await work.revision(of: source)) }
+        switch rest {
+        case .revisions(let verification):
+            try await work.users().settle(until: deadline)
+            try await verification.approach(until: deadline)
+        case .keys(let verification, _): try await verification.approach(until: deadline)
+        case .everything: break
+        }
+    }
+
+    /// Compares both clusters at the revision of a source that takes no writes; the destination must have reached it.
+    func finish(at revision: Int64, until deadline: ContinuousClock.Instant) async throws -> MigrationProof {
+        let start = ContinuousClock.now
+        var proof: MigrationProof
+        switch rest {
+        case .revisions(let verification):
+            async let users = work.users().differences()
+            var evidence = try await verification.finish(at: revision, until: deadline)
+            guard let differences = try await users else {
+                throw MigrationFailure("UsersChanged", "users or roles changed during the cut-over", .again)
+            }
+            evidence.differences += differences
+            proof = MigrationProof(evidence)
+        case .keys(let verification, let objects):
+            proof = MigrationProof(try await verification.compareChanges(at: revision, until: deadline))
+            // Objects whose bytes differ may differ in ways that are not accepted.
+            if objects != nil, work.migration.spec.accepts(proof) { return try await whole(at: revision, deadline) }
+            if objects != nil, proof.verdict == .equal { proof.message += "; so are the Kubernetes objects" }
+        case .everything: return try await whole(at: revision, deadline)
+        }
+        (proof.time, proof.duration) = (.now, (ContinuousClock.now - start).wholeMilliseconds)
+        return proof
+    }
+
+    /// Leases without keys are copied every other second, so a missing one may only be late.
+    private func whole(at revision: Int64, _ deadline: ContinuousClock.Instant) async throws -> MigrationProof {
+        let patience = min(deadline, .now + .seconds(6))
+        while true {
+            let proof = try await ComparisonJob(work: work).compare(source, destination, at: revision, since: .now)
+            let isLate = proof.verdict == .different && proof.differences.allSatisfy { $0.code == "Leases" }
+            guard isLate, work.migration.spec.method == .exact, ContinuousClock.now < patience else {
+                return try await addingPasswords(to: proof, deadline)
+            }
+            try await Task.sleep(for: .milliseconds(100))
+        }
+    }
+
+    /// Adds the passwords that could not be copied, which the whole comparison cannot read.
+    private func addingPasswords(
+        to proof: MigrationProof, _ deadline: ContinuousClock.Instant
+    ) async throws -> MigrationProof {
+        guard work.migration.spec.method == .exact, proof.verdict != .unknown else { return proof }
+        let users = try await work.users()
+        try await users.settle(until: deadline)
+        var proof = proof
+        for case .password(let name) in users.finding?.differences ?? [] {
+            let text = ExactDifference.password(name).description
+            proof.differences.append(MigrationDifference(code: "Users", subject: "", message: text))
+            (proof.verdict, proof.message, proof.differenceCount) = (.different, text, proof.differenceCount + 1)
+        }
+        return proof
+    }
+}

@@ -1,0 +1,59 @@
+import Archive
+import Etcd
+import Model
+import Observers
+import Plans
+import Replication
+import Store
+import Transport
+
+/// Copies the changes of users, roles and passwords beside an exact replication.
+struct UserFollowing: Sendable {
+    let work: MigrationWork
+
+    /// Runs until the task is cancelled.
+    ///
+    /// - Throws: `MigrationFailure` if only a refill can copy a password.
+    func run(from source: MigrationEnd, to destination: MigrationEnd) async throws {
+        let (migration, board, scratch) = (work.migration, work.board, work.scratch)
+        let replication = UserReplication(
+            source: .init(source.endpoints, login: source.target.credentials),
+            destination: .init(destination.endpoints, login: destination.target.credentials)
+        ) { member in
+            let stream = try await member.snapshot()
+            defer { stream.cancel() }
+            let snapshot = try await MemberSnapshot.receive(
+                stream, from: "the snapshot of \(member.endpoint.url)", scratch: scratch)
+            return Dictionary(try StoredLogin.all(in: snapshot.database).map { ($0.name, $0.hash) }) { first, _ in first
+            }
+        }
+        board.note(replication, of: migration)
+        defer { board.note(nil as UserReplication?, of: migration) }
+        let known = migration.status.users.map {
+            UserReplication.Mark(source: $0.sourceRevision, destination: $0.destinationRevision)
+        }
+        try await replication.run(known: known, willWrite: awaitNote) { finding in
+            var users = MigrationUsers()
+            if let mark = finding.mark, finding.differences.isEmpty {
+                (users.sourceRevision, users.destinationRevision) = (mark.source, mark.destination)
+            }
+            board.note(users, of: migration)
+            guard migration.spec.reverses == nil, !migration.spec.verification.accept.contains("Users") else { return }
+            for case .password(let user) in finding.differences {
+                throw MigrationFailure(
+                    "UsersChanged", "the password of user \(user) has changed at the source", .refill)
+            }
+        }
+    }
+
+    /// Waits until the record shows that the users of the destination may no longer be those of its snapshot.
+    @Sendable private func awaitNote() async throws {
+        let metadata = work.migration.metadata
+        work.board.note(MigrationUsers(), of: work.migration)
+        while try await work.ends.store.find(EtcdMigration.self, named: metadata.name, in: metadata.namespace)?.status
+            .users == nil
+        {
+            try await Task.sleep(for: .milliseconds(100))
+        }
+    }
+}

@@ -1,0 +1,49 @@
+package import Model
+
+extension ConditionType {
+    /// The old source follows the destination, so that a rollback keeps all writes.
+    package static let wayBack: ConditionType = "WayBack"
+}
+
+/// Shows the state of the way back in the status of the first migration.
+enum WayBackFigures {
+    /// Takes the state from the record of the second migration.
+    static func update(_ migration: inout EtcdMigration, by partner: EtcdMigration?) {
+        guard var wayBack = migration.status.wayBack, wayBack.isActive, let back = migration.wayBack(among: partner)
+        else { return }
+        let (spec, status) = (migration.spec, back.status)
+        let synced = status.conditions[.synced]
+        let objection = status.proof.flatMap { $0.verdict == .different && !spec.accepts($0) ? $0 : nil }
+        wayBack.migration = back.metadata.name
+        wayBack.applied = status.applied ?? wayBack.applied
+        wayBack.lagRevisions = status.phase.isOver ? nil : status.lagRevisions
+        switch status.phase {
+        case .preflight, .seeding: (wayBack.state, wayBack.message) = (.waiting, status.message)
+        case .cutOver, .completed, .rolledBack: (wayBack.state, wayBack.message) = (.returning, status.message)
+        case .failed, .cancelled, .opening: (wayBack.state, wayBack.message) = (.notInStep, status.message)
+        case .replaying, .ready:
+            if let objection {
+                (wayBack.state, wayBack.message) = (.notInStep, MigrationPlan.objection(objection, migration))
+            } else if synced?.status == .true {
+                wayBack.state = .inStep
+                wayBack.message =
+                    spec.goal == .rolledBack
+                    ? status.message
+                    : "\(spec.sourceRef.name) follows \(spec.destinationRef.name); a rollback keeps all writes"
+            } else if wayBack.state == .waiting, status.failures == 0, synced?.status != .false {
+                wayBack.message = status.message
+            } else {
+                wayBack.state = .notInStep
+                wayBack.message = status.failures > 0 ? status.message : synced?.message ?? status.message
+            }
+        }
+        migration.status.wayBack = wayBack
+    }
+
+    /// The condition; nil without a way back.
+    static func condition(_ status: EtcdMigrationStatus) -> Condition? {
+        status.wayBack.map {
+            Condition(.wayBack, $0.state == .inStep ? .true : .false, reason: $0.state.rawValue, message: $0.message)
+        }
+    }
+}

@@ -1,0 +1,58 @@
+public import Etcd
+import Transport
+
+/// The source of a completed migration, which is to follow the destination, or has followed it.
+public struct OldSource: Sendable {
+    private let endpoints: EtcdEndpoints
+
+    /// Creates the source from its members.
+    public init(_ endpoints: EtcdEndpoints) { self.endpoints = endpoints }
+
+    /// Renews all leases once; their clients do that at the destination now.
+    ///
+    /// - Throws: `ReplicationError`.
+    public func renewLeases() async throws {
+        do throws(EtcdError) {
+            try await endpoints.perform { (client) throws(EtcdError) in
+                _ = try await client.leaseKeepAliveOnce(each: try await client.leases(), silence: .seconds(3))
+            }
+        } catch {
+            throw ReplicationError(error, ClusterHead.name(endpoints))
+        }
+    }
+
+    /// The number of leases that have expired under the freeze; etcd deletes their keys as soon as that is lifted.
+    ///
+    /// - Throws: `ReplicationError`.
+    public func expiredLeases() async throws -> Int {
+        try await LeaseSurvey.readAll(in: endpoints).values.count { !$0.exists && !$0.keys.isEmpty }
+    }
+
+    /// How many writes of clients the freeze has rejected so far; members that do not show the number are left out.
+    ///
+    /// - Throws: `ReplicationError`.
+    public func rejectedWrites() async throws -> [Int64] {
+        var counts: [Int64] = []
+        for member in endpoints.clients {
+            do throws(EtcdError) {
+                if let count = try await member.writesRejectedAsCorrupt() { counts.append(count) }
+            } catch {
+                throw ReplicationError(error, member.endpoint.url)
+            }
+        }
+        return counts
+    }
+
+    /// The last revision up to `revision` that this cluster has in common with the one that it followed.
+    ///
+    /// Both are known to be equal up to `known`. Revisions that cannot be compared count as different.
+    public func commonRevision(with followed: EtcdEndpoints, after known: Int64, upTo revision: Int64) async -> Int64 {
+        guard known < revision else { return revision }
+        guard let head = try? await ClusterHead.read(followed).revision else { return known }
+        let (tail, end) = (HistoryTail([endpoints.preferred, followed.preferred], after: known), min(head, revision))
+        guard (try? await tail.running { try await tail.reach(end, until: .now + .seconds(60)) }) != nil else {
+            return known
+        }
+        return max(known, min(end, tail.firstDifferentRevision.map { $0 - 1 } ?? end))
+    }
+}

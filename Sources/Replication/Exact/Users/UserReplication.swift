@@ -1,0 +1,255 @@
+import Crypto
+public import Etcd
+import Synchronization
+import Transport
+
+/// Keeps the users, roles and passwords of a destination equal to those of its source.
+///
+/// No watch shows them, but etcd counts their changes in its auth revision. When that changes at either cluster, both
+/// are read and the destination is corrected. The hashes of passwords are only in a snapshot, and etcd accepts a hash
+/// from 3.5 on. With an older destination, a new password stays a difference.
+public final class UserReplication: Sendable {
+    /// The auth revisions of both clusters.
+    public struct Mark: Sendable, Equatable {
+        /// That of the source.
+        public let source: Int64
+        /// That of the destination.
+        public let destination: Int64
+
+        /// Creates a mark.
+        public init(source: Int64, destination: Int64) { (self.source, self.destination) = (source, destination) }
+    }
+
+    /// What the last comparison has found.
+    public struct Finding: Sendable, Equatable {
+        /// The compared auth revisions; nil if a cluster does not show its one.
+        public var mark: Mark?
+        /// The differences that could not be corrected.
+        public var differences: [ExactDifference] = []
+    }
+
+    /// One of the two clusters.
+    public struct End: Sendable {
+        let endpoints: EtcdEndpoints
+        let login: EtcdCredentials?
+
+        /// Creates an end; `login` is the user of its clients.
+        public init(_ endpoints: EtcdEndpoints, login: EtcdCredentials?) {
+            (self.endpoints, self.login) = (endpoints, login)
+        }
+    }
+
+    /// Reads the hashes of all passwords from a snapshot of a member.
+    public typealias Passwords = @Sendable (EtcdClient) async throws -> [String: [UInt8]]
+
+    private struct State {
+        var finding: Finding?
+        var failure: String?
+        var failures: Int = 0
+        /// The members that have no AuthStatus.
+        var old: Set<String> = []
+    }
+
+    private let source: End
+    private let destination: End
+    private let passwords: Passwords
+    private let wakeup: Wakeup = Wakeup()
+    private let state: Mutex<State> = Mutex(State())
+
+    /// Creates a replication.
+    public init(source: End, destination: End, passwords: @escaping Passwords) {
+        (self.source, self.destination, self.passwords) = (source, destination, passwords)
+    }
+
+    /// What the last comparison has found; nil before the first.
+    public var finding: Finding? { state.withLock { $0.finding } }
+
+    /// Why several attempts in a row have failed; nil if they have not.
+    public var lastingFailure: String? { state.withLock { $0.failures >= 3 ? $0.failure : nil } }
+
+    /// Copies changes until the task is cancelled; failures of both clusters are retried.
+    ///
+    /// - Parameters:
+    ///   - known: when both were last equal; nil if the destination is as its snapshot was. After `willWrite`, a later
+    ///     run must get a mark, because equal auth revisions prove nothing any more.
+    ///   - interval: how often the auth revisions are read.
+    ///   - willWrite: is called before the destination is changed.
+    ///   - report: receives every new finding.
+    /// - Throws: the errors of `report`; `CancellationError`.
+    public func run(
+        known: Mark?, interval: Duration = .seconds(5), willWrite: @Sendable () async throws -> Void = {},
+        report: @Sendable (Finding) throws -> Void = { _ in }
+    ) async throws {
+        var isUntouched = known == nil
+        while true {
+            let former = finding
+            do {
+                let mark = try await mark()
+                let isKnown = mark != nil && (mark == known || isUntouched && mark?.source == mark?.destination)
+                if former == nil || mark == nil || mark != former?.mark {
+                    let new = try await copy(at: mark, comparesPasswords: mark != nil && !isKnown) {
+                        isUntouched = false
+                        try await willWrite()
+                    }
+                    state.withLock { $0.finding = new }
+                }
+                state.withLock { ($0.failure, $0.failures) = (nil, 0) }
+            } catch {
+                try Task.checkCancellation()
+                state.withLock { ($0.failure, $0.failures) = ("\(error)", $0.failures + 1) }
+            }
+            if let finding, finding != former { try report(finding) }
+            try await pause(for: interval * min(1 + state.withLock { $0.failures / 3 }, 12))
+        }
+    }
+
+    /// Waits until `run` has copied all changes so far.
+    ///
+    /// - Throws: `ReplicationError`, with `unavailable` at the deadline.
+    public func settle(until deadline: ContinuousClock.Instant) async throws {
+        while try await differences() == nil {
+            guard ContinuousClock.now < deadline, lastingFailure == nil else {
+                throw ReplicationError(
+                    .unavailable, "the users and roles",
+                    "their last changes are not copied yet" + (lastingFailure.map { " (\($0))" } ?? ""),
+                    remedy: "the operation is retried")
+            }
+            wakeup.wake()
+            try await Task.sleep(for: .milliseconds(100))
+        }
+    }
+
+    /// The present differences; nil if a cluster has changed since the last comparison.
+    ///
+    /// It needs a fixed number of requests, unless a cluster does not show its auth revision.
+    ///
+    /// - Throws: `ReplicationError`.
+    public func differences() async throws -> [ExactDifference]? {
+        guard let finding else { return nil }
+        async let present = mark()
+        // etcd does not count it as a change when authentication is enabled.
+        async let isOnAtSource = SourceFreeze(source.endpoints).hasAuthentication()
+        async let isOnAtDestination = SourceFreeze(destination.endpoints).hasAuthentication()
+        guard try await present == finding.mark else { return nil }
+        guard finding.mark != nil else {
+            return try await AuthSurvey.read(source.endpoints).differences(of: AuthSurvey.read(destination.endpoints))
+        }
+        let (wanted, found) = try await (isOnAtSource, isOnAtDestination)
+        let switched = ExactDifference.authentication(source: wanted, destination: found)
+        guard wanted != found, !finding.differences.contains(switched) else { return finding.differences }
+        state.withLock { $0.finding = nil }
+        return nil
+    }
+
+    private func copy(
+        at mark: Mark?, comparesPasswords: Bool, willWrite: () async throws -> Void
+    ) async throws -> Finding {
+        var wanted = try await AuthSurvey.read(source.endpoints)
+        var found = try await AuthSurvey.read(destination.endpoints)
+        if !wanted.users.isEmpty, comparesPasswords || Set(wanted.users.keys) != Set(found.users.keys) {
+            wanted.passwords = try await passwords(of: source)
+            if !found.users.isEmpty { found.passwords = try await passwords(of: destination) }
+            guard Set(wanted.passwords.keys) == Set(wanted.users.keys) else { throw Self.changing }
+            // Two hashes of one password differ.
+            if let user = source.login?.user, source.login == destination.login, wanted.isEnabled, found.isEnabled {
+                found.passwords[user] = wanted.passwords[user]
+            }
+        }
+        guard !wanted.differences(of: found).isEmpty else { return Finding(mark: mark) }
+        let changes = wanted.changes(of: found, login: destination.login?.user, takesHashes: try await takesHashes())
+        if !changes.isEmpty { try await willWrite() }
+        var hashes = found.passwords
+        for change in changes {
+            try await ask(destination) { (client) throws(EtcdError) in try await Self.apply(change, client) }
+            if case .addUser(let user, let hasPassword) = change { hashes[user] = hasPassword ? [0] : [] }
+            if case .setPassword(let user, let hash) = change { hashes[user] = hash }
+        }
+        let reached = try await revision(of: destination)
+        found = try await AuthSurvey.read(destination.endpoints)
+        found.passwords = hashes
+        let next = mark.flatMap { mark in reached.map { Mark(source: mark.source, destination: $0) } }
+        // What was read during a change of the source may never have existed.
+        if let mark, try await revision(of: source) != mark.source { throw Self.changing }
+        return Finding(mark: next, differences: wanted.differences(of: found))
+    }
+
+    private static let changing: ReplicationError = ReplicationError(
+        .unavailable, "the source", "its users or roles changed while they were read", remedy: "they are read again")
+
+    private static func apply(_ change: AuthSurvey.Change, _ client: EtcdClient) async throws(EtcdError) {
+        // No one knows this password.
+        let unknown = Hex.encode(RandomBytes.make(count: 24))
+        switch change {
+        case .addRole(let role): try await client.roleAdd(role)
+        case .grant(let permission, let role): try await client.roleGrantPermission(role, permission)
+        case .revoke(let range, let role): try await client.roleRevokePermission(role, on: range)
+        case .deleteRole(let role): try await client.roleDelete(role)
+        case .addUser(let user, let hasPassword): try await client.userAdd(user, password: hasPassword ? unknown : nil)
+        case .setPassword(let user, let hash): try await client.userChangePassword(user, hash: hash, otherwise: unknown)
+        case .give(let role, let user): try await client.userGrantRole(user, role: role)
+        case .take(let role, let user): try await client.userRevokeRole(user, role: role)
+        case .deleteUser(let user): try await client.userDelete(user)
+        case .enable(true): try await client.authEnable()
+        case .enable(false): try await client.authDisable()
+        }
+    }
+
+    private func passwords(of end: End) async throws -> [String: [UInt8]] {
+        // The member that answers has applied all earlier changes.
+        let member = try await ask(end) { (client) throws(EtcdError) in
+            _ = try await client.latestRevision()
+            return client
+        }
+        return try await passwords(member)
+    }
+
+    private func takesHashes() async throws -> Bool {
+        for member in destination.endpoints.clients {
+            let version = try await member.status().version.split(separator: ".").prefix(2).compactMap { Int($0) }
+            if version.lexicographicallyPrecedes([3, 5]) { return false }
+        }
+        return true
+    }
+
+    private func mark() async throws -> Mark? {
+        async let ofSource = revision(of: source)
+        async let ofDestination = revision(of: destination)
+        guard let first = try await ofSource, let second = try await ofDestination else { return nil }
+        return Mark(source: first, destination: second)
+    }
+
+    private func revision(of end: End) async throws -> Int64? {
+        try await ask(end) { (client) throws(EtcdError) in
+            if !state.withLock({ $0.old.contains(client.endpoint.url) }) {
+                do throws(EtcdError) {
+                    return Int64(clamping: try await client.authStatus().authRevision)
+                } catch {
+                    guard error.code == .unimplemented else { throw error }
+                    state.withLock { _ = $0.old.insert(client.endpoint.url) }
+                }
+            }
+            _ = try await client.latestRevision()
+            return try await client.authRevisionMetric()
+        }
+    }
+
+    private func pause(for duration: Duration) async throws {
+        await withTaskGroup(of: Void.self) { group in
+            defer { group.cancelAll() }
+            group.addTask { if (try? await Task.sleep(for: duration)) != nil { self.wakeup.wake() } }
+            await wakeup.wait()
+        }
+        try Task.checkCancellation()
+    }
+
+    @discardableResult
+    private func ask<Answer: Sendable>(
+        _ end: End, _ call: (EtcdClient) async throws(EtcdError) -> Answer
+    ) async throws(ReplicationError) -> Answer {
+        do {
+            return try await end.endpoints.perform(call)
+        } catch {
+            throw ReplicationError(error, ClusterHead.name(end.endpoints))
+        }
+    }
+}
