@@ -21,7 +21,9 @@ actor ReportFindings {
         if end <= .now {
             end = .now + Self.interval
             let backups = (try? await store.readable(EtcdBackup.self).objects) ?? []
-            let report = ReportBuilder(at: .now).report(present, inspections: inspections, backups: backups)
+            let gateways = (try? await store.readable(EtcdGateway.self).objects) ?? []
+            let report = ReportBuilder(at: .now).report(
+                present, inspections: inspections, backups: backups, gateways: gateways)
             // The reports of thousands of clusters without such findings would only use memory.
             clusters = report.clusters.filter { $0.findings.contains(where: \.inspection.isEmpty) }
         }

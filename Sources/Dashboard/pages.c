@@ -36,6 +36,9 @@ static const unsigned char fleet_js[] = {
 static const unsigned char form_js[] = {
 #embed "pages/form.js"
 };
+static const unsigned char gateways_js[] = {
+#embed "pages/gateways.js"
+};
 static const unsigned char h_js[] = {
 #embed "pages/h.js"
 };
@@ -126,6 +129,9 @@ static const unsigned char style_css[] = {
 static const unsigned char time_js[] = {
 #embed "pages/time.js"
 };
+static const unsigned char traffic_js[] = {
+#embed "pages/traffic.js"
+};
 static const unsigned char verdicts_js[] = {
 #embed "pages/verdicts.js"
 };
@@ -148,6 +154,7 @@ static const struct lodestone_page pages[] = {
     {"feed.js", feed_js, sizeof feed_js},
     {"fleet.js", fleet_js, sizeof fleet_js},
     {"form.js", form_js, sizeof form_js},
+    {"gateways.js", gateways_js, sizeof gateways_js},
     {"h.js", h_js, sizeof h_js},
     {"icon.svg", icon_svg, sizeof icon_svg},
     {"index.html", index_html, sizeof index_html},
@@ -178,6 +185,7 @@ static const struct lodestone_page pages[] = {
     {"rights.js", rights_js, sizeof rights_js},
     {"style.css", style_css, sizeof style_css},
     {"time.js", time_js, sizeof time_js},
+    {"traffic.js", traffic_js, sizeof traffic_js},
     {"verdicts.js", verdicts_js, sizeof verdicts_js},
     {"work.js", work_js, sizeof work_js},
     {"yaml.js", yaml_js, sizeof yaml_js},

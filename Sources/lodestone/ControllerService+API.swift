@@ -51,6 +51,7 @@ extension ControllerService {
         }
         options.logs = MemberLogs { await current.logs.answer($0) }
         options.pages = MemberPages { await current.services.pages.answer($0) }
+        options.traffic = TrafficSource { try await current.services.traffic.traffic(of: $0, in: $1) }
         options.keys = ClusterKeys { query throws(KeyReadingError) in
             try await current.keys.page(query)
         } value: { query throws(KeyReadingError) in

@@ -58,7 +58,9 @@ struct ReachFieldsTests {
         spec.verification: interval kubernetesPrefix accept[]
         """,
         "EtcdGateway": """
-        spec: clusterRef.name replicas routing hold.maxWait hold.maxBytes advertisedURLs[] analysis
+        spec: clusterRef.name replicas routing hold.maxWait hold.maxBytes advertisedURLs[]
+        spec.analysis: prefixDepth slow large coldAfter
+        spec.analysis.growth: factor requestsPerSecond bytesPerSecond learnFor
         spec.placement: hostSelector replaceAfter
         spec.tls: secretRef.name hosts[] clientCASecretRef.name users[] clientSecretRefs[].name
         """,

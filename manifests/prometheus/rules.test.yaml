@@ -213,6 +213,28 @@ tests:
           - {labels: '{cluster="full"}', value: 1}
           - {labels: '{cluster="lost"}', value: 1}
 
+  # Gateways: one that is down, one whose cluster is stopped, a flood, and rules that reject or only observe.
+  - interval: 30s
+    input_series:
+      - {series: 'up{job="lodestone"}', values: "1x200"}
+      - {series: 'lodestone_cluster_phase{namespace="a",cluster="b",phase="Running"}', values: "1x200"}
+      - {series: 'lodestone_cluster_phase{namespace="a",cluster="asleep",phase="Hibernated"}', values: "1x200"}
+      - {series: 'lodestone_gateway_instances_ready{namespace="a",cluster="b",gateway="down"}', values: "0x200"}
+      - {series: 'lodestone_gateway_instances_ready{namespace="a",cluster="b",gateway="up"}', values: "1x200"}
+      - {series: 'lodestone_gateway_instances_ready{namespace="a",cluster="asleep",gateway="idle"}', values: "0x200"}
+      - {series: 'lodestone_finding{namespace="a",cluster="b",code="ClientBytesGrew"}', values: "2x200"}
+      - {series: 'lodestone_finding{namespace="a",cluster="b",code="ClientRequestsGrew"}', values: "2x200"}
+      - {series: 'lodestone_gateway_rule_rejected_total{namespace="a",gateway="up",replica="0",policy="p",rule="r",mode="Enforce"}', values: "0+5x200"}
+      - {series: 'lodestone_gateway_rule_rejected_total{namespace="a",gateway="up",replica="0",policy="p",rule="old",mode="Enforce"}', values: "7x200"}
+      - {series: 'lodestone_gateway_rule_rejected_total{namespace="a",gateway="up",replica="0",policy="q",rule="r",mode="Observe"}', values: "0+5x200"}
+    promql_expr_test:
+      - expr: count by (alertname, gateway) (ALERTS{alertstate="firing"})
+        eval_time: 90m
+        exp_samples:
+          - {labels: '{alertname="EtcdClientFloods"}', value: 1}
+          - {labels: '{alertname="EtcdGatewayDown",gateway="down"}', value: 1}
+          - {labels: '{alertname="EtcdGatewayRejects",gateway="up"}', value: 1}
+
   # No controller leads, so no state is known: that has one alert.
   - interval: 30s
     input_series:

@@ -225,6 +225,40 @@ groups:
           summary: "A certificate of {{ $labels.member }} expires in {{ $value | humanizeDuration }}; clients and members then cannot connect."
           remedy: "Run `lodestone inspect {{ $labels.cluster }} certificates -n {{ $labels.namespace }}`."
 
+      # Clients that know only the gateway have no cluster then. While the cluster itself is down, it has the alert.
+      - alert: EtcdGatewayDown
+        expr: |
+          max without (instance, pod) (lodestone_gateway_instances_ready) == 0
+            and on (namespace, cluster) lodestone_cluster_phase{phase=~"Degraded|Running"}
+        for: 2m
+        keep_firing_for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "No instance of the gateway {{ $labels.namespace }}/{{ $labels.gateway }} is known to serve."
+          remedy: "Run `lodestone describe eg {{ $labels.gateway }} -n {{ $labels.namespace }}`."
+
+      - alert: EtcdClientFloods
+        expr: max without (instance, pod, inspection, code) (lodestone_finding{code=~"ClientBytesGrew|ClientRequestsGrew"})
+        for: 10m
+        keep_firing_for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A client of {{ $labels.namespace }}/{{ $labels.cluster }} causes much more traffic than usual."
+          remedy: "Run `lodestone top {{ $labels.cluster }} -n {{ $labels.namespace }}`."
+
+      # Controller and instance have the same counters, and Prometheus may scrape both.
+      - alert: EtcdGatewayRejects
+        expr: |
+          sum by (namespace, gateway, policy, rule) (
+            max without (instance, pod, job) (rate(lodestone_gateway_rule_rejected_total{mode="Enforce"}[5m]))
+          ) > 0
+        for: 15m
+        keep_firing_for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The rule {{ $labels.rule }} of {{ $labels.namespace }}/{{ $labels.policy }} rejects {{ $value | humanize }} requests a second."
+          remedy: "Run `lodestone describe etp {{ $labels.policy }} -n {{ $labels.namespace }}` to see the clients."
+
       - alert: LodestoneNotifierFails
         expr: max without (instance, pod) (lodestone_notifier_failures) > 2
         for: 10m

@@ -72,6 +72,7 @@ struct SchemaPaths {
                 ("\(collection)/{name}/value", value), ("\(collection)/{name}/changes", changes),
                 ("\(collection)/{name}/metrics", metrics), ("\(collection)/{name}/profiles", profiles),
                 ("\(collection)/{name}/restore", restore), ("\(collection)/{name}/manifests", manifests),
+                ("\(collection)/{name}/traffic", traffic),
             ]
         }
         if Scale.isOffered(by: kind) {
@@ -100,6 +101,13 @@ struct SchemaPaths {
             "get", "Reads the metrics of a member, in the text format of Prometheus.", of: "metrics",
             parameters: [Self.inQuery("member", "The name of the member; it is required.")], answer: ["type": "string"])
         return path(of: read, answering: "text/plain")
+    }
+
+    private var traffic: Value {
+        let read = operation(
+            "get", "Reads who does what at the gateways. The names of keys need the right to get etcdclusters/keys.",
+            of: "traffic", answer: SchemaWriter.openAPI(ClusterTraffic.schema))
+        return ["get": read, "parameters": .array(itemScope)]
     }
 
     private var profiles: Value {

@@ -58,6 +58,8 @@ enum Route {
     case log(cluster: String, namespace: String)
     /// The metrics or profiles of a cluster's members (`.../etcdclusters/NAME/metrics`, `.../profiles`).
     case page(MemberPages.Topic, cluster: String, namespace: String)
+    /// Who does what at the gateways of a cluster (`.../etcdclusters/NAME/traffic`).
+    case traffic(cluster: String, namespace: String)
     /// The keys of a cluster (`.../etcdclusters/NAME/keys`).
     case keys(cluster: String, namespace: String)
     /// The keys of a cluster that changed between two states (`.../etcdclusters/NAME/changes`).
@@ -176,6 +178,7 @@ enum Route {
             case "profiles": return .page(.profiles, cluster: name, namespace: namespace)
             case "restore": return .restore(cluster: name, namespace: namespace)
             case "manifests": return .manifests(cluster: name, namespace: namespace)
+            case "traffic": return .traffic(cluster: name, namespace: namespace)
             case "keys": return .keys(cluster: name, namespace: namespace)
             case "changes": return .changes(cluster: name, namespace: namespace)
             case "value": return .value(cluster: name, namespace: namespace)

@@ -28,6 +28,7 @@ package struct APIHandler: Sendable {
     private let recordedChanges: RecordedChanges
     private let logs: MemberLogs
     private let pages: MemberPages
+    private let traffic: TrafficSource
     private let keys: ClusterKeys
     private let restores: KeyRestores
     private let hosts: HostAdmission
@@ -58,6 +59,7 @@ package struct APIHandler: Sendable {
         recordedChanges = options.recordedChanges
         logs = options.logs
         pages = options.pages
+        traffic = options.traffic
         keys = options.keys
         restores = options.restores
         hosts = options.hosts
@@ -214,6 +216,10 @@ package struct APIHandler: Sendable {
             guard let requester else { throw .unknownPath }
             let response = try await logs.respond(request, name, in: namespace)
             return access.guarded(response, MemberLogs.action(on: name, in: namespace), for: requester)
+        case .traffic(let name, let namespace):
+            guard let requester else { throw .unknownPath }
+            let showsKeys = access.refusal(of: KeyEndpoint.listing(name, in: namespace), to: requester) == nil
+            return try await traffic.respond(request, name, in: namespace, showsKeys: showsKeys)
         case .keys(let name, let namespace):
             return try await KeyEndpoint(access: access, keys: keys).keys(request, name, in: namespace)
         case .changes(let name, let namespace):
@@ -253,7 +259,7 @@ package struct APIHandler: Sendable {
         case .records, .review, .snapshot, .recordedChanges, .log, .keys, .value, .hosts, .controllers, .dashboard,
             .session, .sessionCode, .changes, .page, .report, .restore, .manifests:
             throw .methodNotAllowed
-        case .state: throw .methodNotAllowed
+        case .state, .traffic: throw .methodNotAllowed
         case .liveness: return .text("ok")
         case .readiness: return await readinessAnswer(isDetailed: requester != nil)
         case .metrics:

@@ -45,6 +45,8 @@ public final class APIServer: Sendable {
         public var logs = MemberLogs.nothing
         /// Reads the metrics and profiles of members.
         public var pages: MemberPages = .nothing
+        /// The traffic at the gateways of clusters.
+        public var traffic: TrafficSource = .nothing
         /// Reads the keys of clusters.
         public var keys = ClusterKeys.nothing
         /// Restores keys of clusters.

@@ -8,9 +8,16 @@ struct KeyspaceText {
     /// Returns the tables: prefixes, namespaces and single keys.
     var lines: [String] {
         let head = "Read from \(report.source) at \(report.time), revision \(report.revision)"
-        return [paint(.dim, head.printable)] + table(of: report.prefixes, "PREFIX")
+        return [paint(.dim, head.printable)] + table(of: report.prefixes, "PREFIX") + reads
             + namespaceTotals + table(of: report.namespaces, "PREFIX IN NAMESPACE")
             + table(of: report.largestKeys, "LARGEST KEYS") + table(of: report.mostWrittenKeys, "MOST WRITTEN KEYS")
+    }
+
+    /// Explains the column USE.
+    private var reads: [String] {
+        guard let reads = report.reads, !report.prefixes.isEmpty else { return [] }
+        let note = "USE shows the reads and watches through the gateway in the last \(reads.coldAfter.ageText)."
+        return [paint(.dim, note + (reads.message.isEmpty ? "" : " Unknown: \(reads.message.inert)."))]
     }
 
     private var namespaceTotals: [String] {
@@ -32,14 +39,20 @@ struct KeyspaceText {
 
     private func table(of prefixes: [KeyspacePrefix], _ heading: String) -> [String] {
         guard !prefixes.isEmpty else { return [] }
+        let uses = prefixes.contains { $0.use != nil } ? ["USE", "LAST READ"] : []
         var table = TextTable(
-            [heading, "KEYS", "SIZE", "BEFORE", "VERSIONS", "SIZE OF VERSIONS"], rightAligned: [1, 2, 3, 4, 5])
+            [heading, "KEYS", "SIZE", "BEFORE", "VERSIONS", "SIZE OF VERSIONS"] + uses, rightAligned: [1, 2, 3, 4, 5])
         for prefix in prefixes {
-            table.add([
-                .init(prefix.prefix.isEmpty ? "(others)" : prefix.prefix), .init("\(prefix.keys)"),
-                .init(prefix.bytes.rounded), .init(prefix.previousBytes?.rounded ?? "-"), .init("\(prefix.versions)"),
-                .init(prefix.versionBytes.rounded),
-            ])
+            let use = [
+                prefix.use == .onlyWatched ? "Only watched" : prefix.use?.rawValue, prefix.lastRead?.description,
+            ]
+            table.add(
+                [
+                    .init(prefix.prefix.isEmpty ? "(others)" : prefix.prefix), .init("\(prefix.keys)"),
+                    .init(prefix.bytes.rounded), .init(prefix.previousBytes?.rounded ?? "-"),
+                    .init("\(prefix.versions)"),
+                    .init(prefix.versionBytes.rounded),
+                ] + use.prefix(uses.count).map { .init($0 ?? "-") })
         }
         return [""] + table.lines(paint)
     }

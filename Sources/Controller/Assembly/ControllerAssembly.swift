@@ -45,6 +45,7 @@ public struct ControllerAssembly: Sendable {
     let gatewayInstances: GatewayInstances
     let gatewayOrphans: GatewayOrphans
     let trafficPolicies: TrafficPolicyKeeper
+    let trafficBoard: TrafficBoard
     let engine: HTTPEngine
     let events: EventRecorder
     let wakeups: Wakeups
@@ -106,6 +107,7 @@ public struct ControllerAssembly: Sendable {
         gatewayInstances = GatewayInstances(hosts: local.hosts) { try await store.list(EtcdGateway.self, in: $0) }
         trafficPolicies = TrafficPolicyKeeper(store: store, wakeups: wakeups)
         gatewayOrphans = GatewayOrphans(store: store, hosts: local.hosts, instances: gatewayInstances, events: events)
+        trafficBoard = TrafficBoard(instances: gatewayInstances)
         self.engine = engine
         drillTurns = Limiter(limit: 1)
         profiles = ProfileShelf(in: profileDirectory)
@@ -129,7 +131,7 @@ public struct ControllerAssembly: Sendable {
 
     /// Metrics that do not come from records.
     public var metrics: MetricsRegistry.Collector {
-        { [orphans, local] in orphans.metrics + local.hosts.metrics }
+        { [orphans, local, trafficBoard] in orphans.metrics + local.hosts.metrics + trafficBoard.metrics }
     }
 
     // MARK: Clusters
@@ -307,7 +309,8 @@ public struct ControllerAssembly: Sendable {
     var inspectionReconciler: InspectionReconciler {
         let boards = ReadingBoards(snapshots: readings, watches: watches)
         return InspectionReconciler(
-            reader: InspectionReader(store: store, access: access, observer: observing, boards: boards),
+            reader: InspectionReader(
+                store: store, access: access, observer: observing, boards: boards, traffic: traffic),
             executor: InspectionExecutor(
                 observations: observations, boards: boards, origins: origins, scratch: archives.scratchDirectory),
             leaks: leaks, events: events)
@@ -347,12 +350,16 @@ public struct ControllerAssembly: Sendable {
     var gatewayReconciler: GatewayReconciler {
         GatewayReconciler(
             reader: GatewayReader(store: store, hosts: local.hosts, instances: gatewayInstances, board: gatewayBoard),
-            configurator: gatewayConfigurator, instances: gatewayInstances, events: events, policies: trafficPolicies)
+            configurator: gatewayConfigurator, instances: gatewayInstances, traffic: trafficBoard, events: events,
+            policies: trafficPolicies)
     }
 
     var trafficPolicyReconciler: TrafficPolicyReconciler {
         TrafficPolicyReconciler(store: store, keeper: trafficPolicies, events: events)
     }
+
+    /// The reader of the traffic at gateways.
+    package var traffic: TrafficReader { TrafficReader(store: store, instances: gatewayInstances) }
 
     // MARK: Notifiers
 

@@ -9,6 +9,7 @@ struct GatewayReconciler: Reconciler {
     let reader: GatewayReader
     let configurator: GatewayConfigurator
     let instances: GatewayInstances
+    let traffic: TrafficBoard
     let events: EventRecorder
     let policies: TrafficPolicyKeeper
 
@@ -21,6 +22,7 @@ struct GatewayReconciler: Reconciler {
         let results = await call(GatewayStep.calls(to: gateway, facts), of: gateway, shared, round.limits)
         policies.end(round, of: gateway, results: results)
         try await AbandonedHolds(store: reader.store, instances: instances).release(in: results, of: gateway)
+        facts.trafficFindings = await traffic.findings(of: gateway, after: results)
         let sites = try await sites(for: gateway, &facts)
         let next = take(GatewayStatusStep.step(gateway, facts, results: results, sites: sites, now: .now), &gateway)
         return next ?? .settled
@@ -79,6 +81,7 @@ struct GatewayReconciler: Reconciler {
         var configuration = shared
         configuration.limits = limits[instance.number] ?? GatewayLimits()
         configuration.instance = gateway.key(of: instance)
+        configuration.analysis = gateway.spec.analysis
         (configuration.address, configuration.port) = (instance.address, instance.port)
         configuration.endpoints = gateway.endpoints(hasTLS: shared.tls != nil)
         return configuration

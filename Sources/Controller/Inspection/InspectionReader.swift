@@ -4,6 +4,7 @@ import Inspectors
 import Model
 import Observers
 import Plans
+import Services
 import Store
 
 /// Obtains the observations of an inspection's cluster, and the records that concern it.
@@ -12,6 +13,7 @@ struct InspectionReader: Sendable {
     let access: ClusterAccess
     let observer: ClusterObserver
     let boards: ReadingBoards
+    let traffic: TrafficReader
 
     /// Takes the results of the jobs that have ended; those of a suspended inspection stay.
     func endedReadings(of inspection: EtcdInspection) async -> EndedReadings {
@@ -127,6 +129,10 @@ struct InspectionReader: Sendable {
             EtcdBackup.self, in: inspection.metadata.namespace,
             labels: [EtcdCluster.label: inspection.spec.clusterRef.name])
         evidence.hosts = try? await store.list(EtcdHost.self)
+        if inspection.status.keyspace != nil {
+            evidence.gateways = await traffic.reads(
+                of: inspection.spec.clusterRef.name, in: inspection.metadata.namespace)
+        }
         if let cluster, cluster.spec.provider == .imported,
             let target = try? await access.target(for: cluster)
         {

@@ -13,6 +13,7 @@ import { keysPage } from "./keys.js";
 import { logsPage } from "./logs.js";
 import { newClusterPage } from "./newcluster.js";
 import { periodPage } from "./period.js";
+import { trafficPage } from "./traffic.js";
 import { login } from "./login.js";
 import { migrationList, migrationPage } from "./migrations.js";
 
@@ -25,6 +26,7 @@ const routes = [
   [/^\/clusters\/([^/]+)\/([^/]+)\/keys$/, (query, namespace, name) => keysPage(query, namespace, name)],
   [/^\/clusters\/([^/]+)\/([^/]+)\/changes$/, (query, namespace, name) => periodPage(query, namespace, name)],
   [/^\/clusters\/([^/]+)\/([^/]+)\/logs$/, (query, namespace, name) => logsPage(query, namespace, name)],
+  [/^\/clusters\/([^/]+)\/([^/]+)\/traffic$/, (_, namespace, name) => trafficPage(namespace, name)],
   [/^\/migrations$/, () => migrationList()],
   [/^\/migrations\/([^/]+)\/([^/]+)$/, (_, namespace, name) => migrationPage(namespace, name)],
 ];

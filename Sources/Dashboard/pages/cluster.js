@@ -6,7 +6,7 @@ import { actions, changeOf, silencesOf } from "./actions.js";
 import { badge, bytes, command, count, gauge, mark, meaning, num, oldRecords, remedy, size, stateOf, words } from "./parts.js";
 import { checkList, connectionList, quotaOf, quotaUse } from "./checks.js";
 import { eventList, happenings } from "./events.js";
-import { heading, pageLinks, scopeOf } from "./places.js";
+import { addressOf, heading, pageLinks, scopeOf } from "./places.js";
 import { changeButtons } from "./menu.js";
 import { act } from "./propose.js";
 import { recovery } from "./recovery.js";
@@ -154,7 +154,7 @@ function factList(cluster, record, quota, scope, silences) {
   const backup = spec.backup, place = backup?.storage;
   const rows = [
     ["Provider", cluster.provider], ["etcd", cluster.version], ["Cluster ID", status.clusterID], ["Leader", cluster.leader], ["Revision", num(cluster.revision)],
-    ["Quota", quota && bytes(quota)],
+    ["Quota", quota && bytes(quota)], ["Gateway", cluster.gateways?.map(({ name, state, endpoints = [] }) => h("div", h("a", { href: addressOf(cluster.namespace, cluster.name, "traffic") }, name), `: ${words(state)}`, endpoints.map((url) => h("div", url))))],
     ["Backups", record && (backup ? [backup.interval ? `every ${backup.interval}` : backup.schedule, backup.log && `, change log every ${backup.log.interval ?? "5s"}`] : "not scheduled")],
     ["Stored in", place && (place.path ?? [place.s3?.bucket, place.s3?.prefix].filter(Boolean).join("/"))], ["Encrypted", backup && (backup.encryption ? "yes" : "no")],
     ["Paused", cluster.paused && "yes: the controller makes no changes"],

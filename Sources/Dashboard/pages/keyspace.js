@@ -1,6 +1,6 @@
 // What fills a cluster and what is written to it, as the last checkups found it.
 import { h, fill } from "./h.js";
-import { age, duration } from "./time.js";
+import { age, duration, span } from "./time.js";
 import { bytes, command, count, num, size } from "./parts.js";
 import { keyName } from "./keytext.js";
 
@@ -19,11 +19,13 @@ function prefixes(report, prefix, open) {
   const all = (report.prefixes ?? []).filter((one) => one.prefix), most = Math.max(...all.map(weight), 1);
   // "/registry/" has the keys that no longer prefix has.
   const ownerOf = (text) => all.reduce((best, one) => (text.startsWith(one.prefix) && !(best?.prefix.length > one.prefix.length) ? one : best), null);
-  const line = (one, parent, inner) => row(one.prefix.slice(parent.length), () => open(one.prefix), weight(one) / most, [num(one.keys ?? 0), bytes(weight(one))], inner);
+  const line = (one, parent, inner) => row(one.prefix.slice(parent.length), () => open(one.prefix), weight(one) / most, [num(one.keys ?? 0), bytes(weight(one))], [uses[one.use] && h("p.aside", uses[one.use]), inner]);
+  const uses = { Unread: `Neither read nor watched through the gateway for ${span(duration(report.reads?.coldAfter))}.`, OnlyWatched: "Only watched." };
   return [h("ul", all.map((one) => {
     const parts = ownerOf(prefix) === one ? (report.namespaces ?? []).filter((part) => part.prefix !== one.prefix && ownerOf(part.prefix) === one) : [];
     return line(one, "", parts.length > 0 && h("ul", parts.map((part) => line(part, one.prefix))));
-  })), h("p.aside", count(report.keys ?? 0, "key"), `, ${bytes(weight(report))}, `, origin(report))];
+  })), h("p.aside", count(report.keys ?? 0, "key"), `, ${bytes(weight(report))}, `, origin(report)),
+  report.reads?.message && h("p.aside", `Unread prefixes are unknown: ${report.reads.message}.`)];
 }
 
 function namespaces(report) {

@@ -58,7 +58,6 @@ final class ClientConnection: Link {
         let speaker: any ClientProtocol =
             first.starts(with: Self.preface) ? HTTP2Connection(self) : HTTP1Connection(self)
         self.speaker = speaker
-        loop.recorder.opened(peer)
         first.withUnsafeBytes(speaker.receive)
         first = []
         if isShuttingDown { speaker.shutDown() }
@@ -71,7 +70,6 @@ final class ClientConnection: Link {
     override func ended() {
         if let speaker = speaker.take() {
             speaker.closed()
-            loop.recorder.closed(peer)
         }
         account()
         loop.clients.remove(self)

@@ -21,6 +21,9 @@ final class Peer {
     /// The peer of the gateway's own calls.
     static var gateway: Peer { Peer(id: 0, address: TrafficAddress(ipv4: 0), certificateName: "") }
 
+    /// The client of the last call with a token, or else that of the connection.
+    var lastClient: TrafficClient { recent?.client ?? client }
+
     /// The client of a call with a token.
     func client(token: [UInt8], _ tokens: TokenMarks) -> TrafficClient {
         if let recent, recent.token == token { return recent.client }

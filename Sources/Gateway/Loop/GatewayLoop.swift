@@ -176,7 +176,7 @@ final class GatewayLoop {
 
     private func configureParts() {
         limiter.configure(configuration.limits, now: now)
-        recorder.configure(configuration, now: now)
+        recorder.configure(configuration)
         dispatcher.configure(configuration)
         tokens.configure(configuration)
     }

@@ -212,7 +212,7 @@ final class OrderDesk {
         return "the instance reaches no member with a leader (\(problems.joined(separator: "; ")))"
     }
 
-    private func report(for order: GatewayOrder, refusal: String? = nil) -> GatewayReport {
+    func report(for order: GatewayOrder, refusal: String? = nil) -> GatewayReport {
         var report = GatewayReport()
         let cluster = loop.cluster
         report.refusal = refusal ?? ""

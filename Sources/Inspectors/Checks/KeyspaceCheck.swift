@@ -9,6 +9,8 @@ extension FindingCode {
     static let keyHot: FindingCode = "KeyHot"
     /// Much data was not written for a long time.
     static let dataCold: FindingCode = "DataCold"
+    /// Much data was neither read nor watched through the gateway for a long time.
+    static let dataUnread: FindingCode = "DataUnread"
     /// Very many keys expire at the same moment, because they have the same lease.
     static let leaseCrowded: FindingCode = "LeaseCrowded"
     /// The data has grown much since the last report.
@@ -31,6 +33,7 @@ public struct KeyspaceCheck: Check {
         CheckLimit("leaseKeys", 2000, 1...1_000_000_000, "a finding if a lease has more keys"),
         CheckLimit("coldDays", 30, 1...3650, "data without a write for this time is cold"),
         CheckLimit("coldMebibytes", 512, 1...1_000_000, "a finding if more data is cold"),
+        CheckLimit("unreadMebibytes", 64, 0...1_000_000, "a finding if prefixes with more data are unread"),
         CheckLimit("growthPercent", 100, 1...1_000_000, "a finding if the data has grown more since the last report"),
         CheckLimit("refreshHours", 24, 1...8760, "a new snapshot is read after this time"),
     ]
@@ -64,7 +67,7 @@ public struct KeyspaceCheck: Check {
         }
         let findings = [
             large(report, evidence, limits), crowded(report, limits), hot(report, limits), leased(report, limits),
-            cold(report, limits), grown(report, limits),
+            cold(report, limits), unread(report, limits), grown(report, limits),
         ]
         let largest = report.prefixes.first.map {
             "; most in \($0.label), \($0.versionBytes.rounded) with old versions"
@@ -140,6 +143,22 @@ public struct KeyspaceCheck: Check {
             .dataCold, .info,
             "\(cold.keys) keys with \(cold.bytes.rounded) were not written since \(cold.since)\(place)",
             remedy: "Check whether the keys are still needed, and delete those that are not.")
+    }
+
+    private func unread(_ report: KeyspaceReport, _ limits: CheckLimits) -> Finding? {
+        let found = report.prefixes.filter { $0.use == .unread && $0.keys > 0 }
+        let bytes = ByteCount(found.reduce(0) { $0 + $1.bytes.bytes })
+        guard let reads = report.reads, let largest = found.max(by: { $0.bytes < $1.bytes }),
+            Double(bytes.bytes) > limits["unreadMebibytes"] * 1_048_576
+        else { return nil }
+        return Finding(
+            .dataUnread, .info,
+            "\(found.reduce(0) { $0 + $1.keys }) keys with \(bytes.rounded) were neither read nor watched through the "
+                + "gateway for \(reads.coldAfter.ageText), \(found.count == 1 ? "all" : "most") of it in \(largest.label)",
+            remedy: """
+                Ask the owners whether the keys are still needed; rare reads directly from members are not noticed. \
+                Make a backup before you delete keys.
+                """)
     }
 
     private func grown(_ report: KeyspaceReport, _ limits: CheckLimits) -> Finding? {

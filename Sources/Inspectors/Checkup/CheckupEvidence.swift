@@ -21,6 +21,8 @@ public struct CheckupEvidence: Sendable {
     public var keyspace: Evidence<KeyspaceReport> = .notAsked
     /// Which keys are written, as the last watch on all of them has seen it.
     public var writes: Evidence<WriteReport> = .notAsked
+    /// The last reads that the cluster's gateways have seen; nil if it has none.
+    public var gateways: ReadJudge.Gateways?
 
     /// Creates evidence.
     public init(_ observation: CheckupObservation, cluster: EtcdCluster? = nil) {

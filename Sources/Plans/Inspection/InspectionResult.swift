@@ -13,6 +13,8 @@ struct InspectionResult {
     var isReading: Bool = false
     /// The client connections of the members; none unless a checkup has observed them.
     var connections: [MemberConnections] = []
+    /// The keyspace report with the present use of its prefixes; nil unless a checkup has joined them.
+    var keyspace: KeyspaceReport?
 
     /// Judges a run and adds the readings that it calls for; nil if it has no result.
     init?(of inspection: EtcdInspection, _ run: InspectionRun, _ effects: inout [InspectionEffect], at now: Timestamp) {
@@ -35,8 +37,9 @@ struct InspectionResult {
                 isReading = true
             }
         case .checkup(var evidence, var memory, let failures):
+            keyspace = status.keyspace.map(ReadJudge(evidence).join)
             evidence.keyspace = ReadingPlan.evidence(
-                status.keyspace, .keyspace, for: inspection, failure: failures[.keyspace], at: now)
+                keyspace, .keyspace, for: inspection, failure: failures[.keyspace], at: now)
             evidence.writes = ReadingPlan.evidence(
                 status.writes, .writes, for: inspection, failure: failures[.writes], at: now)
             for kind in DataReading.Kind.allCases

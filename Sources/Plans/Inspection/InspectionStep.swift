@@ -25,7 +25,9 @@ package enum InspectionStep {
         for (kind, result) in readings {
             var failure: EvidenceFailure?
             switch result {
-            case .success(.keyspace(let report)): step.record.status.keyspace = report
+            case .success(.keyspace(var report)):
+                report.reads = inspection.status.keyspace?.reads
+                step.record.status.keyspace = report
             case .success(.writes(let report)): step.record.status.writes = report
             case .success(.differences(let differences)): step.record.status.name(differences)
             case .failure(let error): failure = EvidenceFailure(.other, "\(error)")
@@ -85,6 +87,7 @@ package enum InspectionStep {
         }
         step.record.status.lastDuration = .milliseconds((result.ended - run.began).nanoseconds / 1_000_000)
         step.record.status.connections = result.connections
+        if let keyspace = result.keyspace { step.record.status.keyspace = keyspace }
         show(result.judgement, &step, at: result.ended)
         let outcome = planNext(after: result, run, &step.record, at: now)
         step.next = outcome

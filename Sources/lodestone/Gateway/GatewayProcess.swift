@@ -19,6 +19,7 @@ final class GatewayProcess: Sendable {
     private let control: UnixSocket
     private let logger: Logger
     private let ownership: Ownership
+    private let reads: ReadRecordKeeper
     /// Ends when the former process has finished its calls.
     private let predecessor: Task<Void, Never>?
     /// The connection of the next process, which stays open until this one ends.
@@ -48,6 +49,7 @@ final class GatewayProcess: Sendable {
         }
         control = try UnixSocket.listening(at: directory.socketPath)
         (self.ownership, self.logger) = (ownership, logger)
+        reads = ReadRecordKeeper(path: "\(directory.path)/reads.json", server: server) { logger.warning($0) }
         predecessor = former.map { former in
             Task { _ = try? await BlockingTask.run { try former.connection.read() } }
         }
@@ -61,6 +63,7 @@ final class GatewayProcess: Sendable {
 
     /// Answers requests until the task is cancelled or another process takes over, and then finishes the calls.
     func run() async {
+        let keeper = Task { await reads.run() }
         await withTaskCancellationHandler {
             await withCheckedContinuation { (ended: CheckedContinuation<Void, Never>) in
                 DetachedThread.start {
@@ -74,6 +77,8 @@ final class GatewayProcess: Sendable {
         } onCancel: {
             control.stop()
         }
+        keeper.cancel()
+        await keeper.value
         await Task { await self.server.retire() }.value
         logger.info("The gateway has stopped")
     }
@@ -94,7 +99,7 @@ final class GatewayProcess: Sendable {
     }
 
     private func obey(_ order: GatewayOrder) async -> GatewayReport {
-        let changes = ![.report, .traffic].contains(order.action)
+        let changes = ![.report, .traffic, .reads].contains(order.action)
         // Calls of the former process can still be under way, which neither a hold nor a drain would see.
         if [.hold, .drain].contains(order.action) { await predecessor?.value }
         if changes { pending.withLock { $0 += 1 } }
