@@ -179,6 +179,7 @@ let package = Package(
         tests(of: "KeyRestore", ["Model", "Etcd", "Kubernetes", "TestSupport"]),
         tests(of: "Inspectors", ["Model"]),
         tests(of: "Traffic", ["Model", "Etcd", "Telemetry", "TestSupport"]),
+        tests(of: "Gateway", ["Model", "Crypto", "HTTP2", "Transport", "Etcd", "Traffic", "TestSupport"]),
         tests(of: "LogAnalysis", ["Model", "TestSupport"]),
         tests(of: "Observers", ["TestSupport", "Model", "Inspectors", "Transport", "Etcd", "Crypto"]),
         tests(
