@@ -144,4 +144,33 @@ struct MigrationRulesTests {
         #expect(problems.map(\.path.description) == (isAccepted ? [] : ["spec.goal"]))
         #expect(problems.allSatisfy { $0.message.contains("spec.rollbackWindow") })
     }
+
+    @Test("A way back is chosen before the cut-over, its rollback can be withdrawn, and its record is the controller's")
+    func secondMigration() {
+        func rejected(
+            _ phase: MigrationPhase, from: (inout EtcdMigration) -> Void = { _ in },
+            to: (inout EtcdMigrationSpec) -> Void
+        ) -> [String] {
+            var old = EtcdMigration()
+            old.status.phase = phase
+            from(&old)
+            var new = old
+            to(&new.spec)
+            return RecordRules.problems(ofMigration: new, replacing: old).map(\.path.description)
+        }
+        #expect(rejected(.ready) { $0.wayBack = true } == [])
+        #expect(rejected(.completed) { $0.wayBack = true } == ["spec.wayBack"])
+        let waiting: (inout EtcdMigration) -> Void = {
+            ($0.spec.goal, $0.spec.wayBack, $0.status.wayBack) = (.rolledBack, true, MigrationWayBack())
+        }
+        #expect(rejected(.completed, from: waiting, to: { $0.goal = .migrated }) == [])
+        #expect(rejected(.rolledBack, from: waiting, to: { $0.goal = .migrated }) == ["spec.goal"])
+        let second: (inout EtcdMigration) -> Void = { $0.spec.reverses = LocalReference(name: "move") }
+        #expect(rejected(.ready, from: second, to: { $0.cutover.approved = true }) == ["spec"])
+        #expect(rejected(.ready, from: second, to: { $0.goal = .failedOver }) == [])
+        #expect(rejected(.ready) { $0.reverses = LocalReference(name: "move") } == ["spec.reverses"])
+        var forged = EtcdMigration()
+        second(&forged)
+        #expect(RecordRules.problems(ofMigration: forged, replacing: nil).map(\.path.description) == ["spec.reverses"])
+    }
 }

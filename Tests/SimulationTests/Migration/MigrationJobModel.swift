@@ -7,7 +7,7 @@ import Model
 /// Unlike those of ``Jobs``, they work in parts, and a cancelled one may do another part before it stops.
 final class MigrationJobModel {
     /// Does a part of the work; nil while more is to be done.
-    private typealias Work = () throws -> MigrationResult?
+    typealias Work = () throws -> MigrationResult?
 
     private struct Entry {
         let name: String
@@ -22,6 +22,8 @@ final class MigrationJobModel {
     var progress: MigrationProgress?
     /// Whether the last verification has done its bulk.
     private(set) var isVerified = false
+    /// The work of a scenario that has its own clusters.
+    var otherWork: ((MigrationJobID.Kind, EtcdMigration) -> Work)?
     /// Whether jobs are slow and answers are lost.
     var hasFaults = true
 
@@ -41,7 +43,7 @@ final class MigrationJobModel {
         forget(id.name)
         guard !entries.contains(where: { $0.name == id.name }) else { return }
         life.count("job \(id.kind)", "the job \"\(id.name)\" starts")
-        entries.append(Entry(name: id.name, work: work(id.kind, migration)))
+        entries.append(Entry(name: id.name, work: otherWork?(id.kind, migration) ?? work(id.kind, migration)))
     }
 
     /// Discards a result, or cancels a job; all of them without a name.

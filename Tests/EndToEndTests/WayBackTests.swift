@@ -1,0 +1,84 @@
+import Model
+import TestSupport
+import Testing
+
+/// An old source that follows the destination after the cut-over.
+@Suite(.serialized, .timeLimit(.minutes(15)))
+struct WayBackTests {
+    @Test("A rollback keeps all writes, leases and roles, also after a kill of the controller")
+    func rollback() async throws {
+        try await ControllerFixture.run { fixture, controller in
+            let (old, new) = try await migrate(fixture)
+            try await Etcdctl.succeed(new, "put", "after", "1")
+            try await fixture.killAndStart(&controller)
+            let lease = try #require(
+                try await Etcdctl.run(new, ["lease", "grant", "900"]).split(separator: " ").dropFirst().first)
+            try await Etcdctl.succeed(new, "put", "leased", "1", "--lease", String(lease))
+            try await Etcdctl.succeed(new, "role", "add", "later")
+            try await wait(for: .inStep, fixture)
+            #expect(try await fixture.succeed("describe", "em", "move").contains("a rollback keeps all writes"))
+
+            let writer = try await SteadyWriter.start(at: new)
+            try await writer.reach(50)
+            let output = try await fixture.succeed("migrate", "rollback", "move")
+            #expect(output.contains("RolledBack") && output.contains("with all writes"), "\(output)")
+            let acknowledged = await writer.end()
+            let revision = try #require(
+                try await fixture.record(EtcdMigration.self, "move-back")?.status.frozenRevision)
+            #expect(try await Etcdctl.hash(old, at: revision) == Etcdctl.hash(new, at: revision))
+            let keys = try await Etcdctl.run(old, ["get", "", "--prefix", "--keys-only"]).split(separator: "\n")
+            #expect(acknowledged.union(["after"]).subtracting(keys.map(String.init)).isEmpty)
+            #expect(try await Etcdctl.run(old, ["lease", "timetolive", String(lease), "--keys"]).contains("leased"))
+            #expect(try await Etcdctl.run(old, ["role", "list"]).contains("later"))
+            try await Etcdctl.succeed(old, "put", "back", "1")
+            #expect(try await Etcdctl.attempt(new, ["put", "late", "1"]).errors.contains("corrupt cluster"))
+
+            try await fixture.succeed("delete", "em", "move", "--timeout", "120s")
+            #expect(try await fixture.record(EtcdMigration.self, "move-back") == nil)
+            try await Etcdctl.succeed(new, "put", "late", "1")
+        }
+    }
+
+    @Test("A write of a client to the old source ends the way back, freezes the source and is reported")
+    func forgottenClient() async throws {
+        try await ControllerFixture.run { fixture, _ in
+            let (old, new) = try await migrate(fixture)
+            try await Etcdctl.succeed(new, "put", "after", "1")
+            try await wait(for: .inStep, fixture)
+            try await Etcdctl.succeed(old, "put", "forgotten", "1")
+            try await wait(for: .broken, fixture)
+            try await eventually("the write is reported", timeout: .seconds(120)) {
+                try await fixture.record(EtcdMigration.self, "move")?.status.conditions[.sourceFrozen]?.reason
+                    == "WritesAfterCutover"
+            }
+            #expect(try await Etcdctl.attempt(old, ["put", "again", "1"]).errors.contains("corrupt cluster"))
+            let refusal = try await fixture.lodestone("migrate", "rollback", "move")
+            #expect(refusal.status == 1 && refusal.errors.contains("the way back has ended"), "\(refusal.errors)")
+            try await fixture.succeed("migrate", "rollback", "move", "--yes")
+            try await Etcdctl.succeed(old, "put", "again", "1")
+        }
+    }
+
+    /// Moves a cluster with a way back; returns the endpoints of source and destination.
+    private func migrate(_ fixture: ControllerFixture) async throws -> (old: String, new: String) {
+        try await fixture.apply(ControllerFixture.manifest("old", size: 1))
+        let old = try await fixture.waitForCluster("old").status.members[0].endpoint
+        try await Etcdctl.succeed(old, "put", "before", "1")
+        try await fixture.succeed("migrate", "old", "new", "--name", "move", "--automatic", "--way-back")
+        return (old, try await fixture.waitForCluster("new").status.members[0].endpoint)
+    }
+
+    private func wait(for state: MigrationWayBackState, _ fixture: ControllerFixture) async throws {
+        try await eventually("the way back is \(state.rawValue)", timeout: .seconds(180), poll: .milliseconds(250)) {
+            let wayBack = try await fixture.record(EtcdMigration.self, "move")?.status.wayBack
+            guard wayBack?.state == state else { throw TestSupportError("\(String(describing: wayBack))") }
+            return true
+        }
+    }
+}
+
+extension Etcdctl {
+    fileprivate static func succeed(_ endpoint: String, _ arguments: String...) async throws {
+        _ = try await run(endpoint, arguments)
+    }
+}

@@ -1,0 +1,81 @@
+import Etcd
+import TestSupport
+import Testing
+import Transport
+
+@testable import Replication
+
+@Suite(.timeLimit(.minutes(10)))
+struct UserReplicationTests {
+    @Test(
+        "Users, roles and permissions are copied, and passwords if the destination accepts their hashes",
+        arguments: [RealEtcd.Version.v3_4, .v3_5].filter { $0.directory != nil })
+    func copies(to version: RealEtcd.Version) async throws {
+        try await withExactPair(ExactSetting(destination: version, hasAuthentication: true)) { pair in
+            let source = pair.from.clients[0]
+            let replication = UserReplication(
+                source: .init(pair.from, login: pair.credentials), destination: .init(pair.to, login: pair.credentials)
+            ) { member in
+                let path = "\(pair.source.scratchDirectory)/users.db"
+                let etcd = member.endpoint.url == source.endpoint.url ? pair.source : pair.destination
+                try await etcd.save(path, ["--user", "root:secret"])
+                let logins = try StoredLogin.all(in: try DatabaseFile(path: path))
+                return Dictionary(uniqueKeysWithValues: logins.map { ($0.name, $0.hash) })
+            }
+            func settled() async throws -> [ExactDifference]? {
+                try await replication.settle(until: .now + .seconds(120))
+                return try await replication.differences()
+            }
+            func canRead(with password: String) async throws -> Bool {
+                let client = EtcdClient(
+                    engine: pair.engine, endpoint: pair.to.clients[0].endpoint,
+                    credentials: EtcdCredentials(user: "app", password: password), timeout: .seconds(60))
+                do throws(EtcdError) {
+                    return try await client.get("/leased") != nil
+                } catch {
+                    guard error.code == .wrongPassword else { throw error }
+                    return false
+                }
+            }
+            try await withThrowingTaskGroup(of: Void.self) { group in
+                defer { group.cancelAll() }
+                group.addTask { try await replication.run(known: nil, interval: .seconds(3600)) }
+                #expect(try await settled() == [])
+                try await source.userAdd("app", password: "first")
+                try await source.userAdd("certificate", password: nil)
+                try await source.roleGrantPermission("reader", EtcdPermission(.read, on: .prefix("/")))
+                try await source.userGrantRole("app", role: "reader")
+                #expect(try await replication.differences() == nil, "a change is noticed before it is copied")
+                let left: [ExactDifference] = version == .v3_4 ? [.password("app")] : []
+                #expect(try await settled() == left)
+                #expect(try await canRead(with: "first") == (version != .v3_4))
+
+                try await source.userChangePassword("app", password: "second")
+                try await source.userDelete("certificate")
+                #expect(try await settled() == left)
+                #expect(try await canRead(with: "second") == (version != .v3_4))
+                #expect(try await !canRead(with: "first"))
+                #expect(try await AuthSurvey.read(pair.from) == AuthSurvey.read(pair.to))
+            }
+        }
+    }
+
+    @Test("The user of the copy keeps the password and the roles, and authentication is enabled only with a login")
+    func changes() {
+        let (reading, writing) = (EtcdPermission(.read, on: .key("a")), EtcdPermission(.write, on: .key("b")))
+        let wanted = AuthSurvey(
+            isEnabled: true, users: ["root": [], "app": ["r"]], roles: ["r": [reading]],
+            passwords: ["root": [1], "app": [2]])
+        let found = AuthSurvey(
+            users: ["root": ["root"], "app": ["r"], "former": []], roles: ["r": [writing], "former": []],
+            passwords: ["root": [3], "app": [], "former": [4]])
+        #expect(
+            wanted.changes(of: found, login: "root", takesHashes: true) == [
+                .revoke(writing.range, from: "r"), .grant(reading, to: "r"), .deleteUser("app"),
+                .addUser("app", hasPassword: true), .setPassword("app", hash: [2]), .give(role: "r", to: "app"),
+                .deleteUser("former"), .deleteRole("former"), .enable(true),
+            ])
+        #expect(!wanted.changes(of: found, login: nil, takesHashes: true).contains(.enable(true)))
+        #expect(wanted.changes(of: wanted, login: nil, takesHashes: true).isEmpty)
+    }
+}
