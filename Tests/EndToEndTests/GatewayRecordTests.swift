@@ -43,6 +43,37 @@ struct GatewayRecordTests {
         return access
     }
 
+    /// A traffic policy reaches all instances, counts, limits when it is enforced, and ends with its record.
+    private static func limit(_ clients: [ClientAccess], of gateway: String, _ fixture: ControllerFixture) async throws
+    {
+        for (mode, reason, answer) in [("Observe", "Observed", "OK"), ("Enforce", "Enforced", "too many requests")] {
+            try await fixture.apply(
+                """
+                apiVersion: lodestone.dev/v1alpha1
+                kind: EtcdTrafficPolicy
+                metadata: {name: slow}
+                spec:
+                  gatewayRef: {name: \(gateway)}
+                  mode: \(mode)
+                  classes: [{name: once, rate: 0.001, maxWait: 0s}]
+                  rules: [{name: writes, class: once, prefix: slow/}]
+                """)
+            _ = try await fixture.wait(for: EtcdTrafficPolicy.self, "slow", until: "is applied", timeout: .seconds(120))
+            {
+                $0.status.conditions[.ready]?.reason == reason
+            }
+            for client in clients + clients {
+                try await expect(answer) { try await client.etcdctl("put", "slow/a", "1") }
+            }
+            try await eventually("the status counts the writes at both instances", timeout: .seconds(120)) {
+                let rule = try await fixture.record(EtcdTrafficPolicy.self, "slow")?.status.rules.first
+                return (mode == "Observe" ? rule?.wouldReject : rule?.rejected) ?? 0 >= 2
+            }
+        }
+        try await fixture.succeed("delete", "etp", "slow")
+        for client in clients { try await expect("OK") { try await client.etcdctl("put", "slow/a", "1") } }
+    }
+
     @Test("The gateway of a cluster with TLS and users runs on an agent's machine, and outlives crashes")
     func local() async throws {
         try await ControllerFixture.run { fixture, controller in
@@ -132,6 +163,8 @@ struct GatewayRecordTests {
                     for client in clients {
                         try await Self.expect("first") { try await client.etcdctl("get", "cluster") }
                     }
+
+                    try await Self.limit(clients, of: "front", fixture)
 
                     let refused = try await fixture.lodestone("expose", "second", "--name", "front")
                     #expect(refused.status == 1 && refused.errors.contains("--switch"))
