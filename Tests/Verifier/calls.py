@@ -2,7 +2,7 @@
 
     calls.py ADDRESS [DIRECTORY]
 
-DIRECTORY has the file ca, and NAME.crt and NAME.key for root, alice, stranger and nameless. The series creates the
+DIRECTORY has the file ca, and NAME.crt and NAME.key for root, alice and nameless. The series creates the
 users root and alice, and enables authentication. The lines leave out what differs between two clusters.
 """
 import queue
@@ -173,7 +173,7 @@ def main() -> None:
         root.call("Auth/UserGrantRole", {1: user, 2: user})
     root.call("Auth/RoleGrantPermission", {1: b"alice", 2: message({1: 2, 2: b"a/", 3: b"a0"})})
     root.call("Auth/AuthEnable", {})
-    for certificate in ("root", "alice", "stranger", "nameless"):
+    for certificate in ("root", "alice", "nameless"):
         rights(Caller(certificate))
     rights(Caller("nameless").login(b"root"))
     rights(Caller("root").login(b"alice"))

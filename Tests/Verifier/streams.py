@@ -2,7 +2,7 @@
 
     streams.py ADDRESS
 
-The watch 0 has all changes below a/, the watch 7 only its writes, in fragments, and the watch 1 the key quiet.
+The watch 0 has all changes below load/, the watch 7 only its writes, in fragments, and the watch 1 the key quiet.
 
     created ID      event ID REVISION      compacted ID      lease SECONDS      ended STREAM CODE
 """
@@ -17,7 +17,8 @@ from client import message, parse, say
 
 def watch(channel: grpc.Channel) -> None:
     def requests() -> Iterator[bytes]:
-        for fields in ({1: b"a/", 2: b"a0"}, {1: b"a/", 2: b"a0", 5: b"\1", 6: 1, 7: 7, 8: 1}, {1: b"quiet"}):
+        keys = {1: b"load/", 2: b"load0"}
+        for fields in (keys, keys | {5: b"\1", 6: 1, 7: 7, 8: 1}, {1: b"quiet"}):
             yield message({1: message(fields)})
         threading.Event().wait()
 

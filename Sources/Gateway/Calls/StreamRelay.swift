@@ -29,3 +29,12 @@ protocol StreamRelay: AnyObject {
     /// The memory that the relay's state occupies.
     var bufferedBytes: Int { get }
 }
+
+extension StreamRelay {
+    func prepareMove(_ call: Call) -> Bool { true }
+    func detached(_ call: Call) {}
+    func refresh(_ call: Call) {}
+    func willEnd(_ call: Call) {}
+    func tick(_ call: Call) {}
+    var watchCount: Int { 0 }
+}

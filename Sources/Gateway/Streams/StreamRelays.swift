@@ -10,12 +10,3 @@ enum StreamRelays {
         }
     }
 }
-
-extension StreamRelay {
-    func prepareMove(_ call: Call) -> Bool { true }
-    func detached(_ call: Call) {}
-    func refresh(_ call: Call) {}
-    func willEnd(_ call: Call) {}
-    func tick(_ call: Call) {}
-    var watchCount: Int { 0 }
-}
