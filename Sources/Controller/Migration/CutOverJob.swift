@@ -9,8 +9,8 @@ import Store
 /// check (``GatewayBallot``); the next steps switch or release them.
 ///
 /// The source is frozen only when the destination is less than 0.05 s behind, or up to 0.5 s after ten seconds of
-/// waiting. The bulk of the data was verified before (``CutOverCheck``). A source that is not frozen must not change for
-/// 12 seconds, or for half of `spec.cutover.maxPause` if that is shorter.
+/// waiting. The bulk of the data was verified before (``CutOverCheck``). If a person stops the writers, the source
+/// must not change for 12 seconds, or for half of `spec.cutover.maxPause` if that is shorter.
 struct CutOverJob: MigrationJob {
     let work: MigrationWork
 
@@ -45,15 +45,14 @@ struct CutOverJob: MigrationJob {
             let padded = migration.spec.padRevisions ? try await work.pad(destination, to: revision + 1) : nil
             let proof = try await check.finish(at: revision, until: deadline)
             guard MigrationPlan.allows(proof, migration.spec) else {
+                // A difference would block further attempts, but one from a lease that has just expired is no fault.
+                if migration.spec.cutover.freeze == .gateway { try await requireUnchanged(source, at: revision) }
                 throw MigrationFailure("EndsDiffer", proof.message, .again, proof: proof)
             }
             // If the source is still at the revision after this, no client of a gateway has seen a later one.
             try await hold.seal()
             // Expiring keys change the index of a v2 store; its comparison distinguishes them from writers.
-            let now = migration.spec.method == .v2ToV3 ? revision : try await work.revision(of: source)
-            guard now == revision else {
-                throw writersActive(from: revision, to: now)
-            }
+            if migration.spec.method != .v2ToV3 { try await requireUnchanged(source, at: revision) }
             if migration.spec.method == .snapshot {
                 // The snapshot of a frozen cluster contains the alarm.
                 try await SourceFreeze(destination.endpoints, tag: migration.freezeTag).deactivate()
@@ -73,13 +72,15 @@ struct CutOverJob: MigrationJob {
         }
     }
 
-    private func writersActive(from revision: Int64, to now: Int64) -> MigrationFailure {
+    private func requireUnchanged(_ source: MigrationEnd, at revision: Int64) async throws {
+        let now = try await work.revision(of: source)
+        guard now != revision else { return }
         let cause =
             migration.spec.cutover.freeze == .gateway
             ? "while its gateways held all writes: a lease expired, or a client writes directly to the members; connect "
                 + "all clients to a gateway"
             : "although it should be frozen; stop its writers"
-        return MigrationFailure(
+        throw MigrationFailure(
             "WritersActive", "the source changed from revision \(revision) to \(now) \(cause)", .again)
     }
 

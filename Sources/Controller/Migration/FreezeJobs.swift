@@ -16,7 +16,7 @@ struct FreezeJob: MigrationJob {
         if migration.status.hasFailedOver, try await isFrozen(source) {
             return .frozen(try await work.revision(of: source))
         }
-        if !migration.status.hasFailedOver {
+        if migration.status.phase == .cutOver {
             var hold = try await GatewayHold(work)
             try await hold.begin(until: .now + (migration.spec.cutover.maxPause ?? MigrationCutover.usualPause))
         }
