@@ -31,8 +31,8 @@ struct HostDrainCommand: Command {
     static let exitCodes = [ExitCode.unreachable, .timedOut]
 
     private static let endpointNote: String =
-        "members that move get new endpoints, and their former ones if they return. Clients that know no other member "
-        + "need the output of \"lodestone endpoints CLUSTER\""
+        "members that move get new endpoints, and their former ones if they return. Clients that use no gateway and "
+        + "know no other member need the output of \"lodestone endpoints CLUSTER\""
 
     /// Why no other machine can ever take the members of this one; nil if one may.
     static func objection(toDraining name: String, among hosts: [EtcdHost]) -> String? {

@@ -21,7 +21,8 @@ struct RecoverCommand: Command {
         changes anything.
 
         The cluster keeps its name and its endpoints. Its members are created from the chosen data, and clients reach
-        them after the data was verified. The former data stays in quarantine.
+        them after the data was verified. The former data stays in quarantine. Its gateways follow, and end their watches
+        as compacted.
 
         A loss is exact, a minimum with the time at which it was seen, or unknown. Unless nothing is lost for certain,
         the revision is increased and older ones are compacted, so that watchers get an error and read everything again.

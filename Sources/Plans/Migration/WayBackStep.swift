@@ -85,6 +85,7 @@ enum WayBackStep {
             message = "\(source) serves again from revision \(revision) on, with all writes to \(destination)"
             message += back.pause.map { "; writes were stopped for \($0.goText)" } ?? ""
         }
+        draft.status.gateways = back.gateways
         draft.status.wayBack?.state = .returned
         draft.status.wayBack?.message = message
         draft.status.wayBack?.lagRevisions = nil
