@@ -10,7 +10,7 @@ package struct StreamEnd: Error, Hashable {
 
     /// The stream cannot continue with its token; after Unavailable, clientv3 logs in and opens the stream again.
     package static let loginNeeded: StreamEnd = StreamEnd(
-        14, "gateway: the stream moved to a member that does not accept its login; open the stream again")
+        14, "gateway: the member does not accept the login of this stream; open the stream again")
     /// The member left after the client had received a part of an answer.
     package static let interrupted: StreamEnd = StreamEnd(
         14, "gateway: the member left in the middle of an answer; open the stream again")

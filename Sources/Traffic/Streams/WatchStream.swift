@@ -27,7 +27,8 @@ package final class WatchStream {
     /// When the stream came to another history; the requests of that moment have waited since before the switch.
     private var historyChanged: Int64?
     private var isAttached: Bool = false
-    private var hasMoved: Bool = false
+    /// Whether a new login may help if the member rejects the token, which lives only where it is used.
+    private var mayHaveOldToken: Bool = false
     private var isBetweenFragments: Bool = false
     private var hasAskedForProgress: Bool = false
     private var awaitsProgress: Bool = false
@@ -49,7 +50,8 @@ package final class WatchStream {
     /// Continues at a member, the first or a later one.
     package func attach(at next: StreamPlace, now: Int64, to outlet: some StreamOutlet) {
         let isOtherHistory = history != next.history
-        (hasMoved, place, history, isAttached) = (place != nil, next, next.history, true)
+        mayHaveOldToken = place != nil || next.hasForeignToken
+        (place, history, isAttached) = (next, next.history, true)
         progress.restart(now: now)
         let known = watches.sorted { $0.key < $1.key }.map(\.value).filter { !$0.isCompacted }
         let new = unconfirmed.filter { $0.clientID == nil }
@@ -203,11 +205,12 @@ package final class WatchStream {
         if unconfirmed.isEmpty { unconfirmed = [] }
         if head.isCancelled {
             // An open watch outlives its token, but cannot be created with it again.
-            let isOutdated = hasMoved || place?.hasForeignToken == true
-            guard watch.clientID == nil, !(isOutdated && StreamEnd.blamesToken(head.reason)) else { throw .loginNeeded }
+            let isOutdated = mayHaveOldToken && StreamEnd.blamesToken(head.reason)
+            guard watch.clientID == nil, !isOutdated else { throw .loginNeeded }
             stateBytes -= watch.size
             return outlet.toClient(encoded: head.encoded(id: head.id))
         }
+        mayHaveOldToken = true
         (watch.memberID, watch.confirmedAt, confirmed[head.id]) = (head.id, head.header.revision, watch)
         guard watch.clientID == nil else { return }
         guard let id = clientID(wanted: watch.request.id) else {

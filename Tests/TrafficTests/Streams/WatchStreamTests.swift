@@ -168,6 +168,10 @@ struct WatchStreamTests {
         try script.ask(.create(key: 1))
         try script.answer(expired)
         #expect(try script.received() == [expired])
+        // A token that the member has accepted expires there while the client uses it at another one.
+        let stayed = Script()
+        try stayed.ask(.create(key: 1), .create(key: 2))
+        #expect(throws: StreamEnd.loginNeeded) { try stayed.answer(.created(0, at: 9), expired) }
         try script.move()
         try script.ask(.create(key: 1), .create(key: 2, notices: true), .create(key: 3), .create(key: 4))
         try script.answer(forbidden, .created(0, at: 9), .created(1, at: 9), Reply(id: 0, revision: 12))
