@@ -54,7 +54,7 @@ public struct HTTP2Stream: Sendable, Hashable {
 
 /// How many bytes of a body were written, and what follows them.
 public enum HTTP2Body: Sendable {
-    /// The body goes on, and the session asks again.
+    /// The body continues, and the session asks again.
     case more(Int)
     /// Nothing was written; the session asks again after `HTTP2Session.resume`.
     case wait

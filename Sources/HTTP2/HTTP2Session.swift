@@ -176,7 +176,7 @@ public final class HTTP2Session {
     /// Sends a ping; those of the peer are answered without the delegate.
     public func ping() { nghttp2_submit_ping(session, 0, nil) }
 
-    /// Tells a client to begin no more requests, but still takes those that are under way; `goAway` follows later.
+    /// Asks a client to begin no more requests, but still takes those that are under way; `goAway` follows later.
     public func announceShutdown() { nghttp2_submit_shutdown_notice(session) }
 
     /// Takes no more requests; the session is finished when the open streams have ended, or at once with an error.

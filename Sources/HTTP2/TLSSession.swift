@@ -3,7 +3,7 @@ import CLibSSL
 /// One TLS connection: it converts between the bytes of a socket and plain bytes.
 ///
 /// This is the only file that imports libssl. A session does no input or output, and belongs to one thread. Everything
-/// for the socket is appended to `output`, which must be sent after a failure too: it tells the peer the reason.
+/// for the socket is appended to `output`, which must be sent after a failure too: it has the reason for the peer.
 public final class TLSSession {
     /// What OpenSSL reads from and writes to during a call.
     fileprivate struct Link {
