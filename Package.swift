@@ -159,6 +159,7 @@ let package = Package(
         tests(of: "Telemetry", ["Model"]),
         tests(of: "Threads", ["TestSupport"]),
         tests(of: "Crypto", ["TestSupport"]),
+        tests(of: "HTTP2", ["TestSupport", "Crypto"]),
         tests(of: "Transport", ["TestSupport", "Crypto", "HTTP2"]),
         tests(of: "Manifests", ["Model", "TestSupport"]),
         tests(

@@ -29,7 +29,7 @@ extension EvidenceFailure {
         self.init(.unreachable, Self.ownWords(of: error.message))
     }
 
-    /// A message without the text of libcurl in brackets at its end, which repeats it with an address and a duration.
+    /// A message without the text of a library in brackets at its end, which repeats it with an address or a duration.
     private static func ownWords(of message: String) -> String {
         guard message.hasSuffix(")"), let bracket = message.firstRange(of: " (") else { return message }
         return String(message[..<bracket.lowerBound])

@@ -22,11 +22,6 @@ static inline CURLcode lodestone_curl_set_pointer(CURL *easy, CURLoption option,
 static inline CURLcode lodestone_curl_set_list(CURL *easy, CURLoption option, struct curl_slist *value) {
     return curl_easy_setopt(easy, option, value);
 }
-/// Uses HTTP/1.1, or HTTP/2 for gRPC; `claims` sends the first request without asking whether the server knows it.
-static inline void lodestone_curl_set_version(CURL *easy, int is_grpc, int claims) {
-    long version = !is_grpc ? CURL_HTTP_VERSION_1_1 : claims ? CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE : CURL_HTTP_VERSION_2TLS;
-    curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, version);
-}
 /// Copies a PEM text, which needs to live only during the call; NULL sets nothing.
 static inline void lodestone_curl_set_text(CURL *easy, CURLoption option, const char *text) {
     if (!text) return;
@@ -84,64 +79,6 @@ static inline void lodestone_curl_set_reuse(CURL *easy, int uses_open, int stays
 static inline void lodestone_curl_set_probe(CURL *easy) {
     curl_easy_setopt(easy, CURLOPT_CONNECT_ONLY, 1L);
     curl_easy_setopt(easy, CURLOPT_CERTINFO, 1L);
-}
-
-// A connection without a request, whose bytes are the caller's.
-
-/// Offers HTTP/2 and nothing else while TLS is agreed on (RFC 7301).
-static inline CURLcode lodestone_curl_offer_http2(CURL *easy, void *context, void *owner) {
-    extern int SSL_CTX_set_alpn_protos(void *, const unsigned char *, unsigned int);
-    (void)easy;
-    (void)owner;
-    static const unsigned char offer[] = {2, 'h', '2'};
-    return SSL_CTX_set_alpn_protos(context, offer, sizeof offer) == 0 ? CURLE_OK : CURLE_SSL_CONNECT_ERROR;
-}
-
-/// Makes a handle open a connection and nothing more.
-///
-/// Once libcurl 7.88 knows that a server has agreed to h2 it puts its own HTTP/2 below curl_easy_send, also where there
-/// is only to be a connection, and that refuses or crashes. So OpenSSL makes the offer, unknown to libcurl.
-static inline void lodestone_curl_set_bare(CURL *easy) {
-    curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
-    curl_easy_setopt(easy, CURLOPT_SSL_ENABLE_ALPN, 0L);
-    curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, lodestone_curl_offer_http2);
-    curl_easy_setopt(easy, CURLOPT_CONNECT_ONLY, 1L);
-}
-
-/// Connects, waiting at most so long; `rule` is one for CONNECT_TO or NULL, `text` has room for CURL_ERROR_SIZE bytes.
-static inline CURLcode lodestone_curl_connect(CURL *easy, const char *url, const char *rule, long milliseconds,
-                                              char *text) {
-    struct curl_slist *rules = rule ? curl_slist_append(NULL, rule) : NULL;
-    lodestone_curl_set_habits(easy);
-    lodestone_curl_set_bare(easy);
-    curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, text);
-    curl_easy_setopt(easy, CURLOPT_URL, url);
-    curl_easy_setopt(easy, CURLOPT_CONNECT_TO, rules);
-    curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, milliseconds);
-    CURLcode code = curl_easy_perform(easy);
-    curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, NULL);
-    curl_easy_setopt(easy, CURLOPT_CONNECT_TO, NULL);
-    curl_slist_free_all(rules);
-    return code;
-}
-
-/// The socket of the connection; -1 if there is none.
-static inline int lodestone_curl_get_socket(CURL *easy) {
-    curl_socket_t descriptor = CURL_SOCKET_BAD;
-    curl_easy_getinfo(easy, CURLINFO_ACTIVESOCKET, &descriptor);
-    return (int)descriptor;
-}
-/// How many bytes were taken; -1 if none can be taken now, -2 if the connection broke.
-static inline long lodestone_curl_send(CURL *easy, const void *bytes, size_t size) {
-    size_t count = 0;
-    CURLcode code = curl_easy_send(easy, bytes, size, &count);
-    return code == CURLE_OK ? (long)count : code == CURLE_AGAIN ? -1 : -2;
-}
-/// How many bytes were read; 0 at the end, -1 if there are none now, -2 if the connection broke.
-static inline long lodestone_curl_receive(CURL *easy, void *bytes, size_t size) {
-    size_t count = 0;
-    CURLcode code = curl_easy_recv(easy, bytes, size, &count);
-    return code == CURLE_OK ? (long)count : code == CURLE_AGAIN ? -1 : -2;
 }
 
 // E-mail, which a thread of its own sends.
@@ -243,15 +180,13 @@ static inline void lodestone_curl_set_callbacks(CURL *easy, void *owner, curl_wr
 /// What is known of a transfer after its end.
 struct lodestone_curl_facts {
     long status;
-    long version;
     curl_off_t connected_after_microseconds;
     curl_off_t resolved_after_microseconds;
 };
 
 static inline struct lodestone_curl_facts lodestone_curl_get_facts(CURL *easy) {
-    struct lodestone_curl_facts facts = {0, 0, 0, 0};
+    struct lodestone_curl_facts facts = {0, 0, 0};
     curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &facts.status);
-    curl_easy_getinfo(easy, CURLINFO_HTTP_VERSION, &facts.version);
     curl_easy_getinfo(easy, CURLINFO_CONNECT_TIME_T, &facts.connected_after_microseconds);
     curl_easy_getinfo(easy, CURLINFO_NAMELOOKUP_TIME_T, &facts.resolved_after_microseconds);
     return facts;

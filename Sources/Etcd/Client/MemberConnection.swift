@@ -80,10 +80,10 @@ package final class MemberConnection {
         guard let answer else {
             throw failure(Task.isCancelled ? .cancelled : .timeout, "\(method.path) got no answer")
         }
-        if let message = answer.message { return message }
-        // This connection does not show the reason. The usual one is a user without the role root, which the list of
-        // roles needs too.
-        _ = try await client.roles()
-        throw failure(.unknown, "the member rejected \(method.path); its log has the reason")
+        do {
+            return try answer.result.get()
+        } catch {
+            throw EtcdError(error, isIdempotent: method.isIdempotent)
+        }
     }
 }

@@ -42,7 +42,7 @@ public enum Lane: Sendable, Hashable, CaseIterable {
     case bulk
     /// Small idempotent calls, all over one connection to each endpoint, which costs the least for frequent calls.
     ///
-    /// A call that is not idempotent, or without a successful answer there, uses a connection like those of `unary`.
+    /// A call that is not idempotent uses a connection like those of `unary`.
     case shared
 
     /// The number of calls that run at the same time for each endpoint.

@@ -37,7 +37,7 @@ public struct Endpoint: Sendable, Hashable, CustomStringConvertible {
     public let port: Int
     /// The TLS options; nil with https uses the certificate authorities of the system.
     public let tls: TLSOptions?
-    /// Whether connections go through an HTTP proxy.
+    /// Whether HTTP requests go through a proxy; gRPC calls never do.
     public var proxy = Proxy.never
 
     /// Reads a URL such as `https://10.0.0.7:2379` or `http://[::1]:2379`.

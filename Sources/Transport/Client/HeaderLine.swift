@@ -29,11 +29,14 @@ enum HeaderLine {
         return String(decoding: bytes, as: UTF8.self)
     }
 
+    /// Whether a name and a value contain only characters that a header allows.
+    static func isValid(_ name: String, _ value: String) -> Bool {
+        !name.isEmpty && name.utf8.allSatisfy(isToken) && value.utf8.allSatisfy { $0 >= 0x20 && $0 != 0x7f }
+    }
+
     /// Creates the line for libcurl; nil if the name or the value contains characters that are not allowed.
     static func make(_ name: String, _ value: String) -> String? {
-        guard !name.isEmpty, name.utf8.allSatisfy(isToken), value.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7f }) else {
-            return nil
-        }
+        guard isValid(name, value) else { return nil }
         // For libcurl "name:" removes a header, and "name;" sends an empty one.
         return value.isEmpty ? "\(name);" : "\(name): \(value)"
     }

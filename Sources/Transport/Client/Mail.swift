@@ -1,7 +1,7 @@
 import CPlatform
 import Glibc
 
-/// An SMTP server.
+/// An SMTP server, which libcurl talks to.
 public struct MailServer: Sendable {
     /// The URL: `smtp://host:587`, or `smtps://host:465` with TLS from the start.
     public var url: String

@@ -52,8 +52,6 @@ private final class TCPProbeCall: TransferObserver {
         self.caller = caller
     }
 
-    func received(headerLine: UnsafeRawBufferPointer) {}
-
     func received(body: UnsafeRawBufferPointer) -> BodyVerdict { .accepted }
 
     func restarted() {}

@@ -26,7 +26,7 @@ struct MemberConnectionTests {
             let rejection = await #expect(throws: EtcdError.self) {
                 try await connection.moveLeader(to: other.memberID)
             }
-            #expect(rejection?.code == .unknown)
+            #expect(rejection?.code == .badLeaderTransferee)
 
             client.member = own
             #expect(try await client.hashKV().header.memberID == own.memberID)

@@ -50,7 +50,6 @@ struct BulkTests {
                 return try await group.reduce(0, +)
             }
             #expect(pages == 320)
-            #expect(engine.statistics.answersWithoutStatus == 0)
             #expect(engine.statistics.repeats == 0)
             #expect(engine.statistics.connectionsOpened <= 8)
         }
@@ -71,14 +70,12 @@ struct BulkTests {
                 #expect(run.left == 0)
                 longest = max(longest, run.longestGap)
             }
-            // A stall lasts until a timer of libcurl ends, here the connection time-out after 31 seconds. On a busy
-            // machine, etcd or the test itself can pause for a few seconds.
+            // On a busy machine, etcd or the test itself can pause for a few seconds.
             if Soak.isLong { #expect(longest < .seconds(10)) }
         }
     }
 
-    @Test(
-        "Snapshots with pauses between reads end with their trailers, which libcurl may deliver in one piece")
+    @Test("Snapshots with pauses between reads end with their trailers")
     func haltingSnapshots() async throws {
         try await withRealEtcd(extraArguments: ["--max-request-bytes", "2000000"]) { etcd in
             let engine = HTTPEngine()

@@ -4,7 +4,7 @@ import Transport
 
 /// Tests requests whose connection is reset.
 ///
-/// By itself libcurl would send them again, and etcd could apply a transaction twice.
+/// If they were sent again, etcd could apply a transaction twice.
 @Suite(.timeLimit(.minutes(5)))
 struct DoubleApplyTests {
     /// Runs `body` with two channels to a real etcd: one through a proxy and one without it.

@@ -11,7 +11,7 @@ struct EngineStructureTests {
     }
 
     private func pool() throws -> EndpointPool {
-        EndpointPool(EndpointPool.Key(endpoint: try Endpoint(url: "http://127.0.0.1:1"), family: .grpc)) { _ in }
+        EndpointPool(EndpointPool.Key(endpoint: try Endpoint(url: "http://127.0.0.1:1"), family: .grpc)) { _, _ in }
     }
 
     @Test("Deadlines end in their order after any sequence of additions, changes and removals")
@@ -100,7 +100,7 @@ struct EngineStructureTests {
         #expect(await other.next {} == .failure(error))
     }
 
-    @Test("Data fills libcurl's buffers across frames, and wakes the engine only if the outbox was empty")
+    @Test("Data fills buffers across frames, and wakes the engine only if the outbox was empty")
     func outbox() {
         let outbox = StreamOutbox()
         #expect(!outbox.append(RequestBody([1, 2, 3])))

@@ -20,7 +20,6 @@ struct GRPCChannelTests {
             #expect(pairs.map(\.key) == (0..<10).map { "key\($0)" })
             #expect(pairs.allSatisfy { $0.version == 20 })
             #expect(engine.statistics.connectionsOpened == 1)
-            #expect(engine.statistics.answersWithoutStatus == 0)
         }
     }
 
@@ -39,10 +38,8 @@ struct GRPCChannelTests {
                 _ = try await other.call(EtcdWire.range, EtcdWire.rangeRequest("k"))
             }
             #expect(engine.statistics.connectionsOpened <= 11)
-            // libcurl searches for unused connections when a call begins, at most once per second.
             try await eventually("only the connection of the remaining channel is open") {
-                _ = try await other.call(EtcdWire.range, EtcdWire.rangeRequest("k"))
-                return engine.statistics.openConnections == 1
+                engine.statistics.openConnections == 1
             }
         }
     }

@@ -73,7 +73,7 @@ struct GRPCFormatTests {
     }
 
     @Test(
-        "Trailers that arrive in one piece, for example after a pause, are split into lines",
+        "Headers that arrive in one piece, for example after a pause, are split into lines",
         arguments: [
             ("grpc-status: 0\r\n", ["grpc-status: 0"]),
             ("grpc-status: 0\r\ngrpc-message: \r\n", ["grpc-status: 0", "grpc-message: "]),
@@ -88,28 +88,26 @@ struct GRPCFormatTests {
         #expect(lines == expected)
     }
 
-    private func status(_ lines: String...) -> GRPCStatusReader {
+    private func status(_ lines: String..., http: Int = 200) -> GRPCStatusReader {
         var reader = GRPCStatusReader()
-        for line in lines {
-            Array(line.utf8).withUnsafeBytes { reader.read($0) }
+        for line in [":status: \(http)"] + lines {
+            let parts = line.split(separator: ": ").map { Array($0.utf8) }
+            parts[0].withUnsafeBytes { name in parts[1].withUnsafeBytes { reader.read(name, $0) } }
         }
         return reader
     }
 
-    private func judge(
-        _ outcome: TransferOutcome, _ status: GRPCStatusReader, isComplete: Bool = true, mayLackStatus: Bool = false
-    ) -> GRPCError? {
-        GRPCVerdict(endpoint: "e", isIdempotent: true).error(
-            outcome, status, isComplete: isComplete, mayLackStatus: mayLackStatus)
+    private func judge(_ outcome: TransferOutcome, _ status: GRPCStatusReader, isComplete: Bool = true) -> GRPCError? {
+        GRPCVerdict(endpoint: "e", isIdempotent: true).error(outcome, status, isComplete: isComplete)
     }
 
-    private let fine = TransferOutcome(failure: nil, wasStarted: true, httpStatus: 200, isHTTP2: true)
-    private let type = "Content-Type: application/grpc"
+    private let fine = TransferOutcome(failure: nil, wasStarted: true)
+    private let type = "content-type: application/grpc+proto"
 
-    @Test("A received status is more important than an error of libcurl")
+    @Test("A received status is more important than a failure of the connection")
     func statusFirst() {
         var broken = fine
-        broken.failure = .library(code: 92, detail: "")
+        broken.failure = .callReset(code: 2)
         #expect(judge(fine, status("grpc-status: 0", type)) == nil)
         #expect(judge(broken, status("grpc-status: 0", type)) == nil)
         let error = judge(broken, status("grpc-status: 5", "grpc-message: no%20key", type))
@@ -127,16 +125,13 @@ struct GRPCFormatTests {
         #expect(judge(fine, status("grpc-status: 2", "grpc-message: other", type))?.code == .unknown)
     }
 
-    @Test("An answer without a status is an error, except for a unary call with its message")
+    @Test("An answer without a status is an error")
     func noStatus() {
         #expect(judge(fine, status(type))?.code == .unknown)
         #expect(judge(fine, status(type))?.isRetryable == true)
-        #expect(judge(fine, status(type), mayLackStatus: true) == nil)
-        #expect(judge(fine, status(type), isComplete: false, mayLackStatus: true)?.code == .internal)
-        #expect(judge(fine, status("content-type: text/html"), mayLackStatus: true)?.isTransport == true)
-        var proxy = fine
-        proxy.httpStatus = 503
-        #expect(judge(proxy, status("content-type: text/html"))?.code == .unavailable)
+        #expect(judge(fine, status(type), isComplete: false)?.code == .internal)
+        #expect(judge(fine, status("content-type: text/html"))?.isTransport == true)
+        #expect(judge(fine, status("content-type: text/html", http: 503))?.code == .unavailable)
     }
 
     @Test(

@@ -242,7 +242,7 @@ struct HTTPClientTests {
             let endpoint = try Endpoint(url: "\(scheme)://127.0.0.1:\(server.port)", tls: fixture?.client)
             let error = await GRPCChannel(engine: engine, endpoint: endpoint).attempt(EtcdWire.status, []).failure
             #expect(error?.isTransport == true)
-            let sentence = tls ? "the server does not support gRPC: it answered HTTP/1.1 200" : "another protocol"
+            let sentence = tls ? "the server does not support gRPC: it offers no HTTP/2" : "another protocol"
             #expect(error?.message.contains(sentence) == true, "\(error?.description ?? "it worked")")
         }
     }

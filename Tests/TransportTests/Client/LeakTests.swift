@@ -16,7 +16,7 @@ struct LeakTests {
                 defer { engine.shutdown() }
                 let channel = GRPCChannel(engine: engine, endpoint: try Endpoint(url: etcd.endpoints[0]))
                 try await BulkTests.fill(channel, count: 16, byteCount: 768 << 10)
-                // The first rounds fill permanent caches: threads, allocators and libcurl's tables.
+                // The first rounds fill permanent caches: threads, allocators and buffers.
                 try await LeakTests.cancelStreams(channel, rounds: 40)
                 try await eventually("all streams are closed") { engine.statistics.openConnections <= 8 }
                 let memory = ProcessFigures.residentByteCount

@@ -45,7 +45,7 @@ struct SharedConnectionTests {
                 try await group.waitForAll()
             }
             #expect(engine.statistics.connectionsOpened == before.connectionsOpened + 1)
-            #expect(engine.statistics.attempts == before.attempts + 1)
+            #expect(engine.statistics.attempts == before.attempts + 500)
         }
     }
 

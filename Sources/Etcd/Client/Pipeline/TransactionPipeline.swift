@@ -14,7 +14,7 @@ package final class TransactionPipeline {
         case applied(Int64)
         /// A condition was false, and nothing was written.
         case refused(Int64)
-        /// The member returned no result. The transaction may have been applied.
+        /// The member returned an error or no result. The transaction may have been applied.
         case unknown
     }
 

@@ -6,8 +6,8 @@ enum ClientSocket {
     /// failure.
     ///
     /// Idle connections are probed 3 times, at intervals of 5 seconds, after 15 seconds. If the server does not
-    /// acknowledge data for 20 seconds, the connection ends. This is necessary because libcurl 7.88 cannot send HTTP/2
-    /// pings.
+    /// acknowledge data for 20 seconds, the connection ends. Pings of HTTP/2 would not do, because etcd closes
+    /// an idle connection that sends them.
     static func open(family: Int32, type: Int32, transportProtocol: Int32) -> Int32 {
         let descriptor = socket(family, type | Int32(SOCK_CLOEXEC.rawValue), transportProtocol)
         guard descriptor >= 0 else {
@@ -20,6 +20,9 @@ enum ClientSocket {
         set(descriptor, Int32(IPPROTO_TCP), TCP_USER_TIMEOUT, to: 20_000)
         return descriptor
     }
+
+    /// Makes a socket send small pieces without waiting for the acknowledgement of earlier ones.
+    static func sendAtOnce(_ descriptor: Int32) { set(descriptor, Int32(IPPROTO_TCP), TCP_NODELAY, to: 1) }
 
     /// The local port; nil if the descriptor is not a socket.
     static func localPort(of descriptor: Int32) -> Int? {

@@ -1,5 +1,5 @@
-// The only file that uses libcurl. All code here runs on the engine's thread, except `CurlConnection` and `sendMail`.
-// EngineLoop+Curl.swift lists the defects of libcurl that the options here avoid.
+// The only file that uses libcurl, for HTTP/1.1 and e-mail. All code here runs on the engine's thread, except
+// `sendMail`.
 import CCurl
 
 /// libcurl's `CURL *` and `CURLM *`, which are `void *` in every release unless `CURL_STRICTER` is defined.
@@ -7,10 +7,8 @@ private typealias CurlHandle = UnsafeMutableRawPointer
 
 /// A libcurl transfer handle, which can be reused after `clear()`.
 final class CurlEasy {
-    /// The bytes of a transfer that only opened a connection.
-    let connection: CurlConnection
-    fileprivate var handle: CurlHandle { connection.handle }
-    /// The current transfer; nil for a handle that only keeps a connection open.
+    fileprivate let handle: CurlHandle
+    /// The current transfer; nil for a spare handle.
     var transfer: Transfer?
     fileprivate unowned let delegate: any CurlDelegate
     private let errorText = UnsafeMutablePointer<CChar>.allocate(capacity: Int(CURL_ERROR_SIZE))
@@ -20,13 +18,14 @@ final class CurlEasy {
 
     /// Creates a handle; `nil` if memory is short.
     init?(delegate: any CurlDelegate) {
-        guard let connection = CurlConnection() else { return nil }
-        self.connection = connection
+        guard curl_global_init(Int(CURL_GLOBAL_ALL)) == CURLE_OK, let handle = curl_easy_init() else { return nil }
+        self.handle = handle
         self.delegate = delegate
     }
 
     deinit {
         curl_easy_reset(handle)
+        curl_easy_cleanup(handle)
         lists.forEach { curl_slist_free_all($0) }
         errorText.deallocate()
     }
@@ -49,16 +48,13 @@ final class CurlEasy {
         lodestone_curl_set_habits(handle)
         set(CURLOPT_URL, url)
         set(CURLOPT_CONNECTTIMEOUT_MS, max(connectMilliseconds, 1))
-        let claimsHTTP2 = !transfer.isRider && transfer.pool.endpoint.scheme == .http
-        lodestone_curl_set_version(handle, transfer.pool.family == .grpc ? 1 : 0, claimsHTTP2 ? 1 : 0)
-        let isKept = [.call, .share].contains(transfer.request.kind)
-        lodestone_curl_set_reuse(handle, transfer.isRider ? 1 : 0, isKept ? 1 : 0)
+        set(CURLOPT_HTTP_VERSION, Int(CURL_HTTP_VERSION_1_1))
+        lodestone_curl_set_reuse(handle, transfer.isRider ? 1 : 0, transfer.request.kind == .call ? 1 : 0)
         if transfer.request.kind == .connect { lodestone_curl_set_probe(handle) }
         setList(CURLOPT_HTTPHEADER, headers)
         setList(CURLOPT_CONNECT_TO, transfer.pool.connectTo.map { [$0] } ?? [])
         setBody(transfer.request)
         setTLS(on: handle, transfer.pool.endpoint)
-        if transfer.request.kind == .share { lodestone_curl_set_bare(handle) }
         lodestone_curl_set_callbacks(
             handle, Unmanaged.passUnretained(self).toOpaque(), curlDidReceiveBody, curlDidReceiveHeader, curlWantsBody,
             curlWillSend, curlOpenSocket,
@@ -89,13 +85,13 @@ final class CurlEasy {
         }
         return TransferOutcome(
             failure: failure, wasStarted: transfer?.wasStarted ?? false, httpStatus: facts.status,
-            isHTTP2: facts.version == CURL_HTTP_VERSION_2_0, connectTime: .microseconds(max(connecting, 0)),
+            connectTime: .microseconds(max(connecting, 0)),
             certificates: chain)
     }
 
     fileprivate func receive(_ body: UnsafeRawBufferPointer) -> Int {
         switch transfer?.receive(body) {
-        case .accepted: return body.count
+        case .accepted, .filled: return body.count
         case .full:
             receiveIsPaused = true
             return Int(CURL_WRITEFUNC_PAUSE)
@@ -156,38 +152,6 @@ private func setTLS(on handle: CurlHandle, _ endpoint: Endpoint) {
     lodestone_curl_set_tls(
         handle, options.skipsVerification ? 1 : 0, options.certificateAuthority, options.clientCertificate,
         options.clientKey)
-}
-
-/// A connection that libcurl opens, with TLS for an https endpoint.
-///
-/// The caller sends and receives the bytes.
-final class CurlConnection {
-    fileprivate let handle: CurlHandle
-
-    /// Creates a closed connection; `nil` if memory is short.
-    init?() {
-        guard curl_global_init(Int(CURL_GLOBAL_ALL)) == CURLE_OK, let handle = curl_easy_init() else { return nil }
-        self.handle = handle
-    }
-
-    deinit { curl_easy_cleanup(handle) }
-
-    /// The socket, only to wait for it.
-    var socket: Int32 { lodestone_curl_get_socket(handle) }
-
-    /// Connects, and blocks the thread until then.
-    func open(_ endpoint: Endpoint, milliseconds: Int) throws(TransferFailure) {
-        setTLS(on: handle, endpoint)
-        try check { lodestone_curl_connect(handle, endpoint.requestURL, endpoint.connectTo, milliseconds, $0) }
-    }
-
-    /// Sends bytes and returns the number accepted; -1 if the socket is full, -2 if the connection is broken.
-    func send(_ bytes: UnsafeRawBufferPointer) -> Int { lodestone_curl_send(handle, bytes.baseAddress, bytes.count) }
-
-    /// Receives bytes and returns their number; 0 at the end, -1 if there are none yet, -2 if the connection is broken.
-    func receive(into buffer: UnsafeMutableRawBufferPointer) -> Int {
-        lodestone_curl_receive(handle, buffer.baseAddress, buffer.count)
-    }
 }
 
 /// Sends an e-mail, and blocks the thread until the server has accepted or refused it.

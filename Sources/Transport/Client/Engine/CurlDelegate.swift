@@ -1,4 +1,4 @@
-/// The callbacks from libcurl to the engine.
+/// The callbacks from libcurl to the engine, for HTTP/1.1.
 protocol CurlDelegate: AnyObject {
     /// The connection is open and the request will be sent now. This may be called more than once for a request.
     func willSend(_ transfer: Transfer, localPort: Int)

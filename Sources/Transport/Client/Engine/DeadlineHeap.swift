@@ -1,4 +1,4 @@
-/// A binary heap of the transfers with a deadline, the earliest first.
+/// A binary heap of the transfers of both protocols with a deadline, the earliest first.
 ///
 /// Each transfer stores its position (`heapIndex`), so it can be removed from the middle. In the usual case a call ends
 /// before its deadline and leaves no entry.

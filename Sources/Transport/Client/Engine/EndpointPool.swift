@@ -1,3 +1,4 @@
+import HTTP2
 import Synchronization
 
 /// The connections to one server: how many are open, how many calls use them, and which transfers wait for one.
@@ -5,13 +6,11 @@ import Synchronization
 /// `@unchecked Sendable` is correct because other threads only pass on the reference and read the constants. Only the
 /// engine's thread uses the counts and the queues.
 final class EndpointPool: @unchecked Sendable {
-    /// The protocol, which determines which connections can be shared.
-    ///
-    /// libcurl 7.88 would otherwise send a request of one protocol over a connection of the other.
-    enum Family: Int, Sendable, Hashable, CaseIterable {
-        /// HTTP/2 with gRPC messages.
+    /// The protocol, which determines who runs the transfers.
+    enum Family: Sendable, Hashable {
+        /// HTTP/2 with gRPC messages, by `GRPCConnections`.
         case grpc
-        /// HTTP/1.1.
+        /// HTTP/1.1, by libcurl.
         case http
     }
 
@@ -45,7 +44,7 @@ final class EndpointPool: @unchecked Sendable {
     let requestURL: String
     /// The rule for libcurl if the host of the connection differs from the name in the URL.
     let connectTo: String?
-    private let farewell: @Sendable (EndpointPool.Key) -> Void
+    private let farewell: @Sendable (EndpointPool.Key, [Int]) -> Void
 
     /// The identity of a pool.
     struct Key: Hashable, Sendable {
@@ -53,8 +52,12 @@ final class EndpointPool: @unchecked Sendable {
         let family: Family
     }
 
-    /// The connection for calls of the lane `shared`; nil if there is none.
-    weak var sharedConnection: SharedConnection?
+    /// The certificates of its gRPC connections, once one was opened with TLS.
+    var context: TLSContext?
+    /// The numbers of the gRPC connections that wait for a call, the last used one last.
+    var idleConnections: [Int] = []
+    /// The number of the latest connection for calls of the lane `shared`.
+    var sharedConnection: Int?
     /// How often the server or the network has ended that connection; every thread can read it.
     let lostSharedConnections = Atomic<Int>(0)
     private var connections = 0
@@ -63,8 +66,8 @@ final class EndpointPool: @unchecked Sendable {
 
     /// Creates a pool.
     ///
-    /// `farewell` is called when no channel and no call uses it any more.
-    init(_ key: Key, farewell: @escaping @Sendable (Key) -> Void) {
+    /// `farewell` is called with its gRPC connections when no channel and no call uses it any more.
+    init(_ key: Key, farewell: @escaping @Sendable (Key, [Int]) -> Void) {
         endpoint = key.endpoint
         family = key.family
         requestURL = key.endpoint.requestURL
@@ -72,12 +75,15 @@ final class EndpointPool: @unchecked Sendable {
         self.farewell = farewell
     }
 
-    deinit { farewell(key) }
+    deinit { farewell(key, keptConnections) }
+
+    /// The numbers of the gRPC connections that stay open without a call.
+    var keptConnections: [Int] { idleConnections + (sharedConnection.map { [$0] } ?? []) }
 
     /// The identity of the pool.
     var key: Key { Key(endpoint: endpoint, family: family) }
 
-    /// Whether there is probably an idle connection.
+    /// Whether libcurl probably has an idle connection.
     ///
     /// This is an estimate, because libcurl selects the connection. A transfer that finds none starts again and opens a
     /// connection.

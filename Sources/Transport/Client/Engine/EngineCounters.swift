@@ -9,7 +9,6 @@ final class EngineCounters: Sendable {
     let connectionsClosed = Atomic<Int>(0)
     let ridersWithoutConnection = Atomic<Int>(0)
     let repeats = Atomic<Int>(0)
-    let answersWithoutStatus = Atomic<Int>(0)
 }
 
 /// The statistics of an engine since its creation.
@@ -22,10 +21,8 @@ public struct HTTPEngineStatistics: Sendable, Hashable {
     public var connectionsOpened: Int
     /// The number of open connections, including idle ones.
     public var openConnections: Int
-    /// The number of attempts that found no open connection and started again without having sent anything.
+    /// The number of attempts that started again because the server had not got or not taken the request.
     public var ridersWithoutConnection: Int
     /// The number of idempotent calls that were sent again because their connection broke.
     public var repeats: Int
-    /// The number of complete gRPC answers that were accepted although libcurl lost their trailers.
-    public var answersWithoutStatus: Int
 }

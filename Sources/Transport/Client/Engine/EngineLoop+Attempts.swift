@@ -2,8 +2,8 @@ import Synchronization
 
 /// Starts, retries and ends transfers.
 ///
-/// An attempt is either a *rider*, which can only use an open connection, or an *opener*, which always opens a new one.
-/// This separation prevents a request from being sent twice; see `Curl.swift` for the reasons.
+/// An attempt in libcurl is either a *rider*, which can only use an open connection, or an *opener*, which always opens a
+/// new one. This separation prevents a request from being sent twice; see `EngineLoop+Curl.swift` for the reason.
 extension EngineLoop {
     /// Starts a transfer, or adds it to the queue for a connection.
     func admit(_ transfer: Transfer) {
@@ -12,16 +12,9 @@ extension EngineLoop {
             return
         }
         deadlines.set(transfer, to: transfer.request.deadline)
-        if let head = transfer.request.sharedHead {
-            share(transfer, head)
-        } else {
-            enqueue(transfer)
-        }
-    }
-
-    /// Starts a transfer over a connection of its own, or adds it to the queue for one.
-    func enqueue(_ transfer: Transfer) {
-        if transfer.pool.admit(transfer) {
+        if transfer.pool.family == .grpc {
+            grpc.start(transfer)
+        } else if transfer.pool.admit(transfer) {
             attempt(transfer, asRider: transfer.request.kind == .call && transfer.pool.hasIdleConnection)
         }
     }
@@ -43,9 +36,8 @@ extension EngineLoop {
             easy.closeConnectionAfterwards()
             detach(transfer, easy)
             end(transfer, outcome)
-        case .shared(let connection, let number):
-            withdraw(number, from: connection)
-            finish(transfer, TransferOutcome(failure: failure, wasStarted: connection.isOpen))
+        case .connected(let connection):
+            grpc.abandon(transfer, on: connection, failure)
         case .finished:
             break
         }
@@ -53,22 +45,19 @@ extension EngineLoop {
 
     /// Continues a transfer whose observer was full or had nothing to send.
     func resume(_ transfer: Transfer, sending: Bool) {
-        guard case .running(let easy) = transfer.phase else {
-            return
-        }
         if !sending {
             transfer.isHeldUp = false
             transfer.lastSign = .now
         }
-        easy.resume(sending: sending)
+        switch transfer.phase {
+        case .running(let easy): easy.resume(sending: sending)
+        case .connected(let connection): grpc.resume(transfer, on: connection, sending: sending)
+        case .created, .waiting, .finished: break
+        }
     }
 
     /// Handles the end of an attempt in libcurl.
     func attemptEnded(_ transfer: Transfer, _ easy: CurlEasy, code: Int) {
-        if code == 0, transfer.request.kind == .share, let connection = transfer.observer as? SharedConnection {
-            opened(connection, transfer, easy)
-            return
-        }
         var outcome = easy.outcome(code: code)
         outcome.failure = outcome.failure.map { explained($0, transfer) }
         detach(transfer, easy)
@@ -85,7 +74,7 @@ extension EngineLoop {
         switch transfer.phase {
         case .waiting:
             abandon(transfer, .deadlineWhileWaiting)
-        case .running:
+        case .running, .connected:
             // The server knows the deadline as well. Its own error message should arrive soon.
             if let grace = transfer.request.serverGrace, transfer.attemptWasStarted,
                 now < transfer.request.deadline.advanced(by: grace)
@@ -94,7 +83,8 @@ extension EngineLoop {
                 return
             }
             guard let allowed = transfer.request.idleTimeout, transfer.hasBegun else {
-                abandon(transfer, transfer.wasStarted ? .deadlineWhileRunning : .deadlineWhileConnecting)
+                let wasStarted = transfer.wasStarted || transfer.attemptWasStarted
+                abandon(transfer, wasStarted ? .deadlineWhileRunning : .deadlineWhileConnecting)
                 return
             }
             let due = (transfer.isHeldUp ? now : transfer.lastSign).advanced(by: allowed)
@@ -103,10 +93,6 @@ extension EngineLoop {
             } else {
                 abandon(transfer, .silence(allowed))
             }
-        case .shared(let connection, _):
-            abandon(transfer, connection.isOpen ? .deadlineWhileRunning : .deadlineWhileConnecting)
-            // The server may be gone, so later calls use another connection.
-            retire(connection)
         case .created, .finished:
             break
         }
@@ -146,15 +132,10 @@ extension EngineLoop {
         }
         let request = transfer.request
         let left = ContinuousClock.now.duration(to: request.deadline)
-        var headers = request.headers
-        if request.serverGrace != nil {
-            // The specification allows at most eight digits ("Timeout").
-            headers.append("grpc-timeout: \(min(max(left.wholeMilliseconds, 1), 99_999_999))m")
-        }
         // The engine's own deadline comes first. libcurl divides this time between the addresses of a host name.
         let connectMilliseconds = Int(min(left.wholeMilliseconds + 1000, Int64(Int32.max)))
         easy.prepare(
-            transfer, url: transfer.pool.requestURL + request.path, headers: headers,
+            transfer, url: transfer.pool.requestURL + request.path, headers: request.headers,
             connectMilliseconds: connectMilliseconds, in: multi)
         transfer.phase = .running(easy)
         if isRider {
@@ -211,10 +192,7 @@ extension EngineLoop {
             counters.ridersWithoutConnection.add(1, ordering: .relaxed)
             return true
         }
-        // 92: libcurl 7.88 sends the body separately and fails if the server answers after the headers.
-        guard transfer.request.isIdempotent, !transfer.wasRepeated, failure.isOfConnection,
-            transfer.isRider || failure.isStreamError
-        else {
+        guard transfer.request.isIdempotent, !transfer.wasRepeated, failure.isOfConnection, transfer.isRider else {
             return false
         }
         transfer.wasRepeated = true

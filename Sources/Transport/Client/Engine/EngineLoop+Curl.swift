@@ -1,12 +1,7 @@
-// The engine avoids five defects of libcurl that affect gRPC. The first four are in 7.88.1 of Debian 12.
-// 1. A second HTTP/2 request without TLS breaks its connection if it also claims prior knowledge (curl#10634). Only the
-//    *opener*, the request that opens the connection, claims it. A *rider* reuses the connection.
-// 2. libcurl silently repeats a request when a reused connection is reset before the response, so a transaction could be
-//    applied twice. No option disables this. A rider may not open sockets, so the repeated request fails.
-// 3. Trailers get lost when requests share a connection at the same time. `CURLPIPE_NOTHING` prevents sharing.
-// 4. With a receive buffer below 32 KB, the end of a large response waits for a timer. The buffer has 64 KB.
-// 5. 8.14 reuses an idle HTTP/2 connection that the server closed after GOAWAY and PING, and the request fails. So the
-//    engine watches idle connections and shuts down the socket of a closed one. libcurl does not reuse it then.
+// libcurl silently repeats a request when a reused connection is reset before the response, so a change could be made
+// twice. No option disables this. A *rider*, the request that reuses a connection, may therefore not open sockets, so the
+// repeated request fails. The engine also watches idle connections and shuts down the socket of one that the server has
+// closed, so that libcurl does not reuse it.
 import Glibc
 import Synchronization
 
@@ -15,18 +10,13 @@ extension EngineLoop: CurlDelegate {
         register(transfer, localPort: localPort)
         transfer.wasStarted = true
         transfer.attemptWasStarted = true
-        // A gRPC server may send no header before its first message, and the idle timeout of a call applies from now
-        // on.
-        if transfer.pool.family == .grpc || transfer.request.kind == .call {
+        // The idle timeout of a call applies from now on.
+        if transfer.request.kind == .call {
             hasBegun(transfer)
         }
     }
 
-    func didReceiveHeader(_ transfer: Transfer) {
-        if transfer.pool.family == .http {
-            hasBegun(transfer)
-        }
-    }
+    func didReceiveHeader(_ transfer: Transfer) { hasBegun(transfer) }
 
     func openSocket(for transfer: Transfer, family: Int32, type: Int32, transportProtocol: Int32) -> Int32 {
         guard !transfer.isRider else {
@@ -74,8 +64,6 @@ extension EngineLoop: CurlDelegate {
     }
 
     func forget(socket: Int32) {
-        // libcurl no longer watches a shared connection, but the engine does.
-        guard sharedConnections[socket] == nil else { return }
         if sockets[socket] == nil {
             poller.forget(socket)
         } else {

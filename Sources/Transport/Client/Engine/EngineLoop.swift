@@ -3,7 +3,8 @@ import Synchronization
 
 /// The thread that runs all transfers.
 ///
-/// It waits with epoll, calls libcurl, checks the deadlines, and receives commands from other threads.
+/// It waits with epoll, passes events to libcurl and the gRPC connections, checks the deadlines, and receives commands
+/// from other threads.
 ///
 /// `@unchecked Sendable` is correct because only the thread of `run()` uses the properties, except `inbox`, `poller`
 /// and `counters`, which every thread can use.
@@ -16,8 +17,14 @@ final class EngineLoop: @unchecked Sendable {
         case cancel(Transfer)
         /// Continues a transfer whose observer has space again or has something to send again.
         case resume(Transfer, sending: Bool)
-        /// Closes the idle connections of a pool.
+        /// Closes the idle connections that libcurl has to a server.
         case closeIdle(EndpointPool.Key)
+        /// Closes the idle gRPC connections of a pool.
+        case closeIdleOf(EndpointPool)
+        /// Closes the gRPC connections of a pool that is gone.
+        case closeConnections([Int])
+        /// Reports the addresses of a host.
+        case resolved(String, NameLookup.Answer)
         /// Ends all transfers and the thread.
         case stop
     }
@@ -34,11 +41,10 @@ final class EngineLoop: @unchecked Sendable {
     private let inbox = Mutex(Inbox())
     /// The transfer sets of libcurl, created when they are first needed.
     ///
-    /// Each protocol has its own sets, so that its connections are never used for the other. There are many sets,
-    /// because at the end of every transfer libcurl 7.88 searches all connections of the set
+    /// There are many sets, because at the end of every transfer libcurl 7.88 searches all connections of the set
     /// (`curl_multi_remove_handle`). With ten thousand connections in one set this would take longer than the transfer.
-    private var multis = [CurlMulti?](repeating: nil, count: EndpointPool.Family.allCases.count * setsPerFamily)
-    private static let setsPerFamily = 64
+    private var multis = [CurlMulti?](repeating: nil, count: setCount)
+    private static let setCount: Int = 64
     /// Whether a set may contain finished transfers.
     private var mayHaveFinished: [Bool]
     var timers: [ContinuousClock.Instant?]
@@ -48,12 +54,8 @@ final class EngineLoop: @unchecked Sendable {
     var running: [ObjectIdentifier: Transfer] = [:]
     /// The open sockets of libcurl with their pools.
     var sockets: [Int32: OpenSocket] = [:]
-    /// The open shared connections by their sockets.
-    var sharedConnections: [Int32: SharedConnection] = [:]
-    /// The shared connections with calls that were not sent yet.
-    var unsentConnections: [SharedConnection] = []
-    /// The space for data from shared connections.
-    let sharedBuffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 1 << 16, alignment: 8)
+    /// The transfers and connections for gRPC.
+    private(set) lazy var grpc: GRPCConnections = GRPCConnections(self)
     private var spareHandles: [CurlEasy] = []
     private var isStopping = false
 
@@ -72,8 +74,6 @@ final class EngineLoop: @unchecked Sendable {
         timers = Array(repeating: nil, count: multis.count)
         mayHaveFinished = Array(repeating: false, count: multis.count)
     }
-
-    deinit { sharedBuffer.deallocate() }
 
     /// Passes a command to the thread.
     ///
@@ -109,7 +109,7 @@ final class EngineLoop: @unchecked Sendable {
             for event in poller.wait(milliseconds: timeUntilNextTimer()) {
                 switch event.tag {
                 case Poller.idle: idleConnectionEnded(event.descriptor)
-                case Poller.shared: sharedConnections[event.descriptor].map { advance($0, event) }
+                case Poller.grpc: grpc.handle(event)
                 default:
                     mayHaveFinished[event.tag] = true
                     multis[event.tag]?.advance(event)
@@ -118,7 +118,7 @@ final class EngineLoop: @unchecked Sendable {
             drainInbox()
             fireTimers()
             reapFinished()
-            flushSharedConnections()
+            grpc.flush()
         }
         stop()
     }
@@ -134,6 +134,9 @@ final class EngineLoop: @unchecked Sendable {
             case .cancel(let transfer): abandon(transfer, .cancelled)
             case .resume(let transfer, let sending): resume(transfer, sending: sending)
             case .closeIdle(let key): closeIdleConnections(of: key)
+            case .closeIdleOf(let pool): grpc.closeIdle(pool.keptConnections)
+            case .closeConnections(let numbers): grpc.closeIdle(numbers)
+            case .resolved(let host, let answer): grpc.resolved(host, answer)
             case .stop: isStopping = true
             }
         }
@@ -141,6 +144,7 @@ final class EngineLoop: @unchecked Sendable {
 
     private func timeUntilNextTimer() -> Int32? {
         var next = deadlines.earliest
+        if let timer = grpc.nextTimer { next = min(next ?? timer, timer) }
         for case .some(let timer) in timers where next.map({ timer < $0 }) ?? true {
             next = timer
         }
@@ -188,12 +192,7 @@ final class EngineLoop: @unchecked Sendable {
         for case .start(let transfer) in late {
             transfer.finish(TransferOutcome(failure: .engineStopped, wasStarted: false))
         }
-        for connection in sharedConnections.values {
-            for transfer in connection.takeCalls() {
-                finish(transfer, TransferOutcome(failure: .engineStopped, wasStarted: true))
-            }
-            close(connection)
-        }
+        grpc.stop()
         // The end of one transfer may start another one from the queue.
         while let transfer = running.values.first {
             abandon(transfer, .engineStopped)
@@ -229,31 +228,21 @@ final class EngineLoop: @unchecked Sendable {
         return multis[index]
     }
 
-    /// Closes the connection of a handle that keeps one open.
-    func remove(_ easy: CurlEasy, of key: EndpointPool.Key) { multis[Self.set(of: key)]?.remove(easy) }
-
-    private static func set(of key: EndpointPool.Key) -> Int {
-        key.family.rawValue * setsPerFamily + (key.hashValue & .max) % setsPerFamily
-    }
+    private static func set(of key: EndpointPool.Key) -> Int { (key.hashValue & .max) % setCount }
 
     /// Closes the idle connections to a server.
     ///
     /// libcurl detects the closed connections only when the next transfer of the set starts. If no other pool uses the
     /// set, there may be no next transfer, so the set is closed.
     private func closeIdleConnections(of key: EndpointPool.Key) {
-        for connection in sharedConnections.values where connection.isIdle && connection.key == key {
-            close(connection)
-        }
         let busy = Set(running.values.filter { $0.pool.key == key }.compactMap(\.socket))
-        for (socket, open) in sockets
-        where open.key == key && !busy.contains(socket) && sharedConnections[socket] == nil {
+        for (socket, open) in sockets where open.key == key && !busy.contains(socket) {
             ClientSocket.shutDown(socket)
         }
         let index = Self.set(of: key)
         let isUsed =
             running.values.contains { Self.set(of: $0.pool.key) == index }
             || sockets.values.contains { $0.key != key && Self.set(of: $0.key) == index }
-            || sharedConnections.values.contains { Self.set(of: $0.key) == index }
         guard !isUsed, let multi = multis[index] else {
             return
         }

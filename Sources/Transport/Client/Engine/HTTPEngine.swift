@@ -2,10 +2,10 @@ import CPlatform
 import Glibc
 import Synchronization
 
-/// Runs the event loop of libcurl on a separate thread, for all connections of the process.
+/// Runs the gRPC calls and HTTP requests of the process on a separate thread.
 ///
 /// One engine is enough for thousands of endpoints: its thread sleeps until an event occurs, and a connection needs
-/// about 45 KB. It can be shut down while calls run. These calls then fail with an error that names the reason.
+/// at most 45 KB. It can be shut down while calls run. These calls then fail with an error that names the reason.
 public final class HTTPEngine: Sendable {
     /// The name of the thread, as `ps -L` and debuggers show it.
     ///
@@ -69,8 +69,7 @@ public final class HTTPEngine: Sendable {
             attempts: counters.attempts.load(ordering: .relaxed),
             connectionsOpened: opened, openConnections: opened - closed,
             ridersWithoutConnection: counters.ridersWithoutConnection.load(ordering: .relaxed),
-            repeats: counters.repeats.load(ordering: .relaxed),
-            answersWithoutStatus: counters.answersWithoutStatus.load(ordering: .relaxed))
+            repeats: counters.repeats.load(ordering: .relaxed))
     }
 
     /// The pool that all channels to this endpoint share.
@@ -81,13 +80,13 @@ public final class HTTPEngine: Sendable {
                 return pool
             }
             let number = poolCount.wrappingAdd(1, ordering: .relaxed).newValue
-            let pool = EndpointPool(key) { [weak self] key in self?.poolIsGone(key, number) }
+            let pool = EndpointPool(key) { [weak self] in self?.poolIsGone($0, number, connections: $1) }
             pools[key] = WeakPool(pool: pool, number: number)
             return pool
         }
     }
 
-    private func poolIsGone(_ key: EndpointPool.Key, _ number: Int) {
+    private func poolIsGone(_ key: EndpointPool.Key, _ number: Int, connections: [Int]) {
         let isLatest = pools.withLock { pools in
             // Another caller may have created a new pool for the same endpoint in the meantime.
             guard pools[key]?.number == number else {
@@ -96,7 +95,9 @@ public final class HTTPEngine: Sendable {
             pools[key] = nil
             return true
         }
-        if isLatest {
+        if key.family == .grpc {
+            if !connections.isEmpty { loop.post(.closeConnections(connections)) }
+        } else if isLatest {
             loop.post(.closeIdle(key))
         }
     }

@@ -21,8 +21,8 @@ struct Poller: Sendable {
 
     /// The tag of events that report the end of an idle connection.
     static let idle = Int(UInt32.max)
-    /// The tag of events on shared connections.
-    static let shared = Int(UInt32.max) - 1
+    /// The tags of connections for gRPC; those below belong to libcurl.
+    static let grpc: Range<Int> = 1024..<idle
 
     private let set: Int32
     private let bell: Int32

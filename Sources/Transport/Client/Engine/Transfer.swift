@@ -11,8 +11,8 @@ final class Transfer: @unchecked Sendable {
         case waiting
         /// Running in libcurl.
         case running(CurlEasy)
-        /// Sent over a shared connection as the call with this number.
-        case shared(SharedConnection, Int)
+        /// Given to a connection for gRPC, which may not be open yet.
+        case connected(GRPCConnection)
         /// Finished, and the observer was informed.
         case finished
     }
@@ -28,9 +28,9 @@ final class Transfer: @unchecked Sendable {
     var failureBeforeStart: TransferFailure?
     /// The position in the heap of deadlines.
     var heapIndex: Int?
-    /// Whether libcurl started to send the request in any attempt.
+    /// Whether the server may have got the request in any attempt.
     var wasStarted = false
-    /// Whether libcurl started to send the request in the current attempt.
+    /// Whether sending began in the current attempt.
     var attemptWasStarted = false
     /// Whether the server started to answer in the current attempt.
     var hasAnswer = false
@@ -40,7 +40,7 @@ final class Transfer: @unchecked Sendable {
     var socket: Int32?
     /// Whether the pool counts a connection for the current attempt.
     var holdsConnection = false
-    /// Whether the current attempt can only use an open connection, so that libcurl cannot send the request again.
+    /// Whether the current attempt uses a connection that was already open; libcurl then may not open another one.
     var isRider = false
     /// Whether the current attempt tried to open a connection although it was not allowed to.
     var wasRefusedSocket = false
@@ -54,6 +54,12 @@ final class Transfer: @unchecked Sendable {
     var lastSign: ContinuousClock.Instant
     /// Whether a slow reader has paused the stream.
     var isHeldUp = false
+    /// The HTTP/2 stream of the current attempt; nil until it has one.
+    var stream: Int32?
+    /// How much of its body the current attempt has sent over HTTP/2; nil after the end.
+    var bodyOffset: Int? = 0
+    /// How often a gRPC server did not take the request.
+    var refusals: Int = 0
 
     init(_ request: TransferRequest, on pool: EndpointPool) {
         self.request = request
@@ -66,14 +72,14 @@ final class Transfer: @unchecked Sendable {
         let verdict = observer?.received(body: body) ?? .refused
         if request.kind == .stream || request.idleTimeout != nil {
             lastSign = .now
-            isHeldUp = verdict == .full
+            isHeldUp = verdict == .full || verdict == .filled
         }
         return verdict
     }
 
     /// Requests the next part of the body from the observer; nil after the end of the transfer.
     func supplyBody(into buffer: UnsafeMutableRawBufferPointer) -> BodySupply? {
-        // libcurl asks for more data after the connection accepted the earlier data, so this shows progress.
+        // More data is asked for after the connection accepted the earlier data, so this shows progress.
         if request.kind == .call {
             lastSign = .now
         }
@@ -83,7 +89,7 @@ final class Transfer: @unchecked Sendable {
     /// Passes the header lines of the answer to the observer, each without its line end.
     ///
     /// libcurl normally delivers single lines. If lines arrive while a transfer is paused, it delivers them together
-    /// (`pausewrite` in its sendf.c), so all trailers of a stream can arrive at once.
+    /// (`pausewrite` in its sendf.c).
     func receive(headers: UnsafeRawBufferPointer) {
         hasAnswer = true
         HeaderLine.forEach(in: headers) { observer?.received(headerLine: $0) }

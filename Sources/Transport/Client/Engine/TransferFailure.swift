@@ -19,21 +19,47 @@ enum TransferFailure: Error, Sendable, Hashable {
     /// Servers that require a client certificate also do this, because with TLS 1.3 they check it after the client
     /// considers the connection open. Servers that expect TLS do this as well.
     case newConnectionEnded(isTLS: Bool, detail: String)
-    /// An error of libcurl, with its number and text.
+    /// A TLS server does not offer HTTP/2.
+    case noHTTP2
+    /// The server takes no more calls on the connection, or refused this one without processing it.
+    case goneAway
+    /// The server ended the call without a status but kept the connection; the code is one of HTTP/2.
+    case callReset(code: UInt32)
+    /// A failure of the connection, with the number that libcurl has for it and the text of the library that failed.
     case library(code: Int, detail: String)
+
+    /// What can fail on a connection for gRPC.
+    ///
+    /// The numbers are those of libcurl, so that both protocols fail in the same words.
+    enum Cause: Int {
+        case unknownHost = 6
+        case noConnection = 7
+        case violation = 16
+        case closedEarly = 18
+        case connectTimeout = 28
+        case handshake = 35
+        case notSent = 55
+        case reset = 56
+        case ownCertificate = 58
+        case untrusted = 60
+        case authority = 77
+    }
+
+    /// Creates the failure of a connection.
+    init(_ cause: Cause, _ detail: String) { self = .library(code: cause.rawValue, detail: detail) }
 
     /// Whether the connection caused the failure, so that another connection may succeed.
     var isOfConnection: Bool {
         switch self {
-        case .library(let code, _): [7, 16, 18, 52, 55, 56, 65, 92].contains(code)
+        case .library(let code, _): [7, 16, 18, 52, 55, 56, 65].contains(code)
+        case .callReset: true
         default: false
         }
     }
 
-    /// Whether it is the "stream error" of libcurl: the server ended this exchange with an error but kept the
-    /// connection.
-    var isStreamError: Bool {
-        if case .library(code: 92, _) = self { true } else { false }
+    /// Whether the server ended this call with an error but kept the connection.
+    var isCallReset: Bool {
+        if case .callReset = self { true } else { false }
     }
 
     /// Whether the TLS verification of the client or the server failed.
@@ -66,6 +92,9 @@ enum TransferFailure: Error, Sendable, Hashable {
         case .deadlineWhileRunning: "no complete answer before the deadline"
         case .silence(let duration): "the server sent nothing for \(duration)"
         case .engineStopped: "the HTTP engine is shut down"
+        case .noHTTP2: "the server does not support gRPC: it offers no HTTP/2 on this port"
+        case .goneAway: "the server accepts no more requests on this connection"
+        case .callReset(let code): "the server ended the call without an answer (HTTP/2 error \(code))"
         case .noDescriptors: "the process has no free file descriptor: raise the limit (LimitNOFILE, ulimit -n)"
         case .newConnectionEnded(_, let detail) where detail.contains("CONNECT tunnel"),
             .library(_, let detail) where detail.contains("CONNECT tunnel"):
@@ -86,7 +115,7 @@ enum TransferFailure: Error, Sendable, Hashable {
         case 5: "the host name of the proxy cannot be resolved: check the proxy's URL"
         case 6: "the host name cannot be resolved: check it and the name servers"
         case 7: "no connection: no process listens there, or a firewall blocks it"
-        case 16, 92: "the server violated the HTTP/2 protocol"
+        case 16: "the server violated the HTTP/2 protocol"
         case 18, 52: "the server closed the connection before its answer was complete"
         case 23, 42: "the reader of the answer stopped the transfer"
         case 28: "no connection in time"

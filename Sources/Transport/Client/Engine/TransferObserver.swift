@@ -2,8 +2,10 @@
 ///
 /// The functions are called on the engine's thread, so they must not block.
 protocol TransferObserver: AnyObject, Sendable {
-    /// Receives one header or trailer line without its line end.
+    /// Receives one header line of HTTP/1.1 without its line end.
     func received(headerLine: UnsafeRawBufferPointer)
+    /// Receives one header or trailer of HTTP/2.
+    func received(name: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer)
     /// Receives a part of the body.
     func received(body: UnsafeRawBufferPointer) -> BodyVerdict
     /// Supplies the next part of a streamed request.
@@ -15,6 +17,10 @@ protocol TransferObserver: AnyObject, Sendable {
 }
 
 extension TransferObserver {
+    func received(headerLine: UnsafeRawBufferPointer) {}
+
+    func received(name: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer) {}
+
     func supplyBody(into buffer: UnsafeMutableRawBufferPointer) -> BodySupply { .end }
 }
 
@@ -22,7 +28,10 @@ extension TransferObserver {
 enum BodyVerdict: Sendable {
     /// The observer accepted the part.
     case accepted
-    /// The observer is full. It receives the same part again after `EngineLoop.resume`.
+    /// The observer of a gRPC stream accepted the part and is now full. The socket is read again after
+    /// `EngineLoop.resume`.
+    case filled
+    /// The observer of an HTTP stream is full. It receives the same part again after `EngineLoop.resume`.
     case full
     /// The observer rejected the part. The transfer fails, and the observer knows the reason.
     case refused
@@ -40,20 +49,14 @@ enum BodySupply: Sendable, Equatable {
 
 /// The result of a transfer.
 struct TransferOutcome: Sendable {
-    /// Why the transfer failed; nil if libcurl reported no error.
+    /// Why the transfer failed; nil if the answer is complete.
     var failure: TransferFailure?
     /// Whether any byte of the request may have been sent.
     var wasStarted: Bool
     /// The HTTP status of the answer; 0 without an answer.
     var httpStatus = 0
-    /// Whether the answer used HTTP/2.
-    var isHTTP2 = false
     /// The time to open the connection, if this transfer opened one.
     var connectTime: Duration = .zero
-    /// The message of a successful gRPC call, if it arrived over a shared connection.
-    ///
-    /// Such a call has no other parts.
-    var message: GRPCMessage?
     /// The certificates of the server as PEM texts, if the transfer only opened a connection with TLS.
     var certificates: [String] = []
 }

@@ -1,15 +1,15 @@
+import HTTP2
+
 /// A request in the form that the engine uses for all protocols.
 struct TransferRequest: Sendable {
     /// The kind of an exchange.
     enum Kind: Sendable {
-        /// A request and its answer on a shared connection, both before the deadline.
+        /// A request and its answer on a connection of the pool, both before the deadline.
         case call
         /// Messages in both directions on a separate connection, without a time limit.
         case stream
         /// A separate connection without a request, which is opened before the deadline and closed again.
         case connect
-        /// A connection without a request that stays open for a `SharedConnection`.
-        case share
     }
 
     /// The body of a request.
@@ -28,8 +28,10 @@ struct TransferRequest: Sendable {
     var method: String
     /// The path and the query, already percent-encoded.
     var path: String
-    /// The header lines.
-    var headers: [String]
+    /// The header lines for HTTP/1.1.
+    var headers: [String] = []
+    /// The headers for gRPC, with the method and the path.
+    var fields: HTTP2Headers = HTTP2Headers()
     /// The body.
     var body: Body = .none
     /// When the transfer must be finished.
@@ -48,8 +50,9 @@ struct TransferRequest: Sendable {
     ///
     /// If it is set, the remaining time is sent as `grpc-timeout`.
     var serverGrace: Duration?
-    /// The header block of a call that can use a shared connection; nil for all others.
-    var sharedHead: HTTP2RequestHead?
+
+    /// Whether it is a gRPC call that shares its connection with others at the same time.
+    var isShared: Bool { lane == .shared && kind == .call && isIdempotent }
 }
 
 /// The bytes of a request at a fixed memory address, so that libcurl does not copy them.
@@ -79,6 +82,13 @@ final class RequestBody: @unchecked Sendable {
 
     /// The bytes, which are valid as long as the object.
     var bytes: UnsafeRawBufferPointer { UnsafeRawBufferPointer(start: base, count: byteCount) }
+
+    /// Copies as many bytes from an offset as fit, and returns their number.
+    func copy(from offset: Int, into buffer: UnsafeMutableRawBufferPointer) -> Int {
+        let count = min(byteCount - offset, buffer.count)
+        buffer.copyMemory(from: UnsafeRawBufferPointer(start: base + offset, count: count))
+        return count
+    }
 
     private func copy(_ bytes: UnsafeRawBufferPointer, at offset: Int) {
         if let source = bytes.baseAddress {

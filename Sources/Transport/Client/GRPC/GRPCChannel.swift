@@ -1,3 +1,4 @@
+import HTTP2
 import Synchronization
 
 /// Sends gRPC calls to one server.
@@ -37,16 +38,16 @@ public struct GRPCChannel: Sendable {
     ) async throws(GRPCError) -> GRPCMessage {
         let verdict = GRPCVerdict(endpoint: name, isIdempotent: options.isIdempotent)
         var call = TransferRequest(
-            kind: .call, method: "POST", path: method, headers: try headers(options),
+            kind: .call, method: "POST", path: method,
+            fields: try GRPCRequestHeaders.make(endpoint, method: method, metadata: options.metadata),
             body: .bytes(RequestBody(framing: request)), deadline: .after(options.timeout), lane: options.lane,
-            isIdempotent: options.isIdempotent, serverGrace: .milliseconds(100))
-        if options.lane == .shared, options.isIdempotent, endpoint.proxy == .never {
-            call.sharedHead = HTTP2RequestHead(endpoint, path: method, metadata: options.metadata)
-        }
+            isIdempotent: options.isIdempotent)
+        // Frequent small questions spare the server a timer; they are reset when their time is over.
+        if !call.isShared { call.serverGrace = .milliseconds(100) }
         let transfer = Transfer(call, on: pool)
         let result = await withTaskCancellationHandler {
             await withCheckedContinuation { caller in
-                transfer.observer = GRPCUnaryCall(verdict, engine.loop.counters, caller)
+                transfer.observer = GRPCUnaryCall(verdict, caller)
                 engine.loop.start(transfer)
             }
         } onCancel: {
@@ -64,10 +65,6 @@ public struct GRPCChannel: Sendable {
     }
 
     /// Sends one message and opens the stream of its answers on a separate connection.
-    ///
-    /// libcurl receives the complete request. If a streamed request ends while the answer arrives, libcurl 7.88 loses
-    /// received data that it has not delivered yet: one in ten snapshots of 50 kB was incomplete. Never use
-    /// `open(_:options:)` with `finishSending()` if only the server streams.
     public func open(_ method: String, sending request: [UInt8], options: CallOptions = CallOptions()) -> GRPCStream {
         GRPCStream(engine: engine, pool: pool, method: method, options: options, request: request)
     }
@@ -78,12 +75,5 @@ public struct GRPCChannel: Sendable {
     /// Closes the idle connections to this server, including those of other channels.
     ///
     /// Running calls continue, and a later call opens a new connection.
-    public func close() { engine.loop.post(.closeIdle(pool.key)) }
-
-    private func headers(_ options: CallOptions) throws(GRPCError) -> [String] {
-        switch GRPCRequestHeaders.make(options) {
-        case .success(let lines): lines
-        case .failure(let name): throw name.error(endpoint: self.name)
-        }
-    }
+    public func close() { engine.loop.post(.closeIdleOf(pool)) }
 }

@@ -1,31 +1,33 @@
-/// Creates the header lines of a gRPC request (gRPC over HTTP/2, "Requests").
+import HTTP2
+
+/// Creates the headers of a gRPC request (gRPC over HTTP/2, "Requests").
 enum GRPCRequestHeaders {
-    /// A metadata entry that is not a valid header.
-    struct Invalid: Error {
-        let name: String
+    private static let common: HTTP2Headers = HTTP2Headers([
+        ("content-type", "application/grpc+proto"), ("te", "trailers"), ("user-agent", "lodestone"),
+    ])
 
-        /// The error for the call.
-        ///
-        /// It does not contain the value, which may be a secret.
-        func error(endpoint: String) -> GRPCError {
-            GRPCError(
-                code: .invalidArgument,
-                message:
-                    "metadata \"\(name)\" is not a valid header: use letters in the name and no control characters",
-                endpoint: endpoint, wasSent: .no, isTransport: true, isIdempotent: false)
-        }
-    }
-
-    /// Creates the header lines.
-    static func make(_ options: CallOptions) -> Result<[String], Invalid> {
-        // Empty values for "accept" and "expect" prevent libcurl from sending its own.
-        var lines = ["content-type: application/grpc+proto", "te: trailers", "accept:", "expect:"]
-        for (name, value) in options.metadata {
-            guard let line = HeaderLine.make(name, value) else {
-                return .failure(Invalid(name: name))
+    /// Creates the headers.
+    ///
+    /// - Throws: `GRPCError` if metadata is not a valid header. It does not contain the value, which may be a secret.
+    static func make(
+        _ endpoint: Endpoint, method: String, metadata: [(name: String, value: String)]
+    ) throws(GRPCError) -> HTTP2Headers {
+        var headers = HTTP2Headers()
+        headers.append(":method", "POST")
+        headers.append(":scheme", endpoint.scheme.rawValue)
+        headers.append(":authority", endpoint.requestAuthority)
+        headers.append(":path", method)
+        headers.append(contentsOf: common)
+        for (name, value) in metadata {
+            guard HeaderLine.isValid(name, value) else {
+                throw GRPCError(
+                    code: .invalidArgument,
+                    message:
+                        "metadata \"\(name)\" is not a valid header: use letters in the name and no control characters",
+                    endpoint: endpoint.url, wasSent: .no, isTransport: true, isIdempotent: false)
             }
-            lines.append(line)
+            headers.append(name, value)
         }
-        return .success(lines)
+        return headers
     }
 }

@@ -1,34 +1,33 @@
-/// Reads the status of a gRPC answer from its header and trailer lines.
+import HTTP2
+
+/// Reads the status of a gRPC answer from its headers and trailers.
 struct GRPCStatusReader {
     /// The status; nil if none arrived.
     private(set) var code: GRPCCode?
     /// The decoded message of the server.
     private(set) var message = ""
-    /// The content type.
-    ///
-    /// Any other type than gRPC shows that the server does not support gRPC.
-    private(set) var contentType = ""
-
+    /// The HTTP status; 0 without an answer.
+    private(set) var httpStatus: Int = 0
     /// Whether the answer has the content type of gRPC.
-    var isGRPC: Bool { contentType.hasPrefix("application/grpc") }
+    private(set) var isGRPC: Bool = false
+    /// Any other content type, which shows that the server does not support gRPC.
+    private(set) var otherType: String = ""
 
-    /// Reads one line.
+    /// Reads one header or trailer.
     ///
-    /// Unknown lines are ignored.
-    mutating func read(_ line: UnsafeRawBufferPointer) {
-        guard let colon = line.firstIndex(of: UInt8(ascii: ":")) else {
-            return
-        }
-        switch HeaderLine.name(line[..<colon]) {
-        case "grpc-status":
+    /// Unknown ones are ignored.
+    mutating func read(_ name: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) {
+        var text: String { String(decoding: value, as: UTF8.self) }
+        if name.spells(":status") {
+            httpStatus = Int(text) ?? 0
+        } else if name.spells("grpc-status") {
             // An unknown number must count as UNKNOWN ("Status codes and their use in gRPC").
-            code = Int(HeaderLine.value(line[(colon + 1)...])).flatMap(GRPCCode.init(rawValue:)) ?? .unknown
-        case "grpc-message":
-            message = Self.percentDecoded(HeaderLine.value(line[(colon + 1)...]))
-        case "content-type":
-            contentType = HeaderLine.value(line[(colon + 1)...])
-        default:
-            break
+            code = Int(text).flatMap(GRPCCode.init(rawValue:)) ?? .unknown
+        } else if name.spells("grpc-message") {
+            message = Self.percentDecoded(text)
+        } else if name.spells("content-type") {
+            isGRPC = UnsafeRawBufferPointer(rebasing: value.prefix(16)).spells("application/grpc")
+            if !isGRPC { otherType = text }
         }
     }
 

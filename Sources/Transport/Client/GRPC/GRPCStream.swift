@@ -1,3 +1,5 @@
+import HTTP2
+
 /// A stream of messages in both directions.
 ///
 /// Messages can be sent at any time, and the answers are an asynchronous sequence.
@@ -23,20 +25,20 @@ public final class GRPCStream: AsyncSequence, Sendable {
         let verdict = GRPCVerdict(endpoint: pool.endpoint.url, isIdempotent: options.isIdempotent)
         call = GRPCStreamCall(verdict)
         var sent = TransferRequest(
-            kind: .stream, method: "POST", path: method, headers: [],
+            kind: .stream, method: "POST", path: method,
             body: request.map { .bytes(RequestBody(framing: $0)) } ?? .streamed(byteCount: nil),
             deadline: .after(options.timeout), idleTimeout: options.idleTimeout?.limited,
             isIdempotent: options.isIdempotent)
-        switch GRPCRequestHeaders.make(options) {
-        case .success(let lines):
-            sent.headers = lines
+        do {
+            sent.fields = try GRPCRequestHeaders.make(pool.endpoint, method: method, metadata: options.metadata)
+        } catch {
             transfer = Transfer(sent, on: pool)
-            transfer.observer = call
-            engine.loop.start(transfer)
-        case .failure(let invalid):
-            transfer = Transfer(sent, on: pool)
-            call.fail(invalid.error(endpoint: verdict.endpoint))
+            call.fail(error)
+            return
         }
+        transfer = Transfer(sent, on: pool)
+        transfer.observer = call
+        engine.loop.start(transfer)
     }
 
     deinit { cancel() }

@@ -22,18 +22,15 @@ final class GRPCStreamCall: TransferObserver, @unchecked Sendable {
     /// Ends the stream for its reader and deletes unread messages.
     func fail(_ error: GRPCError) { queue.finish(.failure(error), discarding: true) }
 
-    func received(headerLine: UnsafeRawBufferPointer) { status.read(headerLine) }
+    func received(name: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer) { status.read(name, value) }
 
     func received(body: UnsafeRawBufferPointer) -> BodyVerdict {
-        if queue.isFull() {
-            return .full
-        }
         guard status.isGRPC else {
             return .accepted
         }
         do throws(GRPCFrameReader.Failure) {
             try frames.read(body) { queue.put($0, byteCount: $0.byteCount) }
-            return .accepted
+            return queue.isFull() ? .filled : .accepted
         } catch {
             refusal = error
             return .refused
@@ -50,7 +47,7 @@ final class GRPCStreamCall: TransferObserver, @unchecked Sendable {
         outbox.discard()
         if let refusal {
             queue.finish(.failure(verdict.badAnswer(refusal.sentence)))
-        } else if let error = verdict.error(outcome, status, isComplete: frames.isAtBoundary, mayLackStatus: false) {
+        } else if let error = verdict.error(outcome, status, isComplete: frames.isAtBoundary) {
             queue.finish(.failure(error))
         } else {
             queue.finish(.success(()))

@@ -1,6 +1,6 @@
 /// Determines the result of a gRPC call.
 ///
-/// A received status always decides, even if libcurl reports an error. Otherwise the error of libcurl decides, then the
+/// A received status always decides, even if the connection failed afterwards. Otherwise the failure decides, then the
 /// HTTP status, and finally whether the last message is complete.
 struct GRPCVerdict {
     /// The URL of the server, for errors.
@@ -10,24 +10,21 @@ struct GRPCVerdict {
 
     /// The error of a call; nil if it was successful.
     ///
-    /// `isComplete` shows whether the last message is complete. `mayLackStatus` accepts an answer without a status,
-    /// because libcurl sometimes loses it.
-    func error(
-        _ outcome: TransferOutcome, _ status: GRPCStatusReader, isComplete: Bool, mayLackStatus: Bool
-    ) -> GRPCError? {
+    /// `isComplete` shows whether the last message is complete.
+    func error(_ outcome: TransferOutcome, _ status: GRPCStatusReader, isComplete: Bool) -> GRPCError? {
         if let code = status.code {
             return error(status: code, status.message, isComplete: isComplete)
         }
         if let failure = outcome.failure {
-            return error(failure, outcome)
+            return error(failure, wasStarted: outcome.wasStarted)
         }
-        if !outcome.isHTTP2 || outcome.httpStatus != 200 || !status.isGRPC {
-            return notGRPC(outcome, status)
+        if status.httpStatus != 200 || !status.isGRPC {
+            return notGRPC(status)
         }
         if !isComplete {
             return transport(.internal, "the answer ended in the middle of a message", .unknown)
         }
-        return mayLackStatus ? nil : transport(.unknown, "the answer ended without a status", .unknown)
+        return transport(.unknown, "the answer ended without a status", .unknown)
     }
 
     /// The error for an answer that the client rejected.
@@ -50,22 +47,21 @@ struct GRPCVerdict {
         }
     }
 
-    private func error(_ failure: TransferFailure, _ outcome: TransferOutcome) -> GRPCError {
+    /// The error of a call that failed without a status.
+    func error(_ failure: TransferFailure, wasStarted: Bool) -> GRPCError {
         let code: GRPCCode =
             switch failure {
             case .cancelled: .cancelled
             case _ where failure.isDeadline: .deadlineExceeded
-            case .library(code: 3, _): .invalidArgument
             default: .unavailable
             }
-        return transport(
-            code, failure.sentence, outcome.wasStarted ? .unknown : .no, isOfTrust: failure.isOfTrust)
+        return transport(code, failure.sentence, wasStarted ? .unknown : .no, isOfTrust: failure.isOfTrust)
     }
 
     /// The error for a server that does not support gRPC ("HTTP to gRPC Status Code Mapping").
-    private func notGRPC(_ outcome: TransferOutcome, _ status: GRPCStatusReader) -> GRPCError {
+    private func notGRPC(_ status: GRPCStatusReader) -> GRPCError {
         let code: GRPCCode =
-            switch outcome.httpStatus {
+            switch status.httpStatus {
             case 400: .internal
             case 401: .unauthenticated
             case 403: .permissionDenied
@@ -73,10 +69,9 @@ struct GRPCVerdict {
             case 429, 502, 503, 504: .unavailable
             default: .unknown
             }
-        let version = outcome.isHTTP2 ? "HTTP/2" : "HTTP/1.1"
-        let type = status.contentType.isEmpty ? "" : ", \(status.contentType)"
+        let type = status.otherType.isEmpty ? "" : ", \(status.otherType)"
         return transport(
-            code, "the server does not support gRPC: it answered \(version) \(outcome.httpStatus)\(type)", .yes)
+            code, "the server does not support gRPC: it answered HTTP/2 \(status.httpStatus)\(type)", .yes)
     }
 
     private func server(_ code: GRPCCode, _ message: String) -> GRPCError {

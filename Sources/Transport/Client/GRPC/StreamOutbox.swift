@@ -42,7 +42,7 @@ final class StreamOutbox: Sendable {
         }
     }
 
-    /// Copies bytes to the buffer of libcurl.
+    /// Copies bytes to the buffer of the connection.
     func take(into buffer: UnsafeMutableRawBufferPointer) -> BodySupply {
         state.withLock { state in
             var filled = 0

@@ -1,4 +1,4 @@
-/// Sends HTTP/1.1 requests to one server.
+/// Sends HTTP/1.1 requests to one server, through libcurl.
 ///
 /// Copies of a client, and separate clients for the same endpoint, share their connections. Up to eight requests run at
 /// the same time. Streams have separate connections. Redirects are not followed.

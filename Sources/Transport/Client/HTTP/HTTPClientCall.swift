@@ -1,4 +1,4 @@
-/// The observer of an HTTP request with a complete answer.
+/// The observer of an HTTP/1.1 request with a complete answer.
 ///
 /// `@unchecked Sendable` is correct because only the engine's thread uses it during the transfer, and no thread uses it
 /// afterwards.

@@ -1,4 +1,4 @@
-/// An error of an HTTP request without a usable answer.
+/// An error of an HTTP/1.1 request without a usable answer.
 ///
 /// An answer with a status of 400 or higher is not an error.
 public struct HTTPClientError: Error, Sendable, Hashable, CustomStringConvertible {

@@ -1,4 +1,4 @@
-/// An HTTP/1.1 request.
+/// An HTTP/1.1 request; gRPC calls use `GRPCChannel`.
 public struct HTTPClientRequest: Sendable {
     /// The method in capital letters.
     public var method: String

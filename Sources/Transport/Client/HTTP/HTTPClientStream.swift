@@ -1,4 +1,4 @@
-/// An HTTP answer whose body is an asynchronous sequence of parts.
+/// An HTTP/1.1 answer whose body is an asynchronous sequence of parts.
 ///
 /// A slow reader slows down the server. The sequence ends with the body, and throws `HTTPClientError` if the connection
 /// breaks before. Only one task should read it. Cancelling the reading task or releasing the value cancels the request

@@ -1,4 +1,4 @@
-/// The observer of an HTTP request whose answer is read in parts.
+/// The observer of an HTTP/1.1 request whose answer is read in parts.
 ///
 /// `@unchecked Sendable` is correct because only the engine's thread uses the header reader. The queues have their own
 /// locks.
