@@ -70,12 +70,15 @@ final class GatewaySupervisor: Sendable {
             group.addTask { await self.adopt() }
             while (try? await Task.sleep(for: Self.interval)) != nil {
                 for (instance, entry) in known.withLock(\.self) where entry.isWanted {
-                    guard await entry.gateway.isDue, turns.take(instance) else { continue }
+                    guard await entry.gateway.isDue else { continue }
                     group.addTask {
-                        defer { self.turns.release(instance) }
-                        guard self.known.withLock({ $0[instance]?.isWanted }) == true else { return }
                         // The next order of a controller reports the problem.
-                        try? await entry.gateway.restart()
+                        try? await self.turns.run(instance) {
+                            // The turn before may have started or removed the instance.
+                            guard self.known.withLock({ $0[instance]?.isWanted }) == true, await entry.gateway.isDue
+                            else { return }
+                            try await entry.gateway.restart()
+                        }
                     }
                 }
             }
