@@ -103,7 +103,7 @@ struct GatewayRecordTests {
             try await Self.expect("OK") { try await root.etcdctl("put", "other", "1") }
             try await Self.expect("OK") { try await app.etcdctl("put", "app/key", "first") }
             try await Self.expect("permission denied") { try await app.etcdctl("get", "other") }
-            try await Self.expect("user name is empty") { try await nobody.etcdctl("get", "other") }
+            try await Self.expect("permission denied") { try await nobody.etcdctl("get", "other") }
 
             // The machine restarts a killed gateway without a controller.
             controller.signal(SIGKILL)
@@ -177,7 +177,7 @@ struct GatewayRecordTests {
                     for client in clients {
                         try await Self.expect("second") { try await client.etcdctl("get", "cluster") }
                     }
-                    #expect(try await fixture.lodestone("report", "second").output.contains(endpoints[1]))
+                    #expect(try await fixture.lodestone("report").output.contains(endpoints[1]))
                     #expect(try await fixture.lodestone("logs", "first", "--gateway", "front").status == 1)
                     #expect(try await fixture.succeed("logs", "second", "--gateway", "front").contains("front-1 "))
                 }

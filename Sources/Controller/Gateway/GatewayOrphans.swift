@@ -36,7 +36,7 @@ final class GatewayOrphans: Component {
                     + "They still serve, but follow no change of members and no migration",
                 remedy: """
                     Restore the controller's record store. If they are not needed, delete the directories with these \
-                    names in the machine's data directory, and stop the processes that have them in their arguments.
+                    names from members/.gateways in the machine's data directory, and stop the processes that name them.
                     """)
         }
     }

@@ -94,7 +94,7 @@ package enum GatewayStep {
             step.normal("InstancePlaced", "\(instance.name) gets \(instance.endpoint) on machine \(site.host)")
         }
         while case let staying = instances.filter(\.leaving.isEmpty), staying.count > gateway.spec.replicas {
-            let misplaced = staying.first { placer.reasonToLeave($0) != nil }
+            let misplaced = staying.last { placer.reasonToLeave($0) != nil }
             guard let leaving = misplaced ?? placer.surplus(of: staying),
                 let index = instances.firstIndex(where: { $0.number == leaving.number })
             else { break }

@@ -26,7 +26,12 @@ struct LogLines {
     }
 
     /// The time in a line of etcd: `{"level":"info","ts":"2026-12-22T05:08:24.992Z",...`.
+    ///
+    /// A line of a gateway begins with its time.
     static func time(of line: ArraySlice<UInt8>) -> Timestamp? {
+        if line.first == UInt8(ascii: "2") {
+            return Timestamp(String(decoding: line.prefix(40).prefix { $0 != UInt8(ascii: " ") }, as: UTF8.self))
+        }
         let mark = Array("\"ts\":\"".utf8)
         // The time is the second field, so that a text in a later field is never taken for it.
         let head = line.prefix(80)
