@@ -4,9 +4,12 @@ import Replication
 
 /// The proof of a cut-over: it completes the verification that ``VerificationJob`` has begun.
 ///
-/// Without one, everything is compared while writes are stopped. This is so with methods Snapshot and V2ToV3, and if the
-/// controller was restarted during the cut-over.
+/// Without one, everything is compared while writes are stopped. This is so with methods Snapshot and V2ToV3, and for a
+/// small database if the controller was restarted during the cut-over.
 struct CutOverCheck {
+    /// The longest comparison that is made while writes are stopped, to save another attempt.
+    private static let longestComparison: Duration = .seconds(1)
+
     private let work: MigrationWork
     private let source: MigrationEnd
     private let destination: MigrationEnd
@@ -14,9 +17,15 @@ struct CutOverCheck {
 
     /// Takes the verification.
     ///
-    /// - Throws: `MigrationFailure` if other members serve now than were verified.
+    /// - Throws: `MigrationFailure` if other members serve now than were verified, or if the verification is lost.
     init(work: MigrationWork, _ source: MigrationEnd, _ destination: MigrationEnd) throws(MigrationFailure) {
         let verified = work.board.verified(work.migration)
+        if verified == nil, [.exact, .copy].contains(work.migration.spec.method),
+            work.migration.status.proof?.duration ?? .zero > Self.longestComparison
+        {
+            throw MigrationFailure(
+                "NotVerified", "the controller was restarted after it verified both clusters", .again)
+        }
         if let verified, case .revisions = verified.rest,
             verified.members != Verified.members(source, destination) || !(source.silent + destination.silent).isEmpty
         {
