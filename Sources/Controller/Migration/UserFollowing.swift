@@ -32,7 +32,7 @@ struct UserFollowing: Sendable {
         let known = migration.status.users.map {
             UserReplication.Mark(source: $0.sourceRevision, destination: $0.destinationRevision)
         }
-        try await replication.run(known: known, willWrite: awaitNote) { finding in
+        try await replication.run(known: known, secrets: secrets, willWrite: awaitNote) { finding in
             var users = MigrationUsers()
             if let mark = finding.mark, finding.differences.isEmpty {
                 (users.sourceRevision, users.destinationRevision) = (mark.source, mark.destination)
@@ -44,6 +44,17 @@ struct UserFollowing: Sendable {
                     "UsersChanged", "the password of user \(user) has changed at the source", .refill)
             }
         }
+    }
+
+    /// The passwords of the users that the source's record names.
+    @Sendable private func secrets() async throws -> [String: String] {
+        var passwords: [String: String] = [:]
+        guard let source = try await work.ends.sourceRecord(of: work.migration) else { return passwords }
+        for user in source.spec.auth?.users ?? [] {
+            guard let name = user.secretRef?.name else { continue }
+            passwords[user.name] = try await work.ends.access.secrets(of: source).find(name)?.text("password")
+        }
+        return passwords
     }
 
     /// Waits until the record shows that the users of the destination may no longer be those of its snapshot.

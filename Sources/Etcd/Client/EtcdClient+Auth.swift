@@ -65,12 +65,11 @@ extension EtcdClient {
 
     /// Gives a user the password of a bcrypt hash.
     ///
-    /// etcd before 3.5 ignores the hash and stores `password`; without one, it would accept the empty password.
-    package func userChangePassword(_ user: String, hash: [UInt8], otherwise password: String) async throws(EtcdError) {
+    /// etcd before 3.5 ignores the hash and stores the empty password, so every member must be newer.
+    package func userChangePassword(_ user: String, hash: [UInt8]) async throws(EtcdError) {
         try require(user, "user")
         try await change(.userChangePassword, nil) { writer in
             writer.string(1, user)
-            writer.string(2, password)
             writer.string(3, Base64.encode(hash))
         }
     }
@@ -152,6 +151,20 @@ extension EtcdClient {
 }
 
 extension EtcdClient {
+    /// Whether a user can log in with a password; no one can while authentication is disabled.
+    package func accepts(_ user: String, password: String) async throws(EtcdError) -> Bool {
+        do throws(EtcdError) {
+            let _: AuthenticateResponse = try await call(.authenticate, timeout: nil) { writer in
+                writer.string(1, user)
+                writer.string(2, password)
+            }
+            return true
+        } catch {
+            guard [.authNotEnabled, .wrongPassword, .authPrecondition].contains(error.code) else { throw error }
+            return false
+        }
+    }
+
     /// Whether authentication is enabled, detected by a login attempt of a user that does not exist.
     ///
     /// etcd before 3.5 has no other way to show it.

@@ -39,7 +39,9 @@ struct UserReplicationTests {
             }
             try await withThrowingTaskGroup(of: Void.self) { group in
                 defer { group.cancelAll() }
-                group.addTask { try await replication.run(known: nil, interval: .seconds(3600)) }
+                group.addTask {
+                    try await replication.run(known: nil, interval: .seconds(3600), secrets: { ["app": "known"] })
+                }
                 #expect(try await settled() == [])
                 try await source.userAdd("app", password: "first")
                 try await source.userAdd("certificate", password: nil)
@@ -55,6 +57,10 @@ struct UserReplicationTests {
                 #expect(try await settled() == left)
                 #expect(try await canRead(with: "second") == (version != .v3_4))
                 #expect(try await !canRead(with: "first"))
+
+                try await source.userChangePassword("app", password: "known")
+                #expect(try await settled() == [])
+                #expect(try await canRead(with: "known"))
                 #expect(try await AuthSurvey.read(pair.from) == AuthSurvey.read(pair.to))
             }
         }

@@ -14,6 +14,14 @@ struct AuthSurvey: Sendable, Equatable {
         case take(role: String, from: String)
         case deleteUser(String)
         case enable(Bool)
+
+        /// Whether the request may give a user another password.
+        var setsPassword: Bool {
+            switch self {
+            case .addUser, .setPassword: true
+            default: false
+            }
+        }
     }
 
     var isEnabled: Bool = false

@@ -7,7 +7,7 @@ import Transport
 ///
 /// No watch shows them, but etcd counts their changes in its auth revision. When that changes at either cluster, both
 /// are read and the destination is corrected. The hashes of passwords are only in a snapshot, and etcd accepts a hash
-/// from 3.5 on. With an older destination, a new password stays a difference.
+/// from 3.5 on. With an older destination, a new password stays a difference unless the caller knows it.
 public final class UserReplication: Sendable {
     /// The auth revisions of both clusters.
     public struct Mark: Sendable, Equatable {
@@ -73,11 +73,14 @@ public final class UserReplication: Sendable {
     ///   - known: when both were last equal; nil if the destination is as its snapshot was. After `willWrite`, a later
     ///     run must get a mark, because equal auth revisions prove nothing any more.
     ///   - interval: how often the auth revisions are read.
+    ///   - secrets: passwords that users of the source may have, by their names.
     ///   - willWrite: is called before the destination is changed.
     ///   - report: receives every new finding.
     /// - Throws: the errors of `report`; `CancellationError`.
     public func run(
-        known: Mark?, interval: Duration = .seconds(5), willWrite: @Sendable () async throws -> Void = {},
+        known: Mark?, interval: Duration = .seconds(5),
+        secrets: @Sendable () async throws -> [String: String] = { [:] },
+        willWrite: @Sendable () async throws -> Void = {},
         report: @Sendable (Finding) throws -> Void = { _ in }
     ) async throws {
         var isUntouched = known == nil
@@ -87,7 +90,7 @@ public final class UserReplication: Sendable {
                 let mark = try await mark()
                 let isKnown = mark != nil && (mark == known || isUntouched && mark?.source == mark?.destination)
                 if former == nil || mark == nil || mark != former?.mark {
-                    let new = try await copy(at: mark, comparesPasswords: mark != nil && !isKnown) {
+                    let new = try await copy(at: mark, comparesPasswords: mark != nil && !isKnown, secrets: secrets) {
                         isUntouched = false
                         try await willWrite()
                     }
@@ -142,7 +145,8 @@ public final class UserReplication: Sendable {
     }
 
     private func copy(
-        at mark: Mark?, comparesPasswords: Bool, willWrite: () async throws -> Void
+        at mark: Mark?, comparesPasswords: Bool, secrets: () async throws -> [String: String],
+        willWrite: () async throws -> Void
     ) async throws -> Finding {
         var wanted = try await AuthSurvey.read(source.endpoints)
         var found = try await AuthSurvey.read(destination.endpoints)
@@ -150,27 +154,45 @@ public final class UserReplication: Sendable {
             wanted.passwords = try await passwords(of: source)
             if !found.users.isEmpty { found.passwords = try await passwords(of: destination) }
             guard Set(wanted.passwords.keys) == Set(wanted.users.keys) else { throw Self.changing }
-            // Two hashes of one password differ.
-            if let user = source.login?.user, source.login == destination.login, wanted.isEnabled, found.isEnabled {
-                found.passwords[user] = wanted.passwords[user]
-            }
         }
         guard !wanted.differences(of: found).isEmpty else { return Finding(mark: mark) }
-        let changes = wanted.changes(of: found, login: destination.login?.user, takesHashes: try await takesHashes())
+        let takesHashes = wanted.passwords == found.passwords ? true : try await takesHashes()
+        let changes = wanted.changes(of: found, login: destination.login?.user, takesHashes: takesHashes)
         if !changes.isEmpty { try await willWrite() }
-        var hashes = found.passwords
         for change in changes {
             try await ask(destination) { (client) throws(EtcdError) in try await Self.apply(change, client) }
-            if case .addUser(let user, let hasPassword) = change { hashes[user] = hasPassword ? [0] : [] }
-            if case .setPassword(let user, let hash) = change { hashes[user] = hash }
         }
-        let reached = try await revision(of: destination)
+        let hashes = changes.contains(where: \.setsPassword) ? try await passwords(of: destination) : found.passwords
         found = try await AuthSurvey.read(destination.endpoints)
         found.passwords = hashes
+        var known = try await secrets()
+        if let login = source.login { known[login.user] = login.password }
+        for case .password(let user) in wanted.differences(of: found) where found.isEnabled {
+            guard let password = known[user], try await share(password, of: user, willWrite) else { continue }
+            found.passwords[user] = wanted.passwords[user]
+        }
+        let reached = try await revision(of: destination)
         let next = mark.flatMap { mark in reached.map { Mark(source: mark.source, destination: $0) } }
         // What was read during a change of the source may never have existed.
         if let mark, try await revision(of: source) != mark.source { throw Self.changing }
         return Finding(mark: next, differences: wanted.differences(of: found))
+    }
+
+    /// Whether a user has a password at both clusters, after it was set at the destination if necessary.
+    ///
+    /// Two hashes of one password differ.
+    private func share(_ password: String, of user: String, _ willWrite: () async throws -> Void) async throws -> Bool {
+        func isAccepted(at end: End) async throws -> Bool {
+            try await ask(end) { (client) throws(EtcdError) in try await client.accepts(user, password: password) }
+        }
+        guard try await isAccepted(at: source) else { return false }
+        if try await isAccepted(at: destination) { return true }
+        guard user != destination.login?.user else { return false }
+        try await willWrite()
+        try await ask(destination) { (client) throws(EtcdError) in
+            try await client.userChangePassword(user, password: password)
+        }
+        return try await isAccepted(at: destination)
     }
 
     private static let changing: ReplicationError = ReplicationError(
@@ -185,7 +207,7 @@ public final class UserReplication: Sendable {
         case .revoke(let range, let role): try await client.roleRevokePermission(role, on: range)
         case .deleteRole(let role): try await client.roleDelete(role)
         case .addUser(let user, let hasPassword): try await client.userAdd(user, password: hasPassword ? unknown : nil)
-        case .setPassword(let user, let hash): try await client.userChangePassword(user, hash: hash, otherwise: unknown)
+        case .setPassword(let user, let hash): try await client.userChangePassword(user, hash: hash)
         case .give(let role, let user): try await client.userGrantRole(user, role: role)
         case .take(let role, let user): try await client.userRevokeRole(user, role: role)
         case .deleteUser(let user): try await client.userDelete(user)
@@ -207,6 +229,12 @@ public final class UserReplication: Sendable {
         for member in destination.endpoints.clients {
             let version = try await member.status().version.split(separator: ".").prefix(2).compactMap { Int($0) }
             if version.lexicographicallyPrecedes([3, 5]) { return false }
+        }
+        let list = try await ask(destination) { (client) throws(EtcdError) in try await client.memberList() }
+        guard list.members.count == destination.endpoints.clients.count else {
+            throw ReplicationError(
+                .unavailable, "the destination", "the version of one of its members is unknown",
+                remedy: "passwords are copied when all members serve")
         }
         return true
     }
