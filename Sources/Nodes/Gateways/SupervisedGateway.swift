@@ -36,8 +36,10 @@ actor SupervisedGateway {
 
     private var mayStart: Bool { .now >= starts.last + Self.backoff.delay(failures: starts.failures, chance: 0) }
 
-    /// Gives an order to the process that runs.
-    func ask(_ order: GatewayOrder) async throws -> GatewayReport { try await exchange(order).report }
+    /// Gives an order to the process that runs; a cancelled task stops waiting for the answer.
+    func ask(_ order: GatewayOrder) async throws -> GatewayReport {
+        try await exchange(order, isCancellable: true).report
+    }
 
     /// Starts a process unless one runs, and gives it the configuration.
     func run(_ wanted: GatewayConfiguration) async throws -> GatewayReport {
@@ -135,11 +137,15 @@ actor SupervisedGateway {
         }
     }
 
-    private func exchange(_ order: GatewayOrder) async throws -> GatewayAnswer {
+    private func exchange(_ order: GatewayOrder, isCancellable: Bool = false) async throws -> GatewayAnswer {
         let answer = try await BlockingTask.run { [directory] in
             do {
                 let socket = try UnixSocket.connected(to: directory.socketPath, timeout: order.patience + Self.patience)
-                return try GatewayRequest.order(order).send(over: socket).answer
+                return try await withTaskCancellationHandler {
+                    try GatewayRequest.order(order).send(over: socket).answer
+                } onCancel: {
+                    if isCancellable { socket.stop() }
+                }
             } catch let error as SystemError {
                 let isAbsent = [ENOENT, ECONNREFUSED].contains(error.code)
                 throw GatewayFailure(isAbsent ? "no process runs" : "its process does not answer: \(error.reason)")
