@@ -79,14 +79,18 @@ struct TrafficMeterTests {
         #expect(desk.report.totals == report.totals)
     }
 
-    @Test("A flood of lists is first before any of them is answered")
+    @Test("A flood of lists is first before any of them is answered, and small lists that wait are none")
     func waitingLists() {
         let desk = Desk()
         for _ in 0..<1000 { desk.call(.range("/a/b/c")) }
         SampleRequest.list("/a/").summarized { list in
             for _ in 0..<8 { _ = desk.meter.began(list, from: Self.bob, now: desk.now) }
         }
-        #expect(desk.report.clients.map(\.lists) == [8, 0])
+        desk.call(.list("/small/"), answer: SampleRequest.rangeAnswer(keys: 3, count: 3))
+        SampleRequest.list("/small/").summarized { list in
+            for _ in 0..<30 { _ = desk.meter.began(list, from: Self.alice, now: desk.now) }
+        }
+        #expect(desk.report.clients.map(\.lists) == [8, 0] && desk.report.clients.map(\.calls) == [8, 30])
     }
 
     @Test("A hot key and a busy client stay in the tables while many others pass, and no count is too high")

@@ -20,11 +20,11 @@ export function noGateway(isShown, namespace, name, obstacle) {
   const body = { apiVersion: "lodestone.dev/v1alpha1", kind: "EtcdGateway", metadata: { name, namespace }, spec: { clusterRef: { name } } };
   const create = () => propose({
     title: `Create a gateway for ${name}`, action: "Create",
-    facts: () => ["One instance starts at a free port, with the TLS and the users of the cluster.", "Clients keep using the members until you give them the address of the gateway."],
+    facts: () => ["One instance starts at a free port, with the TLS and the users of the cluster.", "The client Secrets and lodestone endpoints then name the gateway. Clients that know the members keep using them."],
     text: () => `lodestone expose ${name}${scopeOf(namespace)}`, steps: () => [{ method: "POST", path: recordPath("etcdgateways", namespace), body }],
   });
   return isShown && [h("h2", "This cluster has no gateway"), h("p", "A gateway is one address in front of the members. It shows which clients read and write which keys, and it can limit them."),
-    h("div.acts.more", act("Create a gateway…", obstacle, create))];
+    h("div.acts", act("Create a gateway…", obstacle, create))];
 }
 
 /** The instances of gateways. */

@@ -51,7 +51,13 @@ export function trafficPage(namespace, name) {
     findings.show(feed.clusters.get(`${namespace}/${name}`)?.findings?.filter(({ code }) => answer?.findings?.some((one) => one.code === code)));
     none.show(answer && !hasGateway, namespace, name, missingRight(namespace, "create", "etcdgateways"));
     totals.show(hasGateway && answer, isPaused, `lodestone top ${name}${scope}`);
-    for (const one of tables) one.node.show(answer?.traffic, whole.has(one.id));
+    for (const one of tables) {
+      // A new table stays where the user has scrolled the old one.
+      const old = one.node.querySelector(".scroll"), [left, hasFocus] = [old?.scrollLeft ?? 0, old === document.activeElement];
+      one.node.show(answer?.traffic, whole.has(one.id));
+      one.node.querySelector(".scroll")?.scrollTo(left, 0);
+      if (hasFocus) one.node.querySelector(".scroll")?.focus({ preventScroll: true });
+    }
     const own = found.gateways.filter(servedBy(name)), names = own.map((one) => one.metadata.name);
     gateways.show(own, feed.isSilent);
     policies.show(names, found.policies.filter((one) => names.includes(one.spec.gatewayRef?.name)), missingRight(namespace, "patch", "etcdtrafficpolicies"), `lodestone top ${name}${scope} --policy-for CLIENT`);

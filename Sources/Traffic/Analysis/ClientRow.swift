@@ -67,6 +67,8 @@ struct KeyRow: NameTableRow {
     /// The position in `TrafficVerb.allCases`.
     var verb: Int = 0
     var isRange: Bool = false
+    /// Whether the last answer had few keys and bytes.
+    var isKnownSmall: Bool = false
 
     /// A large answer counts like many requests.
     var weight: Double { Double(tally.requests) + Double(tally.present.bytes) / 16384 }

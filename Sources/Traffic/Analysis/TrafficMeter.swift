@@ -103,8 +103,9 @@ public final class TrafficMeter {
             let length = operation.key.prefixLength(depth: nil)
             ticket.resource = resource(ticket.verb, prefix(of: operation.key, length))
             ticket.isRead = operation.verb == .range
-            ticket.isList = ticket.isRead && !operation.isSingleKey
             ticket.key = count(operation, counts, by: ticket.client)
+            // Small lists pile up during a flood too, and their clients are not its cause.
+            ticket.isList = ticket.isRead && !operation.isSingleKey && !readKeys.rows[ticket.key.slot].isKnownSmall
             // Locks and elections read their keys inside etcd.
             if operation.verb != .put, operation.verb != .deleteRange {
                 record.read(operation, length: length, at: second(now))
@@ -141,7 +142,10 @@ public final class TrafficMeter {
             answers: isTimed ? 1 : 0, errors: code == 0 ? 0 : 1, responseBytes: Int64(answer.bytes),
             scannedKeys: min(max(0, answer.count), 1 << 40), microseconds: latency / 1000)
         add(counts, ticket.verb, ticket.client, ticket.resource)
-        (ticket.isRead ? readKeys : writtenKeys).row(at: ticket.key)?.pointee.tally.present.add(counts)
+        if let row = (ticket.isRead ? readKeys : writtenKeys).row(at: ticket.key) {
+            row.pointee.tally.present.add(counts)
+            if code == 0 { row.pointee.isKnownSmall = counts.scannedKeys < 5000 && answer.bytes < 1 << 20 }
+        }
         if let row = clients.row(at: ticket.client) {
             row.pointee.calls = max(0, row.pointee.calls - 1)
             if ticket.isList { row.pointee.lists = max(0, row.pointee.lists - 1) }
