@@ -1,3 +1,4 @@
+import Glibc
 import Model
 import Transport
 
@@ -79,10 +80,12 @@ extension EtcdClient {
     /// The value of a metric without labels, in the text format of Prometheus.
     static func metric(_ name: String, in text: String) -> Double? {
         // A cut-over waits for this, and a search among characters takes many times longer.
-        for line in text.utf8.split(separator: 10) where line.starts(with: name.utf8) {
-            let words = Substring(line).split(separator: " ")
-            if words.count >= 2, words[0] == name { return Double(words[1]) }
+        ("\n" + text).withCString { page in
+            guard let line = strstr(page, "\n\(name) ") else { return nil }
+            let value = line + name.utf8.count + 2
+            var end: UnsafeMutablePointer<CChar>?
+            let number = strtod(value, &end)
+            return end == value ? nil : number
         }
-        return nil
     }
 }

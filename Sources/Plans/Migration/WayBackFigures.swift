@@ -34,7 +34,8 @@ enum WayBackFigures {
                 wayBack.message = status.message
             } else {
                 wayBack.state = .notInStep
-                wayBack.message = status.failures > 0 ? status.message : synced?.message ?? status.message
+                let cause = status.failures > 0 ? status.message : synced?.message ?? status.message
+                wayBack.message = "from \(spec.destinationRef.name) to \(spec.sourceRef.name): \(cause)"
             }
         }
         migration.status.wayBack = wayBack

@@ -23,8 +23,8 @@ enum WayBackPlan {
         case end(MigrationWayBackState, String)
         /// Store that the old source is about to be frozen again.
         case freeze
-        /// Check the old source again after a delay.
-        case repeatCheck
+        /// Repeat a job after a delay, because the old source did not answer.
+        case repeatJob(MigrationJobID.Kind)
         /// Store the result of the check.
         case closed(revision: Int64, common: Int64, isFrozen: Bool)
         /// Store that the old source needs no check.
@@ -65,7 +65,16 @@ enum WayBackPlan {
         if back.status.freezeTime != nil { wanted.spec.cutover.freeze = back.spec.cutover.freeze }
         guard wanted.spec == back.spec else { return .wayBack(.store(wanted)) }
         let follows = ![.preflight, .seeding].contains(back.status.phase) && back.spec.goal != .cancelled
-        return follows && migration.status.freezeTime != nil ? MigrationPlan.thaw(facts) : .wayBack(.wait)
+        return follows && migration.status.freezeTime != nil ? thaw(facts) : .wayBack(.wait)
+    }
+
+    /// The next step to lift the freeze; the message of the completed migration stays.
+    private static func thaw(_ facts: MigrationFacts) -> MigrationPlan.Decision {
+        switch MigrationPlan.thaw(facts) {
+        case .wait: .wayBack(.wait)
+        case .retry: .wayBack(.repeatJob(.thaw))
+        case let step: step
+        }
     }
 
     /// Why the way back is not wanted any more; nil if it is.
@@ -96,7 +105,7 @@ enum WayBackPlan {
     private static func closing(_ migration: EtcdMigration, _ facts: MigrationFacts) -> MigrationPlan.Decision? {
         let (spec, status) = (migration.spec, migration.status)
         // A thaw that was started for the way back must not lift the next freeze.
-        if facts.thaw != .none, status.wayBack?.closeTime == nil { return MigrationPlan.thaw(facts) }
+        if facts.thaw != .none, status.wayBack?.closeTime == nil { return thaw(facts) }
         if status.wayBack?.closeTime == nil {
             guard migration.isClosingWayBack, !facts.isSourceLeaving, !facts.isSourceGone else {
                 return .wayBack(.skipCheck)
@@ -109,7 +118,7 @@ enum WayBackPlan {
             case .underway: .wayBack(.wait)
             case .done(.closed(let revision, let common, let isFrozen)):
                 .wayBack(.closed(revision: revision, common: common, isFrozen: isFrozen))
-            case .done, .failed: .wayBack(.repeatCheck)
+            case .done, .failed: .wayBack(.repeatJob(.freeze))
             }
         }
         if let back = migration.wayBack(among: facts.partner), back.metadata.deletionTimestamp == nil {
@@ -117,7 +126,7 @@ enum WayBackPlan {
         }
         // A rollback that was to keep all writes loses none without a confirmation.
         guard spec.goal == .rolledBack, spec.wayBack else { return nil }
-        return facts.isSourceLeaving && status.freezeTime != nil ? MigrationPlan.thaw(facts) : .wayBack(.wait)
+        return facts.isSourceLeaving && status.freezeTime != nil ? thaw(facts) : .wayBack(.wait)
     }
 
     // MARK: The second migration

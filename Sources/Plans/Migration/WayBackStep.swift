@@ -25,9 +25,12 @@ enum WayBackStep {
         case .freeze:
             draft.noteFreeze()
             return .again(after: .zero, because: "the freeze is stored before it is made")
-        case .repeatCheck:
-            draft.forget([.freeze])
-            return .again(after: .seconds(2), because: "the source is checked when it answers")
+        case .repeatJob(let kind):
+            if case .failed(let failure) = draft.facts.jobs[draft.job(kind).name] {
+                draft.step.warning(failure.reason, "the way back waits for the source: \(failure)")
+            }
+            draft.forget([kind])
+            return .again(after: .seconds(2), because: "the job is repeated")
         case .closed(let revision, let common, let isFrozen):
             return closed(at: revision, common: common, isFrozen: isFrozen, &draft)
         case .skipCheck:
