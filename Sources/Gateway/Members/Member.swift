@@ -108,6 +108,7 @@ final class Member {
         if link.isReady {
             // Another process may answer at this address now, so the member must prove itself again.
             fail(reason)
+            probe.forgetLogin()
             probe.hurry()
         } else if link.pool.identity == .probe {
             fail(reason)

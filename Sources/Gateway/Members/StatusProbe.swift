@@ -31,6 +31,9 @@ final class StatusProbe: CallSink {
     /// Asks now, or as soon as the member is not asked too often.
     func hurry() { run(at: max(loop.now, askedAt + 10 * .millisecond)) }
 
+    /// Drops the token: a member that was filled again would wait for the raft index in it.
+    func forgetLogin() { token = [] }
+
     func stop() {
         isStopped = true
         status.take()?.close()
