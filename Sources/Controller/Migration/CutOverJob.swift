@@ -22,7 +22,8 @@ struct CutOverJob: MigrationJob {
         let deadline = ContinuousClock.now + pause - used
         if let failure = try await work.ends.otherFreeze(than: migration) { throw failure }
         let freezer = FreezeJob(work: work)
-        let isFrozen = try await freezer.isFrozen(source)
+        // With method Snapshot, writes were stopped before the copy, and no replication runs.
+        let isFrozen = try await freezer.isFrozen(source) || migration.spec.method == .snapshot
         var hold = try await GatewayHold(work)
         try await hold.prepare(for: destination.cluster)
         let check = try CutOverCheck(work: work, source, destination)

@@ -38,7 +38,8 @@ final class MigrationGatewayAccess: Sendable {
     }
 
     func noteStart(_ time: ContinuousClock.Instant, of migration: EtcdMigration) {
-        starts.withLock { $0[migration.metadata.uid] = time }
+        // Method Snapshot repeats its hold after the copy.
+        starts.withLock { $0[migration.metadata.uid] = $0[migration.metadata.uid] ?? time }
     }
 
     func takeStart(of migration: EtcdMigration) -> ContinuousClock.Instant? {

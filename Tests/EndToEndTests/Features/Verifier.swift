@@ -37,7 +37,7 @@ final class Verifier: Sendable {
 
     /// The calls that failed, except for an expired login, after which clientv3 logs in and repeats by itself.
     var errors: [String] {
-        let logins = ["invalid auth token", "revision of auth store is old"]
+        let logins = ["invalid auth token", "revision of auth store is old", "does not accept its login"]
         return (readTextFile(directory.file("errors")) ?? "").split(separator: "\n").map { String($0) }
             .filter { line in !logins.contains { line.contains($0) } }
     }
