@@ -56,7 +56,9 @@ struct GatewayRecordTests {
                   gatewayRef: {name: \(gateway)}
                   mode: \(mode)
                   classes: [{name: once, rate: 0.001, maxWait: 0s}]
-                  rules: [{name: writes, class: once, prefix: slow/}]
+                  rules:
+                  - {name: writes, class: once, prefix: slow/}
+                  - {name: full, class: once, when: {quotaUsedPercent: 99}}   # needs the quota of an Imported cluster
                 """)
             _ = try await fixture.wait(for: EtcdTrafficPolicy.self, "slow", until: "is applied", timeout: .seconds(120))
             {

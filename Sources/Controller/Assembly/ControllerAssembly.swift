@@ -105,7 +105,7 @@ public struct ControllerAssembly: Sendable {
         watches = JobBoard("watches of writes", limit: 32, wakeups: wakeups, logger: logger)
         migrations = JobBoard("migrations", limit: 5000, wakeups: wakeups, logger: logger)
         gatewayInstances = GatewayInstances(hosts: local.hosts) { try await store.list(EtcdGateway.self, in: $0) }
-        trafficPolicies = TrafficPolicyKeeper(store: store, wakeups: wakeups)
+        trafficPolicies = TrafficPolicyKeeper(store: store, wakeups: wakeups, observations: observations)
         gatewayOrphans = GatewayOrphans(store: store, hosts: local.hosts, instances: gatewayInstances, events: events)
         trafficBoard = TrafficBoard(instances: gatewayInstances)
         self.engine = engine

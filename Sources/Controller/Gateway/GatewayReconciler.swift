@@ -16,8 +16,9 @@ struct GatewayReconciler: Reconciler {
     func reconcile(_ gateway: inout EtcdGateway) async throws -> Outcome {
         var facts = try await reader.facts(of: gateway, at: .now)
         if let next = take(GatewayStep.route(gateway, facts, now: .now), &gateway) { return next }
-        let shared = try await prepare(gateway, &facts)
+        var shared = try await prepare(gateway, &facts)
         let round = try await policies.begin(gateway, at: .now)
+        if shared?.cluster.quota == nil { shared?.cluster.quota = round.quota }
         // A switch reaches the instances before any host is asked for room.
         let results = await call(GatewayStep.calls(to: gateway, facts), of: gateway, shared, round.limits)
         policies.end(round, of: gateway, results: results)

@@ -10,9 +10,12 @@ import Synchronization
 final class TrafficPolicyKeeper: Sendable {
     private let store: RecordStore
     private let wakeups: Wakeups
+    private let observations: ObservationBoard
     private let rounds: Mutex<[RecordID: TrafficPolicyRound]> = Mutex([:])
 
-    init(store: RecordStore, wakeups: Wakeups) { (self.store, self.wakeups) = (store, wakeups) }
+    init(store: RecordStore, wakeups: Wakeups, observations: ObservationBoard) {
+        (self.store, self.wakeups, self.observations) = (store, wakeups, observations)
+    }
 
     /// A changed policy concerns the gateway that it names, and the one that it named before.
     static let changes: RelatedRecords = RelatedRecords(EtcdTrafficPolicy.kind, when: .generation || .deletion) {
@@ -25,7 +28,11 @@ final class TrafficPolicyKeeper: Sendable {
         let query = RecordQuery(EtcdTrafficPolicy.kind, namespace: gateway.metadata.namespace)
         // A policy that another version wrote must not keep the instances from following their cluster.
         let policies = try await store.list(query).records.compactMap { try? $0.decoded(as: EtcdTrafficPolicy.self) }
-        return TrafficPolicyRound(gateway, policies: policies, after: round(of: RecordID(of: gateway)), now: now)
+        let health = observations.health(
+            of: "\(gateway.metadata.namespace)/\(gateway.clusterName)", notOlderThan: .seconds(3600))
+        return TrafficPolicyRound(
+            gateway, policies: policies, observedQuota: health?.quota, after: round(of: RecordID(of: gateway)), now: now
+        )
     }
 
     /// Ends a round with the results of the calls to the instances.

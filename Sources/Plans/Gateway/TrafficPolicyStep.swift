@@ -14,18 +14,25 @@ package struct TrafficPolicyRound: Sendable {
     package var limits: [Int: GatewayLimits] = [:]
     /// The counts of the instances that answered.
     package var counts: [Int: [TrafficRuleCount]] = [:]
+    /// The quota that the members last showed; the record of an Imported cluster has none.
+    package var quota: ByteCount?
+    private let cluster: String
 
     /// Begins the round of a gateway with the policies of its namespace.
     package init(
-        _ gateway: EtcdGateway, policies: [EtcdTrafficPolicy], after former: TrafficPolicyRound?, now: Timestamp
+        _ gateway: EtcdGateway, policies: [EtcdTrafficPolicy], observedQuota: ByteCount? = nil,
+        after former: TrafficPolicyRound?, now: Timestamp
     ) {
-        time = now
+        (time, cluster) = (now, gateway.clusterName)
         let accepted = TrafficShares.accepted(policies, by: gateway.metadata.name)
         for policy in policies where policy.spec.gatewayRef.name == gateway.metadata.name {
             self.policies[policy.metadata.name] = (policy.metadata.uid, policy.metadata.generation)
             if !accepted.contains(where: { $0.metadata.name == policy.metadata.name }) {
                 excess.insert(policy.metadata.name)
             }
+        }
+        if accepted.contains(where: { $0.spec.rules.contains { $0.when.quotaUsedPercent != nil } }) {
+            quota = observedQuota ?? (former?.cluster == cluster ? former?.quota : nil)
         }
         for instance in gateway.status.instances { instances[instance.number] = instance.name }
         limits = TrafficShares.limits(
@@ -103,7 +110,7 @@ package enum TrafficPolicyStep {
             return ready(
                 .unknown, "QuotaUnknown",
                 "rule \(blind) cannot match, because gateway \(gateway) does not know the size or the quota of the "
-                    + "database; the other rules apply")
+                    + "database; the other rules apply. Check that the members serve /metrics")
         }
         return policy.spec.mode == .enforce
             ? ready(.true, "Enforced", "all instances of gateway \(gateway) enforce the rules")
