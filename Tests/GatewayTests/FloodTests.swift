@@ -61,6 +61,15 @@ import Transport
                 await gateway.configure { $0.limits.rules[0].mode = .observe }
                 for _ in 0..<7 { #expect(try await Self.list(channel, "/registry/events") == nil) }
                 #expect(await gateway.obey(.report).limits.map(\.rejected) == [2])
+
+                // An instance that ends lets the client send a waiting request again.
+                rule.rule.when = TrafficConditions()
+                await gateway.configure { $0.limits.rules = [rule] }
+                try await channel.put("a", "1")
+                async let waiting = failure { try await channel.put("a", "2") }
+                try await gateway.wait("the write waits") { $0.limits.first?.waiting == 1 }
+                await gateway.server.retire()
+                #expect(try await waiting?.message == "there is no connection available")
             }
         }
     }

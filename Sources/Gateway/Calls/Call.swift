@@ -223,6 +223,8 @@ final class Call {
 
     /// Ends the call if it would not end by itself, because the instance stops.
     func retire() {
+        // The limiter's wait can outlast the process. With this status, clientv3 also repeats a write.
+        guard state != .limited else { return finish(.noConnection) }
         guard state != .finished, kind.isStream || kind == .blockingWrite || kind == .observation else { return }
         if state == .sent { relay?.willEnd(self) }
         finish(.stopping)
