@@ -112,11 +112,11 @@ package enum GatewayStep {
         let isMoving = facts.isMovingClients(of: gateway.clusterName)
         let staying = gateway.stayingInstances
         // Clients have had the endpoints without the leaving instances since an earlier pass.
-        let isReplaced =
-            staying.allSatisfy { $0.startTime != nil } && staying.contains { [.serving, .noLeader].contains($0.phase) }
+        let haveStarted = staying.allSatisfy { $0.startTime != nil }
         var calls: [Int: GatewayCall] = [:]
         for instance in gateway.status.instances {
             let isNew = instance.startTime == nil
+            let isReplaced = haveStarted && (instance.phase != .serving || staying.contains { $0.phase == .serving })
             if gateway.metadata.deletionTimestamp != nil || !instance.leaving.isEmpty && (isReplaced || isNew) {
                 calls[instance.number] = .remove
             } else if isNew, isMoving || facts.front == nil {
