@@ -57,7 +57,11 @@ struct GatewayVerdict {
         if cluster?.status.phase == .hibernated {
             return unmet("ClusterHibernated", "cluster \(gateway.clusterName) is hibernated; the addresses stay")
         }
-        if let placed, placed.reason == "NoMachineFits" { return unmet(placed.reason, placed.message) }
+        if let placed, placed.reason == "NoMachineFits" {
+            // After the start of a controller, a host that fits may answer in a moment.
+            let isEarly = facts.hosts.contains(where: \.isExpected) && instances.allSatisfy { $0.phase == .serving }
+            return unmet(isEarly ? "Progressing" : placed.reason, placed.message)
+        }
         let phases = instances.map(\.phase)
         if phases.contains(.failed) { return unmet("InstanceFailed", troubles) }
         if instances.contains(where: { $0.phase == .noLeader && !$0.startTime.isRecent(now) }) {
