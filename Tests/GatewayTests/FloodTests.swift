@@ -37,29 +37,30 @@ import Transport
                 let (channel, client) = (try gateway.channel(), try gateway.client())
                 #expect(try await Self.list(channel, "/registry/events") == nil)
                 let errors = try await withThrowingTaskGroup(of: GRPCError?.self) { group in
-                    for _ in 0..<20 { group.addTask { try await Self.list(channel, "/registry/events") } }
-                    try await gateway.wait("the lists wait") { $0.limits.first?.waiting == 20 }
+                    // The channel has at most 8 calls under way, and the other requests need one.
+                    for _ in 0..<5 { group.addTask { try await Self.list(channel, "/registry/events") } }
+                    try await gateway.wait("the lists wait") { $0.limits.first?.waiting == 5 }
                     try await channel.put("/registry/events/new", "1")
                     #expect(try await channel.get("/registry/health") == nil)
                     for _ in 0..<2 { #expect(try await Self.list(channel, "/registry/leases") == nil) }
                     _ = try await client.leaseGrant(timeToLive: .seconds(600))
                     // The new rule has a full bucket and no queue.
                     await gateway.configure {
-                        ($0.limits.rules[0].limits.burst, $0.limits.rules[0].limits.maxWait) = (5, .zero)
+                        ($0.limits.rules[0].limits.burst, $0.limits.rules[0].limits.maxWait) = (2, .zero)
                     }
                     return try await group.reduce(into: []) { $0.append($1) }.compactMap { $0 }
                 }
-                #expect(errors.count == 15)
+                #expect(errors.count == 3)
                 #expect(
                     errors.allSatisfy { $0.code == .resourceExhausted && $0.message == "etcdserver: too many requests" }
                 )
                 let counts = await gateway.obey(.report).limits.map {
                     [$0.matched, $0.delayed, $0.rejected, $0.waiting]
                 }
-                #expect(counts == [[20, 5, 15, 0]])
+                #expect(counts == [[5, 2, 3, 0]])
 
                 await gateway.configure { $0.limits.rules[0].mode = .observe }
-                for _ in 0..<7 { #expect(try await Self.list(channel, "/registry/events") == nil) }
+                for _ in 0..<4 { #expect(try await Self.list(channel, "/registry/events") == nil) }
                 #expect(await gateway.obey(.report).limits.map(\.rejected) == [2])
 
                 // An instance that ends lets the client send a waiting request again.

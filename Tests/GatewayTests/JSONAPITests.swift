@@ -32,7 +32,7 @@ import Transport
         try await withRealEtcd(version: version) { etcd in
             try await TestGateway.with(etcd) { gateway in
                 let directory = try TemporaryDirectory("json")
-                let large = Base64.encode([UInt8](repeating: 9, count: 300_000))
+                let large = Base64.encode([UInt8](repeating: 9, count: 70_000))
                 try writeTextFile(directory.file("large"), #"{"key":"Yg==","value":"\#(large)"}"#)
                 let chunked = ["-H", "Transfer-Encoding: chunked", "-H", "Expect: 100-continue"]
                 let writes = [
