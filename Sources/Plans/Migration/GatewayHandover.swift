@@ -104,6 +104,9 @@ package enum GatewayHandover {
         guard case .end(.rolledBack, _) = step, migration.returnsWithLoss,
             !moving(migration, among: facts.gateways).isEmpty
         else { return step }
+        guard !facts.isSourceGone, !facts.isSourceLeaving else {
+            return .end(.rolledBack, "the source is deleted, so the gateways stay at the destination")
+        }
         if let time = migration.status.nextCutoverTime {
             return switch facts.thaw {
             case .none: .gateways(.start(.thaw))
@@ -134,7 +137,8 @@ package enum GatewayHandover {
     /// Stores the switch that belongs to the end of a migration; call it before the phase changes.
     static func note(end phase: MigrationPhase, in migration: inout EtcdMigration, _ facts: MigrationFacts) {
         let gateways = moving(migration, among: facts.gateways)
-        guard phase == .completed || phase == .rolledBack && migration.returnsWithLoss, !gateways.isEmpty else {
+        let returns = migration.returnsWithLoss && !facts.isSourceGone && !facts.isSourceLeaving
+        guard phase == .completed || phase == .rolledBack && returns, !gateways.isEmpty else {
             return
         }
         let (source, destination) = (migration.spec.sourceRef.name, migration.spec.destinationRef.name)

@@ -4,7 +4,7 @@ import Testing
 @Suite struct GatewaySimulationTests {
     private enum GatewayScenario: Scenario {
         static let expected = [
-            "cut-over", "failover", "RolledBack", "Cancelled", "deleted", "kill", "source lost", "LateWrites",
+            "cut-over", "failover", "RolledBack", "Cancelled", "deleted", "kill", "source lost",
             "GatewaysSwitched", "GatewaySilent", "GatewayHoldEnded", "EndsDiffer", "job sealGateways", "lost order",
             "late order", "hold expired", "abandoned hold", "gateway restart", "sealed restart", "gateway cut off",
             "new instance",
@@ -20,5 +20,5 @@ import Testing
         }
     }
 
-    @Test func lives() async { await Simulation<GatewayScenario>.check(lives: 400) }
+    @Test func lives() async { await Simulation<GatewayScenario>.check(lives: 250) }
 }

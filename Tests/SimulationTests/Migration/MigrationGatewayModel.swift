@@ -234,6 +234,8 @@ final class MigrationGatewayModel {
     func noteEnd(_ migration: EtcdMigration) {
         let status = migration.status
         guard [.completed, .rolledBack].contains(status.phase) else { return }
+        let hasSource = world.sourceRecord != nil && world.sourceRecord?.metadata.deletionTimestamp == nil
+        guard status.phase == .completed || hasSource else { return }
         home = status.phase == .completed ? "new" : "old"
         hasFailedOver = hasFailedOver || status.hasFailedOver
         let continues = status.phase == .completed && !status.hasFailedOver && migration.spec.method != .copy

@@ -222,7 +222,8 @@ final class MigrationWorld {
         let phase = world.migration?.status.phase
         if gateways != nil, phase == .completed, life.chance(6) { wish(.rolledBack) }
         // The phases around the freeze are short, and most can go wrong in them.
-        switch life.draw(0...(phase == .cutOver || phase == .opening ? 70 : 200)) {
+        // Gateways add faults of their own, and enough lives must still reach the cut-over.
+        switch life.draw(0...(phase == .cutOver || phase == .opening ? 70 : 200) * (gateways == nil ? 1 : 3)) {
         case 0...3:
             life.count("source lost", "the source does not answer")
             world.isSourceUp = false
