@@ -50,6 +50,8 @@ public final class HTTP2Session {
         Callbacks.install(in: callbacks)
         nghttp2_option_set_no_auto_window_update(option, 1)
         nghttp2_option_set_no_closed_streams(option, 1)
+        // etcd accepts any :authority, and clientv3 3.4 sends a URL there. A server checks the characters itself.
+        if role == .server { nghttp2_option_set_no_http_messaging(option, 1) }
         // A header that came in must be able to go out again, even if it cannot be compressed.
         nghttp2_option_set_max_send_header_block_length(option, 2 * max(settings.maximumHeaderBytes, 64 << 10))
         lodestone_http2_allow_resets(option, UInt64(settings.resetBurst), UInt64(settings.resetsPerSecond))
@@ -294,6 +296,13 @@ private struct Callbacks {
             return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE.rawValue
         }
         let stream = state.pointee.reading
+        if state.pointee.isServer,
+            nghttp2_check_header_name(name.baseAddress?.assumingMemoryBound(to: UInt8.self), name.count) == 0
+                || nghttp2_check_header_value(value.baseAddress?.assumingMemoryBound(to: UInt8.self), value.count) == 0
+        {
+            nghttp2_submit_rst_stream(session, 0, stream.id, HTTP2Code.protocolError.rawValue)
+            return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE.rawValue
+        }
         if stream.tag != 0 { delegate.header(stream, name: name, value: value) }
         return 0
     }
