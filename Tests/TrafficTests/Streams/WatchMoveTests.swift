@@ -106,7 +106,8 @@ struct WatchMoveTests {
                     if watch.first == 0 { watch.first = answer.revision + 1 }
                     seen[answer.id] = watch
                 } else if answer.id == -1 {
-                    for watch in seen.values where !watch.isOver {
+                    // As at etcd, progress can overtake the confirmation that a watch is cancelled.
+                    for (id, watch) in seen where !watch.isOver && !cancelling.contains(id) {
                         try #require(watch.events == due(watch, through: answer.revision), "progress out of order")
                     }
                     counts["progress", default: 0] += 1
