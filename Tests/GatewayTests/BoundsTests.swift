@@ -16,6 +16,7 @@ import Transport
     @Test func badClientsDisturbNobody() async throws {
         var bounds = GatewayBounds()
         bounds.bufferedBytes = 6 << 20
+        bounds.calls = 1000
         bounds.requestBytes = 1200 << 10
         try await withRealEtcd { etcd in
             try await TestGateway.with(etcd, bounds: bounds) { gateway in
@@ -26,6 +27,7 @@ import Transport
                     try await refusals(channel)
                     try await stalledReader(gateway, limit: bounds.bufferedBytes)
                     try await unfinishedRequests(gateway, limit: bounds.bufferedBytes)
+                    try await manyCalls(gateway)
                     try await resetsAndPings(gateway)
                     try await brokenFrames(gateway)
                     try await load.advance()
@@ -89,8 +91,17 @@ import Transport
         #expect(await gateway.obey(.report).bufferedBytes <= limit + 131_072)
     }
 
+    private func manyCalls(_ gateway: TestGateway) async throws {
+        let connection = try RawConnection(port: gateway.port)
+        try await connection.send(RawConnection.preface)
+        try await connection.send(stride(from: 1, through: 2201, by: 2).map { .headers($0, Self.range) })
+        try await connection.read(until: "the last call is refused") { $0.hasEnded(2201) }
+        #expect(try await gateway.channel().get("missing") == nil)
+    }
+
     /// Trap 16: many calls that time out together, and many pings, do not end a connection.
     private func resetsAndPings(_ gateway: TestGateway) async throws {
+        try await gateway.wait("the former calls have ended") { $0.calls < 10 }
         let connection = try RawConnection(port: gateway.port)
         try await connection.send(RawConnection.preface)
         var frames: [RawConnection.Frame] = []

@@ -78,6 +78,8 @@ import Traffic
             #expect(decide(.unsent, false) == .again)
             #expect(decide(.broken, false) == (kind.isWrite ? .end(.unknownResult) : .again))
             #expect((decide(.broken, true) == .again) == kind.isStream)
+            #expect(
+                (Repetition(after: .broken, of: kind, hasAnswered: false, hasBroken: true) == .again) == kind.isStream)
             for status in [changed, .noLeader, CallStatus(2, "raft: stopped")] {
                 #expect(decide(.answered(status), false) == (kind.isWrite ? .end(status) : .again))
             }

@@ -15,6 +15,7 @@ import Transport
             try await TestGateway.with(etcd) { gateway in
                 try await routing(gateway, etcd)
                 try await plannedWork(gateway, etcd)
+                try await frozenFollower(gateway, etcd)
                 try await kill(gateway, etcd)
                 try await lostQuorum(gateway, etcd)
             }
@@ -74,6 +75,17 @@ import Transport
         #expect(load.problems == [])
     }
 
+    private func frozenFollower(_ gateway: TestGateway, _ etcd: RealEtcd) async throws {
+        await gateway.configure { $0.routing = .balanced }
+        let (frozen, channel) = ((try await leader(gateway, etcd) + 1) % 3, try gateway.channel())
+        etcd.pause(frozen)
+        for _ in 0..<4 { #expect(try await channel.get(Load.key(0)) != nil) }
+        try await gateway.wait("the member is reported") { $0.problems[etcd.members[frozen].name] != nil }
+        etcd.resume(frozen)
+        await gateway.configure { $0.routing = .leader }
+        try await gateway.wait("all are back") { $0.problems.isEmpty }
+    }
+
     private func kill(_ gateway: TestGateway, _ etcd: RealEtcd) async throws {
         let client = try gateway.client()
         try await client.delete(.prefix("load/"))
@@ -83,7 +95,8 @@ import Transport
             try await etcd.kill(try await leader(gateway, etcd))
             try await load.advance()
         }
-        #expect(load.failedReads + load.staleReads == [])
+        // The member itself gives a read up if an election takes very long.
+        #expect(load.failedReads.filter { !$0.contains("request timed out") } + load.staleReads == [])
         // Each version is one write: none that was acknowledged is missing, and none was applied twice.
         var unacknowledged = 0
         for (writer, numbers) in load.acknowledged.enumerated() {

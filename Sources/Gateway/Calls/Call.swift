@@ -61,6 +61,7 @@ final class Call {
 
     private var sink: (any CallSink)?
     private var attempt: Attempt?
+    private var hasBroken: Bool = false
     /// The bytes of the answer that the client may not have yet.
     private var staged: ByteQueue = ByteQueue()
 
@@ -104,7 +105,9 @@ final class Call {
         kind = CallKind(method, isWrite: true, isSerializable: false)
         guard !isOwn else { return }
         if let refusal = head.refusal ?? AnswerRewriter.refusal(of: method) { return finish(refusal) }
-        guard loop.calls.count <= loop.bounds.calls else { return finish(.tooManyRequests) }
+        guard loop.calls.count <= loop.bounds.calls || peer.calls <= loop.bounds.assuredCalls else {
+            return finish(.tooManyRequests)
+        }
         account()
         guard kind.isStream else { return }
         guard !loop.isRetiring else { return finish(.stopping) }
@@ -348,8 +351,10 @@ final class Call {
         guard sink != nil else { return finish(answered ?? .cancelled) }
         if let deadline, deadline <= loop.now { return finish(answered ?? .deadlineExceeded) }
         if let answered, Repetition.blamesMember(answered) { member?.probe.hurry() }
-        switch Repetition(after: failure, of: kind, hasAnswered: hasAnswered) {
-        case .again: again(after: failure)
+        switch Repetition(after: failure, of: kind, hasAnswered: hasAnswered, hasBroken: hasBroken) {
+        case .again:
+            if failure == .broken { hasBroken = true }
+            again(after: failure)
         case .end(let status):
             if let relay { relay.memberEnded(status, self) } else { finish(status) }
         }

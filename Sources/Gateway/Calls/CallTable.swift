@@ -16,9 +16,14 @@ final class CallTable {
         return lastID
     }
 
-    func add(_ call: Call) { calls[call.id] = call }
+    func add(_ call: Call) {
+        calls[call.id] = call
+        call.peer.calls += 1
+    }
 
-    func remove(_ call: Call) { calls[call.id] = nil }
+    func remove(_ call: Call) {
+        if calls.removeValue(forKey: call.id) != nil { call.peer.calls -= 1 }
+    }
 
     /// Visits the calls that are open now; `visit` may end calls.
     func forEach(_ visit: (Call) -> Void) {

@@ -11,6 +11,8 @@ final class Peer {
     let client: TrafficClient
     /// What its first call said about its software.
     var userAgent: String = ""
+    /// The number of its open calls.
+    var calls: Int = 0
     private var recent: (token: [UInt8], client: TrafficClient)?
 
     init(id: UInt64, address: TrafficAddress, certificateName: String) {

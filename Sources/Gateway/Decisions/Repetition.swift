@@ -23,10 +23,12 @@ enum Repetition: Equatable {
     ///   - failure: How the attempt failed.
     ///   - kind: What the call does.
     ///   - hasAnswered: Whether a part of the answer has reached the client.
-    init(after failure: Failure, of kind: CallKind, hasAnswered: Bool) {
+    ///   - hasBroken: Whether an earlier attempt broke. A read that exhausts a member's memory must not visit all.
+    init(after failure: Failure, of kind: CallKind, hasAnswered: Bool, hasBroken: Bool = false) {
         let isRepeatable = kind.isStream || (!kind.isWrite && !hasAnswered)
         switch failure {
         case .unsent: self = kind.isStream || !hasAnswered ? .again : .end(.interrupted)
+        case .broken where hasBroken && !kind.isStream && !kind.isWrite: self = .end(.interrupted)
         case .broken: self = isRepeatable ? .again : .end(kind.isWrite ? .unknownResult : .interrupted)
         case .answered(let status): self = isRepeatable && Self.blamesMember(status) ? .again : .end(status)
         }

@@ -10,6 +10,8 @@ package struct GatewayBounds: Sendable {
     package var callsPerConnection: Int = 4096
     /// The open calls of all connections.
     package var calls: Int = 100_000
+    /// The open calls that a connection may have even beyond that limit, so that no client can lock the others out.
+    package var assuredCalls: Int = 16
     /// The connections of clients; the limit of open files may allow fewer.
     package var connections: Int = 65_536
 
