@@ -95,7 +95,7 @@ struct Proxy {
         }
         return [
             "\(etcd.version.directory ?? "")/etcd", "grpc-proxy", "start", "--endpoints=\(etcd.endpoints[0])",
-            "--listen-addr=127.0.0.1:\(port)", "--data-dir=\(directory)",
+            "--listen-addr=127.0.0.1:\(port)", "--advertise-client-url=127.0.0.1:\(port)", "--data-dir=\(directory)",
         ] + (tls ?? [])
     }
 }
