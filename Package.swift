@@ -22,6 +22,11 @@ let strict: [SwiftSetting] = [
 let quick: [SwiftSetting] =
     strict + [.unsafeFlags(["-Xfrontend", "-disable-sil-perf-optzns"], .when(configuration: .release))]
 
+/// For the modules on the path of each call through a gateway.
+///
+/// The checks of exclusive access at run time cost a tenth of its CPU. Debug builds, and so the tests, keep them.
+let hot: [SwiftSetting] = strict + [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
+
 // The commit that `make release` builds. Only CBuild and Build are compiled again for another one.
 let commit = Context.environment["LODESTONE_COMMIT"] ?? "unknown"
 
@@ -82,13 +87,14 @@ let package = Package(
         library("Inspectors", ["Model"]),
         library("Observers", ["Model", "Transport", "Etcd", "Crypto"]),
         library("Report", ["Model"]),
-        library("Traffic", ["Model", "Etcd", "Telemetry"]),
+        library("Traffic", ["Model", "Etcd", "Telemetry"], hot),
         library("LogAnalysis", ["Model", "Etcd", "Kubernetes"]),
 
         // Layer 4: machines that run members; reconciling in general, which knows nothing of etcd.
         library("Nodes", ["Model", "System", "Threads", "Crypto", "Transport", "Etcd", "Archive", "CPlatform"], quick),
         library(
-            "Gateway", ["Model", "System", "Threads", "Crypto", "HTTP2", "Transport", "Etcd", "Traffic", "CPlatform"]),
+            "Gateway", ["Model", "System", "Threads", "Crypto", "HTTP2", "Transport", "Etcd", "Traffic", "CPlatform"],
+            hot),
         library("ControllerRuntime", ["Model", "Store", "Telemetry"]),
         library("Past", ["Model", "System", "Threads", "Etcd", "Archive"]),
         library("Plans", ["Model", "Inspectors"], quick),

@@ -23,7 +23,7 @@ final class Call {
     /// An answer below this size passes only when it is complete, so that a broken read can be repeated.
     private static let smallAnswer: Int = 32 << 10
 
-    unowned let loop: GatewayLoop
+    unowned(unsafe) let loop: GatewayLoop
     let id: UInt64
     let peer: Peer
     let arrived: Int64
@@ -62,6 +62,9 @@ final class Call {
     private var sink: (any CallSink)?
     private var attempt: Attempt?
     private var hasBroken: Bool = false
+    /// The text of the status of the current attempt.
+    private var memberMessage: String = ""
+    private var headBytes: Int = 0
     /// The bytes of the answer that the client may not have yet.
     private var staged: ByteQueue = ByteQueue()
 
@@ -77,7 +80,6 @@ final class Call {
         /// The received bytes for which the member's window is not open again.
         var owed: Int = 0
         var code: Int?
-        var message: String = ""
     }
 
     init(loop: GatewayLoop, peer: Peer, sink: any CallSink, isOwn: Bool = false) {
@@ -95,12 +97,24 @@ final class Call {
     /// The connection of the current attempt.
     var link: MemberLink? { attempt?.link }
 
+    /// The tag of the call's streams, by which a session finds it without a table.
+    ///
+    /// The owner of a stream retains the call until it has removed the tag, or the stream has closed.
+    var tag: UInt { UInt(bitPattern: Unmanaged.passUnretained(self).toOpaque()) }
+
+    /// The call of a stream; nil for the tag 1, which a stream without a call has.
+    static func of(_ stream: HTTP2Stream) -> Call? {
+        stream.tag == 1
+            ? nil : UnsafeRawPointer(bitPattern: stream.tag).map { Unmanaged.fromOpaque($0).takeUnretainedValue() }
+    }
+
     // MARK: The client's side
 
     func header(name: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer) { head.read(name: name, value: value) }
 
     func headersEnded() {
         head.end()
+        headBytes = head.byteCount
         summary = AnswerSummary(method)
         kind = CallKind(method, isWrite: true, isSerializable: false)
         guard !isOwn else { return }
@@ -249,7 +263,8 @@ final class Call {
 
     private func account() {
         guard !isOwn, sink != nil || state != .finished else { return }
-        let bytes = head.byteCount + request.count + staged.count + answer.count + (pipe?.bufferedBytes ?? 0)
+        let bytes = headBytes + request.count + staged.count + answer.count + (pipe?.bufferedBytes ?? 0)
+        guard bytes != bufferedBytes else { return }
         loop.calls.bufferedBytes += bytes - bufferedBytes
         bufferedBytes = bytes
     }
@@ -296,7 +311,7 @@ final class Call {
             let code = value.spells("0") ? 0 : Int(String(decoding: value, as: UTF8.self)) ?? 2
             attempt?.code = (0...16).contains(code) ? code : 2
         } else if name.spells("grpc-message"), !value.isEmpty {
-            attempt?.message = GRPCStatusText.decode(value)
+            memberMessage = GRPCStatusText.decode(value)
         }
     }
 
@@ -322,9 +337,8 @@ final class Call {
 
     /// The member has ended its answer.
     func memberEnded() {
-        guard let attempt else { return }
-        guard let code = attempt.code else { return fail(.broken) }
-        guard code == 0 else { return fail(.answered(CallStatus(code, attempt.message))) }
+        guard let code = attempt?.code else { return fail(.broken) }
+        guard code == 0 else { return fail(.answered(CallStatus(code, memberMessage))) }
         if let pipe { return pipe.relay.memberEnded(.ok, self) }
         if !isOwn, AnswerRewriter.rewrites(method), staged.bytes.messageLength == staged.count - 5 {
             let message = AnswerRewriter.rewrite(UnsafeRawBufferPointer(rebasing: staged.bytes[5...]), of: self)
@@ -366,7 +380,7 @@ final class Call {
     private func again(after failure: Repetition.Failure?) {
         guard state == .sent else { return }
         endAttempt()
-        member = nil
+        (member, memberMessage) = (nil, "")
         staged = ByteQueue()
         summary = AnswerSummary(method)
         pipe?.detached()
@@ -391,7 +405,7 @@ final class Call {
     }
 
     private func openWindow() {
-        guard let attempt, attempt.owed >= Self.smallAnswer, answer.count <= Self.backlog else { return }
+        guard attempt?.owed ?? 0 >= Self.smallAnswer, answer.count <= Self.backlog, let attempt else { return }
         attempt.link.consume(attempt.stream, attempt.owed)
         self.attempt?.owed = 0
     }

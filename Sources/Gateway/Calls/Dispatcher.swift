@@ -19,7 +19,7 @@ final class Dispatcher {
     /// How long a hold waits after a Lock or Campaign was cancelled, because etcd then deletes its key.
     private static let unlockTime: Int64 = 100 * .millisecond
 
-    private unowned let loop: GatewayLoop
+    private unowned(unsafe) let loop: GatewayLoop
     /// Whether something has changed that may let waiting calls pass.
     var needsReview: Bool = false
     private(set) var waitingCount: Int = 0

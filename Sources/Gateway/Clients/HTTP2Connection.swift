@@ -5,7 +5,7 @@ final class HTTP2Connection: ClientProtocol, HTTP2Delegate, CallSink {
     private static let answerHead: HTTP2Headers = HTTP2Headers([
         (":status", "200"), ("content-type", "application/grpc"),
     ])
-    private static let success: HTTP2Headers = HTTP2Headers([("grpc-status", "0"), ("grpc-message", "")])
+    private static let success: HTTP2Headers = HTTP2Headers([("grpc-status", "0")])
 
     unowned let connection: ClientConnection
     private(set) lazy var session: HTTP2Session = HTTP2Session(.server, settings: settings, delegate: self)
@@ -99,18 +99,19 @@ final class HTTP2Connection: ClientProtocol, HTTP2Delegate, CallSink {
         let call = connection.loop.begin(peer: connection.peer, sink: self)
         call.clientStream.id = stream.id
         calls[stream.id] = call
+        session.retag(stream.id, call.tag)
         headers.each(call.header)
         call.headersEnded()
     }
 
     func data(_ stream: HTTP2Stream, _ bytes: UnsafeRawBufferPointer) {
-        if let call = calls[stream.id] { return call.receive(bytes) }
+        if let call = Call.of(stream) { return call.receive(bytes) }
         session.consume(stream.id, bytes.count)
         exchanges[stream.id]?.exchange.receive(bytes)
     }
 
     func ended(_ stream: HTTP2Stream) {
-        if let call = calls[stream.id] { call.requestEnded() } else { exchanges[stream.id]?.exchange.requestEnded() }
+        if let call = Call.of(stream) { call.requestEnded() } else { exchanges[stream.id]?.exchange.requestEnded() }
     }
 
     func closed(_ stream: HTTP2Stream, code: HTTP2Code) {
@@ -121,7 +122,7 @@ final class HTTP2Connection: ClientProtocol, HTTP2Delegate, CallSink {
     }
 
     func body(_ stream: HTTP2Stream, into buffer: UnsafeMutableRawBufferPointer) -> HTTP2Body {
-        guard let call = calls[stream.id] else { return exchanges[stream.id]?.exchange.body(into: buffer) ?? .wait }
+        guard let call = Call.of(stream) else { return exchanges[stream.id]?.exchange.body(into: buffer) ?? .wait }
         var bytes = call.answer.bytes
         let part = bytes.takeFirst(buffer.count)
         buffer.copyMemory(from: part)

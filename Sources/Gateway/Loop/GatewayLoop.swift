@@ -9,6 +9,7 @@ import Traffic
 
 /// The thread of a gateway, and the owner of all its parts.
 ///
+/// It outlives its parts, so those on the path of a call refer to it without a check.
 /// Each turn reads from the sockets that are ready, runs the timers that are due, and then writes once to each socket.
 final class GatewayLoop {
     /// The time of this turn in nanoseconds, on a clock that never goes back.

@@ -23,7 +23,7 @@ class Link {
     /// How many bytes a connection produces for one write.
     static let batch: Int = 128 << 10
 
-    unowned let loop: GatewayLoop
+    unowned(unsafe) let loop: GatewayLoop
     let descriptor: Int32
     let tls: TLSSession?
     /// Why the connection ends; nil while it is open.

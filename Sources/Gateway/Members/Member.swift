@@ -5,7 +5,7 @@ import System
 
 /// One member behind the gateway: its connections, and what its status says.
 final class Member {
-    unowned let loop: GatewayLoop
+    unowned(unsafe) let loop: GatewayLoop
     let settings: GatewayMember
     let address: MemberAddress
     let requestHead: HTTP2Headers
@@ -159,7 +159,7 @@ final class Member {
         cluster = nil
         probe.stop()
         for pool in allPools { pool.retire() }
-        loop.at(loop.now + 60 * .second) { [weak self] in self?.disconnect("the member was removed") }
+        loop.at(loop.now + 60 * .second) { [self] in disconnect("the member was removed") }
     }
 
     private func tryNextPlace() {
@@ -173,8 +173,8 @@ final class Member {
         isResolving = true
         loop.elsewhere { [address] in
             SocketAddress.all(host: address.host, port: address.port, asksDNS: true)
-        } then: { [weak self] in
-            self?.resolved($0)
+        } then: { [self] in
+            resolved($0)
         }
     }
 

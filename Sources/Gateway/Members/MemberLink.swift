@@ -21,8 +21,9 @@ final class MemberLink: Link, HTTP2Delegate {
     init(member: Member, pool: LinkPool, descriptor: Int32, tls: TLSSession?) {
         (self.member, self.pool, usedAt) = (member, pool, member.loop.now)
         super.init(loop: member.loop, descriptor: descriptor, tls: tls, isConnecting: true)
-        loop.at(loop.now + 5 * .second) { [weak self] in
-            if self?.isReady == false { self?.close("it does not answer within 5s") }
+        // A weak reference would slow down every later retain of the connection.
+        loop.at(loop.now + 5 * .second) { [self] in
+            if !isReady { close("it does not answer within 5s") }
         }
     }
 
@@ -34,7 +35,7 @@ final class MemberLink: Link, HTTP2Delegate {
         headers.removeAll()
         headers.append(contentsOf: member.requestHead)
         call.head.append(to: &headers, token: token, timeout: timeout)
-        guard let stream = session.request(headers, tag: 1) else {
+        guard let stream = session.request(headers, tag: call.tag) else {
             retire()
             return nil
         }
@@ -46,9 +47,9 @@ final class MemberLink: Link, HTTP2Delegate {
 
     /// Forgets a stream, and cancels it unless both sides have ended it.
     func end(_ stream: Int32, isComplete: Bool) {
+        if isComplete { session.retag(stream, 0) } else { session.abandon(stream) }
         calls[stream] = nil
         usedAt = loop.now
-        if !isComplete { session.abandon(stream) }
         if isRetired, calls.isEmpty { close() } else { wake() }
     }
 
@@ -91,22 +92,22 @@ final class MemberLink: Link, HTTP2Delegate {
     }
 
     func header(_ stream: HTTP2Stream, name: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer) {
-        if name.first == UInt8(ascii: "g") { calls[stream.id]?.memberHeader(name: name, value: value) }
+        if name.first == UInt8(ascii: "g") { Call.of(stream)?.memberHeader(name: name, value: value) }
     }
 
-    func data(_ stream: HTTP2Stream, _ bytes: UnsafeRawBufferPointer) { calls[stream.id]?.memberData(bytes) }
+    func data(_ stream: HTTP2Stream, _ bytes: UnsafeRawBufferPointer) { Call.of(stream)?.memberData(bytes) }
 
-    func ended(_ stream: HTTP2Stream) { calls[stream.id]?.memberEnded() }
+    func ended(_ stream: HTTP2Stream) { Call.of(stream)?.memberEnded() }
 
     func closed(_ stream: HTTP2Stream, code: HTTP2Code) {
-        calls[stream.id]?.memberClosed(isRefused: code == .refusedStream)
+        Call.of(stream)?.memberClosed(isRefused: code == .refusedStream)
     }
 
     func body(_ stream: HTTP2Stream, into buffer: UnsafeMutableRawBufferPointer) -> HTTP2Body {
-        calls[stream.id]?.body(into: buffer) ?? .wait
+        Call.of(stream)?.body(into: buffer) ?? .wait
     }
 
-    func requestSent(_ stream: HTTP2Stream) { calls[stream.id]?.requestSent() }
+    func requestSent(_ stream: HTTP2Stream) { Call.of(stream)?.requestSent() }
 
     func happened(_ event: HTTP2Event) {
         switch event {

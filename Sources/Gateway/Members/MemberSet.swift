@@ -8,7 +8,7 @@ final class MemberSet {
     /// An election usually ends sooner, and moving all watches costs the members more than waiting for it.
     private static let rescueTime: Int64 = 1500 * .millisecond
 
-    unowned let loop: GatewayLoop
+    unowned(unsafe) let loop: GatewayLoop
     private(set) var settings: GatewayCluster
     private(set) var credentials: Credentials
     private(set) var members: [Member] = []

@@ -43,8 +43,8 @@ final class StatusProbe: CallSink {
     private func run(at instant: Int64) {
         guard instant < nextRun else { return }
         nextRun = instant
-        loop.at(instant) { [weak member] in
-            if let member, member.probe.nextRun == instant { member.probe.run() }
+        loop.at(instant) { [member] in
+            if member.probe.nextRun == instant { member.probe.run() }
         }
     }
 
