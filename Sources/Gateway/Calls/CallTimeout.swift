@@ -19,7 +19,7 @@ enum CallTimeout {
         case UInt8(ascii: "H"): unit = 3600 * .second
         default: return nil
         }
-        return min(number, 3_000_000_000 * .second / unit) * unit
+        return min(number, 3_600_000_000 * .second / unit) * unit
     }
 
     /// The header for some nanoseconds, rounded up so that the member does not give up before the client.
