@@ -41,7 +41,8 @@ import Transport
 
     private func refusals(_ channel: GRPCChannel) async throws {
         let tooLarge = try await failure { try await channel.put("a", Self.large + Self.large) }
-        #expect(tooLarge?.code == .resourceExhausted && tooLarge?.message.hasSuffix("vs. 1228800)") == true)
+        #expect(tooLarge?.code == .resourceExhausted)
+        #expect(tooLarge?.message == "grpc: received message larger than max (2097160 vs. 1228800)")
         let gzip = try await failure { try await channel.once(Self.range, metadata: [("grpc-encoding", "gzip")]) }
         #expect(gzip?.code == .unimplemented)
         let padding = [("padding", String(repeating: "p", count: 20 << 10))]

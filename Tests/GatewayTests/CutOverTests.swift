@@ -107,7 +107,9 @@ import Transport
         try await withRealEtcd { etcd in
             try await TestGateway.with(etcd) { gateway in
                 let channel = try gateway.channel()
-                let watch = channel.open("/etcdserverpb.Watch/Watch", options: CallOptions(timeout: .seconds(180)))
+                let watch = channel.open(
+                    "/etcdserverpb.Watch/Watch",
+                    options: CallOptions(timeout: .seconds(180), idleTimeout: .seconds(180)))
                 watch.send([0x0a, 3, 0x0a, 1, 0x77])
                 _ = try await watch.next()
                 let load = Load(channel, writers: 2)

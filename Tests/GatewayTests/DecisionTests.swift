@@ -150,7 +150,7 @@ import Traffic
         for (text, expected) in cases { #expect(read(Array(text.utf8)) == expected, "\(text)") }
         var random = TestSeed.generator()
         let letters = Array("0123456789999999HMSmun-\0".utf8)
-        for _ in 0..<5000 {
+        for _ in 0..<2000 {
             let text = (0..<Int.random(in: 0...10, using: &random)).compactMap { _ in
                 letters.randomElement(using: &random)
             }

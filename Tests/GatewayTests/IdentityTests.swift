@@ -117,7 +117,7 @@ import Transport
         await gateway.configure { $0.tls?.authorities += former.certificatePEM }
         func watch(_ tls: TLSOptions) async throws -> GRPCStream {
             let stream = try gateway.channel(tls: tls).open(
-                "/etcdserverpb.Watch/Watch", options: CallOptions(timeout: .seconds(180)))
+                "/etcdserverpb.Watch/Watch", options: CallOptions(timeout: .seconds(180), idleTimeout: .seconds(180)))
             stream.send(Array("\n\u{7}\n\u{5}alice".utf8))
             _ = try await stream.next()
             return stream

@@ -111,7 +111,7 @@ import Transport
     /// Trap 15: `no leader` passes only if no member has one. Serializable reads still work.
     private func lostQuorum(_ gateway: TestGateway, _ etcd: RealEtcd) async throws {
         let channel = try gateway.channel()
-        let options = CallOptions(timeout: .seconds(180), metadata: [("hasleader", "true")])
+        let options = CallOptions(timeout: .seconds(180), metadata: [("hasleader", "true")], idleTimeout: .seconds(180))
         let watch = channel.open("/etcdserverpb.Watch/Watch", options: options)
         watch.send([0x0a, 3, 0x0a, 1, 0x77])
         _ = try await watch.next()

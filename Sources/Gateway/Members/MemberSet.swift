@@ -71,7 +71,12 @@ final class MemberSet {
         for member in members { member.view.isDrained = drained.contains(member.name) }
         let next = Routes(members.map(\.view), now: loop.now)
         if next != routes { loop.dispatcher.needsReview = true }
+        let hasLostLeader = next.isLeaderless && !routes.isLeaderless
         routes = next
+        if hasLostLeader, loop.cluster === self {
+            // The dispatcher then answers `no leader`, whichever member the stream was at.
+            loop.calls.forEach { if $0.kind.isStream, $0.head.wantsLeader { $0.move() } }
+        }
         guard let primary = routes.primary.map({ members[$0] }), primary.view.serves else { return }
         let identities = expected
         expected = []

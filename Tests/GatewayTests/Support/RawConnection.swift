@@ -11,8 +11,10 @@ final class RawConnection {
         var payload: [UInt8] = []
 
         var bytes: [UInt8] {
-            let parts: [[UInt8]] = [Self.number(payload.count), [type, flags], Self.number(stream), payload]
-            return Array(parts.joined().dropFirst())
+            var bytes = Self.number(payload.count)
+            bytes.removeFirst()
+            for part in [[type, flags], Self.number(stream), payload] { bytes.append(contentsOf: part) }
+            return bytes
         }
 
         /// The headers of a gRPC call, without compression; names and values have fewer than 127 bytes.
@@ -92,7 +94,7 @@ final class RawConnection {
                 let count = recv(descriptor, buffer.baseAddress, buffer.count, Int32(MSG_DONTWAIT))
                 if count == 0 || (count < 0 && errno != EAGAIN) { isClosed = true }
                 guard count > 0 else { break }
-                input += buffer[..<count]
+                input += UnsafeBufferPointer(rebasing: buffer.bindMemory(to: UInt8.self)[..<count])
             }
         }
         var start = 0
