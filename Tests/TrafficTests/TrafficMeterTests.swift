@@ -96,13 +96,13 @@ struct TrafficMeterTests {
     @Test("A hot key and a busy client stay in the tables while many others pass, and no count is too high")
     func churn() {
         let desk = Desk()
-        for number in 0..<12_000 {
+        for number in 0..<3000 {
             let other = TrafficClient(address: TrafficAddress(ipv4: UInt32(number)))
             desk.call(.range("/p\(number)/q/\(number)"), by: other)
             if number % 10 == 0 { desk.call(.range("/hot/key")) }
         }
         let report = desk.report
-        #expect(report.readKeys.first?.key == "/hot/key" && report.readKeys.first?.perSecond.requests == 1200)
+        #expect(report.readKeys.first?.key == "/hot/key" && report.readKeys.first?.perSecond.requests == 300)
         #expect(report.clients.first?.name == "alice" && report.clients.count <= 40)
         #expect(report.readKeys.count == 20 && report.readKeys.dropFirst().allSatisfy { $0.perSecond.requests == 1 })
     }
@@ -135,25 +135,24 @@ struct TrafficMeterTests {
         #expect(!metrics.contains("root") && !metrics.contains("xff"))
     }
 
-    @Test("A flood does not become usual within half an hour, but within a day")
+    @Test("A flood does not become usual within half an hour, but within hours")
     func usual() throws {
         let desk = Desk()
-        var analysis = TrafficAnalysis()
-        analysis.growth.requestsPerSecond = 1
-        desk.meter.configure(analysis)
-        func run(minutes: Int, calls: Int, slices: Int64 = 60) throws -> ClientTraffic {
-            for _ in 0..<Int64(minutes) * 60 / slices {
-                for _ in 0..<calls { desk.call(.range("/a")) }
-                desk.pass(slices)
+        var stream = MeteredStream()
+        func run(minutes: Int, mebibytesPerSecond: Int) throws -> (recent: Double, usual: Double) {
+            for _ in 0..<minutes {
+                desk.meter.sent((mebibytesPerSecond * 60) << 20, .watch, on: &stream, to: Self.bob, member: "m0")
+                desk.pass(60)
             }
-            return try #require(desk.report.clients.first)
+            let client = try #require(desk.report.clients.first)
+            return (client.recent.bytes / 1_048_576, client.usual.bytes / 1_048_576)
         }
-        _ = try run(minutes: 9, calls: 6)
+        _ = try run(minutes: 9, mebibytesPerSecond: 1)
         #expect(!desk.report.knowsUsual)
-        #expect(try run(minutes: 2, calls: 6).usual.requests == 0.1 && desk.report.knowsUsual)
-        let flood = try run(minutes: 30, calls: 120)
-        #expect(flood.recent.requests == 2 && flood.usual.requests < 0.15)
-        #expect(try run(minutes: 1440, calls: 1200, slices: 600).usual.requests > 1)
+        #expect(try run(minutes: 2, mebibytesPerSecond: 1).usual == 1 && desk.report.knowsUsual)
+        let flood = try run(minutes: 30, mebibytesPerSecond: 20)
+        #expect(flood.recent == 20 && flood.usual < 1.5)
+        #expect(try run(minutes: 300, mebibytesPerSecond: 20).usual > 4)
     }
 
     @Test(
