@@ -2,7 +2,7 @@
 
     client.py SETTINGS
 
-SETTINGS is a JSON file with endpoints, ca, cert, key, user, password and writes, and optionally seconds, the deadline of
+SETTINGS is a JSON file with endpoints, ca, cert, key, user, password and writes, and maybe seconds, the deadline of
 calls and streams. It is read again before each request, as a program reads a mounted Secret. Each failed call is a line
 on the standard error. The lines of the output:
 
