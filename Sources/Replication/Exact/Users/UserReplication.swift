@@ -86,8 +86,10 @@ public final class UserReplication: Sendable {
         var isUntouched = known == nil
         while true {
             let former = finding
+            var areReachable = false
             do {
                 let mark = try await mark()
+                areReachable = true
                 let isKnown = mark != nil && (mark == known || isUntouched && mark?.source == mark?.destination)
                 if former == nil || mark == nil || mark != former?.mark {
                     let new = try await copy(at: mark, comparesPasswords: mark != nil && !isKnown, secrets: secrets) {
@@ -99,7 +101,8 @@ public final class UserReplication: Sendable {
                 state.withLock { ($0.failure, $0.failures) = (nil, 0) }
             } catch {
                 try Task.checkCancellation()
-                state.withLock { ($0.failure, $0.failures) = ("\(error)", $0.failures + 1) }
+                // The replication of the keys reports a cluster that does not answer.
+                state.withLock { ($0.failure, $0.failures) = areReachable ? ("\(error)", $0.failures + 1) : (nil, 0) }
             }
             if let finding, finding != former { try report(finding) }
             try await pause(for: interval * min(1 + state.withLock { $0.failures / 3 }, 12))
@@ -111,13 +114,13 @@ public final class UserReplication: Sendable {
     /// - Throws: `ReplicationError`, with `unavailable` at the deadline.
     public func settle(until deadline: ContinuousClock.Instant) async throws {
         while try await differences() == nil {
+            wakeup.wake()
             guard ContinuousClock.now < deadline, lastingFailure == nil else {
                 throw ReplicationError(
                     .unavailable, "the users and roles",
                     "their last changes are not copied yet" + (lastingFailure.map { " (\($0))" } ?? ""),
                     remedy: "the operation is retried")
             }
-            wakeup.wake()
             try await Task.sleep(for: .milliseconds(100))
         }
     }
