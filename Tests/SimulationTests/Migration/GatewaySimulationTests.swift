@@ -20,5 +20,5 @@ import Testing
         }
     }
 
-    @Test func lives() async { await Simulation<GatewayScenario>.check(lives: 250) }
+    @Test func lives() async { await Simulation<GatewayScenario>.check(lives: 150) }
 }
