@@ -199,7 +199,7 @@ let package = Package(
             ]),
         .testTarget(
             name: "EndToEndTests",
-            dependencies: ["lodestone", "TestSupport", "Model", "Crypto", "Etcd", "Transport", "Client"],
+            dependencies: ["lodestone", "TestSupport", "Model", "Crypto", "Etcd", "Transport", "Client", "Nodes"],
             swiftSettings: strict),
         .testTarget(
             name: "SimulationTests", dependencies: ["Model", "Inspectors", "Plans", "TestSupport"],
