@@ -8,13 +8,13 @@ public struct ClientTraffic: Structure {
     public var certificateName: String = ""
     /// The IP address, without a port.
     public var address: String = ""
-    /// The open connections; those of a user count for the certificate or the address.
+    /// The open connections; each counts for its last user.
     public var connections: Int = 0
     /// The open watch and keep-alive streams.
     public var streams: Int = 0
     /// The calls that wait for an answer.
     public var calls: Int = 0
-    /// The calls among them that read a range of keys.
+    /// The calls among them that read a large or unknown range.
     public var lists: Int = 0
     /// The traffic in a second.
     public var perSecond: TrafficRates = TrafficRates()
@@ -42,10 +42,10 @@ public struct ClientTraffic: Structure {
         Field("address", \.address, "The IP address, without a port."),
         Field(
             "connections", \.connections,
-            "The open connections; those of a user count for the certificate or the address."),
+            "The open connections; each counts for its last user."),
         Field("streams", \.streams, "The open watch and keep-alive streams."),
         Field("calls", \.calls, "The calls that wait for an answer."),
-        Field("lists", \.lists, "The calls among them that read a range of keys."),
+        Field("lists", \.lists, "The calls among them that read a large or unknown range."),
         Field("perSecond", \.perSecond, "The traffic in a second."),
         Field("verb", \.verb, "The verb of most requests of the client."),
         Field("prefix", \.prefix, "The prefix of most requests of the client."),
