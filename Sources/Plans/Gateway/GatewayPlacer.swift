@@ -70,7 +70,7 @@ package struct GatewayPlacer {
             return "the controller no longer has machine \(instance.host)"
         }
         if let port = gateway.spec.port, port != instance.port { return "spec.port has changed" }
-        if let misfit = misfit(of: host) { return "machine \(host.name) \(misfit)" }
+        if let misfit = misfit(of: host, hasInstance: true) { return "machine \(host.name) \(misfit)" }
         if host.silentSince == nil, !HostName.isLoopback(instance.address), instance.address != address(on: host) {
             return "the address on machine \(host.name) has changed"
         }
@@ -96,12 +96,13 @@ package struct GatewayPlacer {
     private func address(on host: HostView) -> String { isConfined && !host.isLoopback ? "127.0.0.1" : host.address }
 
     /// Why a host runs no instance, whether it has one or not.
-    private func misfit(of host: HostView) -> String? {
+    private func misfit(of host: HostView, hasInstance: Bool = false) -> String? {
         let selector = gateway.spec.placement?.hostSelector ?? [:]
         if let label = selector.sorted(by: { $0.key < $1.key }).first(where: { host.labels[$0.key] != $0.value }) {
             return "does not have the label \(label.key)=\(label.value)"
         }
-        guard hasLoopbackMembers else { return nil }
+        // Members on loopback move only between hosts of one machine, where an instance still reaches them.
+        guard hasLoopbackMembers, !(hasInstance && host.isLoopback) else { return nil }
         let isBeside =
             cluster.spec.provider == .local ? cluster.gatewayMembers.contains { $0.hostName == host.name } : host.isOwn
         return isBeside ? nil : "cannot reach the members, which listen on a loopback address"
