@@ -53,11 +53,11 @@ struct KernelTextTests {
     func facts() async throws {
         let directory = try TemporaryDirectory("facts")
         #expect(symlink("/proc", directory.file("link")) == 0)
-        #expect(LocalHost.fileSystem(of: directory.file("link")) == "proc")
-        #expect(LocalHost.fileSystem(of: directory.file("missing")) == nil)
+        #expect(MachineReading.fileSystem(of: directory.file("link")) == "proc")
+        #expect(MachineReading.fileSystem(of: directory.file("missing")) == nil)
         let host = try LocalHost(LocalHost.Options(root: directory.file("members")), engine: HTTPEngine(name: "facts"))
         var facts = try await host.facts()
-        #expect(facts.fileSystem == LocalHost.fileSystem(of: directory.path) && facts.fileSystem != nil)
+        #expect(facts.fileSystem == MachineReading.fileSystem(of: directory.path) && facts.fileSystem != nil)
         facts.transparentHugePages = "madvise"
         let received = try EtcdHostStatus.read(facts.written)
         #expect(received.fileSystem == facts.fileSystem && received.transparentHugePages == "madvise")

@@ -1,0 +1,46 @@
+import Glibc
+import Model
+import System
+
+/// Measures this machine, and reads what its kernel says about it.
+enum MachineReading {
+    /// How long the disk takes to store a small write; nil if it is full.
+    static func writeTime(in directory: String) throws(NodeError) -> Duration? {
+        do throws(NodeError) {
+            try LocalFiles.makeDirectory(directory)
+            let start = ContinuousClock.now
+            try LocalFiles.replace("\(directory)/.fsync-probe", with: Array(repeating: 0, count: 4096))
+            return ContinuousClock.now - start
+        } catch {
+            guard error.isFullDisk else { throw error }
+            return nil
+        }
+    }
+
+    /// The memory of this machine, from `/proc/meminfo`; nil if it cannot be read.
+    static func memory() throws(NodeError) -> HostCapacity? {
+        guard let bytes = try LocalFiles.read("/proc/meminfo") else { return nil }
+        var sizes: [Substring: Int64] = [:]
+        let text = String(decoding: bytes, as: UTF8.self)
+        for line in text.split(separator: "\n") {
+            let words = line.split(separator: " ")
+            guard words.count > 1, let kibibytes = Int64(words[1]) else { continue }
+            sizes[words[0]] = kibibytes << 10
+        }
+        guard let total = sizes["MemTotal:"], let available = sizes["MemAvailable:"] else { return nil }
+        return HostCapacity(total: ByteCount(total), available: ByteCount(available))
+    }
+
+    /// The type of the file system that contains a path, also behind symbolic links; nil if it cannot be read.
+    static func fileSystem(of path: String) -> String? {
+        guard let real = realpath(path, nil) else { return nil }
+        defer { free(real) }
+        let resolved = String(cString: real)
+        return text(of: "/proc/self/mountinfo").flatMap { KernelText.fileSystem(of: resolved, in: $0) }
+    }
+
+    /// The text of a file of the kernel; nil if it cannot be read.
+    static func text(of path: String) -> String? {
+        (try? LocalFiles.read(path)).map { String(decoding: $0, as: UTF8.self) }
+    }
+}
