@@ -89,7 +89,7 @@ struct GatewayProcessTests {
             var hold = GatewayOrder(.hold, id: "h")
             hold.duration = .seconds(600)
             _ = try await stage.host.askGateway("one", hold)
-            #expect(try await stage.refusal("--take-over").contains("a hold or a drain goes on"))
+            #expect(try await stage.refusal("--take-over").contains("a hold or a drain is in effect"))
             #expect(try await stage.refusal().contains("another process serves"))
             _ = try await stage.host.askGateway("one", GatewayOrder(.release, id: "h"))
 

@@ -100,12 +100,12 @@ struct GatewayRecordTests {
             // The name in a certificate is a user, and a certificate without one gives no rights.
             let root = try await Self.access("orders-client", at: endpoints, fixture)
             let app = try await Self.access("orders-client-app", at: endpoints, fixture)
-            var nobody = root
-            nobody.password = ""
+            var stranger = root
+            stranger.password = ""
             try await Self.expect("OK") { try await root.etcdctl("put", "other", "1") }
             try await Self.expect("OK") { try await app.etcdctl("put", "app/key", "first") }
             try await Self.expect("permission denied") { try await app.etcdctl("get", "other") }
-            try await Self.expect("permission denied") { try await nobody.etcdctl("get", "other") }
+            try await Self.expect("permission denied") { try await stranger.etcdctl("get", "other") }
 
             // The machine restarts a killed gateway without a controller.
             controller.signal(SIGKILL)

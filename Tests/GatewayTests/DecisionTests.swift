@@ -38,7 +38,7 @@ import Traffic
             ("no quorum", [m(1, 1, 5, .down, false, 9), up(2, leader: 0, ago: 8)], [nil, 1, 1, nil]),
             ("overloaded", [m(1, 1, 5, .slow, false, 9)], [0, 0, 0, 0]),
             ("status denied", [MemberView(), unknown, unknown], [1, 1, 1, 1]),
-            ("nobody", [MemberView(), MemberView()], [nil, nil, nil, nil]),
+            ("no member", [MemberView(), MemberView()], [nil, nil, nil, nil]),
         ]
         for (name, members, expected) in cases {
             let routes = Routes(members, now: Self.now)

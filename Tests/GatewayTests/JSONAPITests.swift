@@ -124,13 +124,13 @@ import Transport
                 (own.certificate, own.key) = (issued.certificatePEM, issued.privateKeyPEM)
                 (configuration.tls, configuration.cluster.hasUsers) = (own, true)
             } _: { gateway in
-                let (put, body, nobody) = ("\(gateway.url)/v3/kv/put", #"{"key":"YQ=="}"#, try options(name: ""))
+                let (put, body, stranger) = ("\(gateway.url)/v3/kv/put", #"{"key":"YQ=="}"#, try options(name: ""))
                 #expect(try await curl(put, body, options(name: "root")).text.hasPrefix("CommonName of client"))
-                #expect(try await curl(put, body, nobody).json["message"] == "etcdserver: user name is empty")
-                #expect(try await curl(put, body, nobody + ["-H", "Authorization: foreign.999999"]).status == 401)
+                #expect(try await curl(put, body, stranger).json["message"] == "etcdserver: user name is empty")
+                #expect(try await curl(put, body, stranger + ["-H", "Authorization: foreign.999999"]).status == 401)
                 let login = try await curl(
-                    "\(gateway.url)/v3/auth/authenticate", #"{"name":"root","password":"secret"}"#, nobody)
-                let user = nobody + ["-H", "Authorization: \(try #require(login.json["token"]?.string))"]
+                    "\(gateway.url)/v3/auth/authenticate", #"{"name":"root","password":"secret"}"#, stranger)
+                let user = stranger + ["-H", "Authorization: \(try #require(login.json["token"]?.string))"]
 
                 await gateway.obey(.hold, "h")
                 async let first = curl(put, body, user + ["--http1.1"])

@@ -93,7 +93,7 @@ final class StreamPipe {
         openClientWindow()
     }
 
-    /// Lets the client send more, if the member and the client take what there is for them.
+    /// Lets the client send more, if the member and the client take their waiting bytes.
     func openClientWindow() {
         guard owed > 0, isOpen, outbound.count <= Call.backlog, call.answer.count <= Call.backlog else { return }
         let count = owed

@@ -36,7 +36,7 @@ final class ClientConnection: Link {
         isShuttingDown = true
         speaker?.shutDown()
         wake()
-        // A client that has just connected gets an answer that tells it to connect again.
+        // A client that has just connected gets an answer that makes it connect again.
         if speaker == nil { loop.at(loop.now + .second) { [weak self] in if self?.speaker == nil { self?.close() } } }
     }
 

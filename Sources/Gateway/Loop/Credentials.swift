@@ -7,7 +7,7 @@ import Model
 /// etcd takes the common name of a client's certificate as its user. So a client's calls use only a certificate with
 /// the name that the client has proved, or one without a name.
 struct Credentials: Sendable {
-    /// Whom a connection to a member represents.
+    /// The clients that a connection to a member represents.
     enum Identity: Hashable, Sendable {
         /// Clients that only their token can give rights.
         case anonymous

@@ -49,7 +49,7 @@ class Link {
 
     /// Takes decrypted bytes.
     func receive(_ bytes: UnsafeRawBufferPointer) {}
-    /// Appends what there is to send, up to about `batch` bytes.
+    /// Appends the waiting bytes, up to about `batch` bytes.
     func produce(into output: inout ByteQueue) {}
     /// Whether everything is produced, so that the connection can close.
     var isFinished: Bool { false }
@@ -95,14 +95,14 @@ class Link {
         if let tls { decrypt(bytes, tls) } else { receive(bytes) }
     }
 
-    /// Writes what there is, or closes the socket.
+    /// Writes the waiting bytes, or closes the socket.
     final func flush() {
         isAwake = false
         guard !isGone else { return }
         if endReason == nil, !isConnecting, !isLingering { write() }
         guard endReason == nil else {
             isGone = true
-            // The rest may be the alert that tells a client why its certificate was rejected.
+            // The rest may be the alert that shows a client why its certificate was rejected.
             if !unsent.isEmpty { _ = send(unsent.bytes) }
             unsent.removeAll()
             unsent.release()

@@ -88,7 +88,7 @@ package struct GatewayInstances: Sendable {
     package func run(_ instance: GatewayInstanceStatus, with configuration: GatewayConfiguration) async -> GatewayResult
     {
         await call(instance.host, limit: Self.processLimit) { host in
-            // While an instance listens, nobody else gets its port.
+            // While an instance listens, no other process gets its port.
             if instance.phase != .serving { try await host.reservePorts([instance.port]) }
             return .report(try await host.runGateway(configuration))
         }

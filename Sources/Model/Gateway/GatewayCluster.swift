@@ -22,7 +22,7 @@ public struct GatewayCluster: Structure {
     public var skipsVerification: Bool = false
     /// The certificate with which an instance asks members for their status; no call of a client uses it.
     public var probe: GatewayCertificate?
-    /// The user as whom an instance asks members for their status; empty if it does not log in.
+    /// The user with which an instance asks members for their status; empty if it does not log in.
     public var probeUser: String = ""
     /// The password of that user.
     public var probePassword: String = ""
@@ -46,7 +46,7 @@ public struct GatewayCluster: Structure {
         Field("serverName", \.serverName, "The host name in the members' certificates."),
         Field("skipsVerification", \.skipsVerification, "Whether any certificate of a member is accepted."),
         Field("probe", \.probe, "The certificate with which an instance asks members for their status."),
-        Field("probeUser", \.probeUser, "The user as whom an instance asks members for their status."),
+        Field("probeUser", \.probeUser, "The user with which an instance asks members for their status."),
         Field("probePassword", \.probePassword, "The password of that user."),
         Field("hasUsers", \.hasUsers, "Whether etcd's authentication is enabled."),
         Field("quota", \.quota, "The quota of the database."),

@@ -1,4 +1,4 @@
-/// What the controller tells one instance of a gateway.
+/// An order of the controller for one instance of a gateway.
 ///
 /// Every order can be repeated, and is answered with a report.
 public struct GatewayOrder: Structure {

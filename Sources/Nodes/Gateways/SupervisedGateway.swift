@@ -184,7 +184,7 @@ actor SupervisedGateway {
 }
 
 extension GatewayReport {
-    /// Whether a hold or a drain goes on, which a new process would not know.
+    /// Whether a hold or a drain is in effect, which a new process would not know.
     package var isPaused: Bool {
         [hold, drain].contains { $0.map { ![.released, .expired].contains($0.phase) } ?? false }
     }

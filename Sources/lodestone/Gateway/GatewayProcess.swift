@@ -110,7 +110,7 @@ final class GatewayProcess: Sendable {
     }
 
     private func handOver(to connection: UnixSocket) async throws {
-        let refusal = GatewayFailure("a hold or a drain goes on")
+        let refusal = GatewayFailure("a hold or a drain is in effect")
         guard pending.withLock(\.self) == 0 else { throw refusal }
         successor.withLock { $0 = connection }
         let report = await server.obey(GatewayOrder())
