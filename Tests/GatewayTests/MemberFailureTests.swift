@@ -108,7 +108,7 @@ import Transport
         #expect(!load.failedWrites.contains("there is no connection available"))
     }
 
-    /// Trap 15: `no leader` passes only if no member has one. Serializable reads still work.
+    /// Trap 15: `no leader` passes only if no member has one, and serializable reads still work.
     private func lostQuorum(_ gateway: TestGateway, _ etcd: RealEtcd) async throws {
         let channel = try gateway.channel()
         let options = CallOptions(timeout: .seconds(180), metadata: [("hasleader", "true")], idleTimeout: .seconds(180))

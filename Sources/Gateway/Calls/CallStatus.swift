@@ -11,7 +11,9 @@ struct CallStatus: Equatable {
     static let ok: CallStatus = CallStatus(0, "")
     static let cancelled: CallStatus = CallStatus(1, "context canceled")
     static let deadlineExceeded: CallStatus = CallStatus(4, "context deadline exceeded")
-    /// The request was never sent. With this text, clientv3 repeats a write too.
+    /// The request was never sent.
+    ///
+    /// With this text, clientv3 repeats a write too.
     static let noConnection: CallStatus = .unavailable("there is no connection available")
     static let noLeader: CallStatus = .unavailable("etcdserver: no leader")
     static let tooManyRequests: CallStatus = CallStatus(8, "etcdserver: too many requests")

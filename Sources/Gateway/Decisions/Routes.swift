@@ -83,6 +83,7 @@ struct Routes: Equatable {
     ///   - kind: What the call does.
     ///   - routing: The setting of the gateway.
     ///   - turn: A number that rises with each call, and so spreads calls over the followers.
+    /// - Returns: The position of the member.
     func member(for kind: CallKind, routing: GatewayRouting, turn: Int) -> Int? {
         if routing == .balanced, kind == .range || kind == .watch, !followers.isEmpty {
             return followers[turn % followers.count]

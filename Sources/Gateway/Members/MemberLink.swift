@@ -7,7 +7,9 @@ final class MemberLink: Link, HTTP2Delegate {
 
     let member: Member
     let pool: LinkPool
-    /// Whether the member has sent its settings. No call uses the connection before, so none is lost by its failure.
+    /// Whether the member has sent its settings.
+    ///
+    /// No call uses the connection before, so none is lost by its failure.
     private(set) var isReady: Bool = false
     /// Whether the connection takes no more calls, and closes after the last one.
     private(set) var isRetired: Bool = false

@@ -29,7 +29,9 @@ final class TestGateway: Sendable {
         }
     }
 
-    /// Starts a gateway at a free port. Its calls wait for minutes, because a loaded machine elects slowly.
+    /// Starts a gateway at a free port.
+    ///
+    /// Its calls wait for minutes, because a loaded machine elects slowly.
     init(
         _ cluster: GatewayCluster, bounds: GatewayBounds = GatewayBounds(),
         _ change: (inout GatewayConfiguration) throws -> Void = { _ in }
