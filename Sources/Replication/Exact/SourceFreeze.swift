@@ -87,15 +87,14 @@ public struct SourceFreeze: Sendable {
 
     /// Whether authentication is enabled.
     ///
-    /// etcd before 3.5 shows this only during a login.
+    /// A login shows it. AuthStatus would end the members of etcd 3.4 in a cluster that is being upgraded.
     public func hasAuthentication() async throws -> Bool {
         do throws(EtcdError) {
             return try await source.perform { (client) throws(EtcdError) in
                 do throws(EtcdError) {
-                    return try await client.authStatus().isEnabled
+                    return try await client.hasAuthentication()
                 } catch {
                     switch error.code {
-                    case .unimplemented: return try await client.hasAuthentication()
                     case .unauthenticated, .permissionDenied: return true
                     default: throw error
                     }

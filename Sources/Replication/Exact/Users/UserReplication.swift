@@ -46,8 +46,8 @@ public final class UserReplication: Sendable {
         var finding: Finding?
         var failure: String?
         var failures: Int = 0
-        /// The members that have no AuthStatus.
-        var old: Set<String> = []
+        /// Whether all members of a cluster know AuthStatus, by the URL of its first one.
+        var knowsStatus: [String: Bool] = [:]
     }
 
     private let source: End
@@ -159,7 +159,7 @@ public final class UserReplication: Sendable {
             guard Set(wanted.passwords.keys) == Set(wanted.users.keys) else { throw Self.changing }
         }
         guard !wanted.differences(of: found).isEmpty else { return Finding(mark: mark) }
-        let takesHashes = wanted.passwords == found.passwords ? true : try await takesHashes()
+        let takesHashes = wanted.passwords == found.passwords ? true : try await isAllNew(destination)
         let changes = wanted.changes(of: found, login: destination.login?.user, takesHashes: takesHashes)
         if !changes.isEmpty { try await willWrite() }
         for change in changes {
@@ -228,15 +228,16 @@ public final class UserReplication: Sendable {
         return try await passwords(member)
     }
 
-    private func takesHashes() async throws -> Bool {
-        for member in destination.endpoints.clients {
+    /// Whether all members run etcd 3.5 or newer.
+    private func isAllNew(_ end: End) async throws -> Bool {
+        for member in end.endpoints.clients {
             let version = try await member.status().version.split(separator: ".").prefix(2).compactMap { Int($0) }
             if version.lexicographicallyPrecedes([3, 5]) { return false }
         }
-        let list = try await ask(destination) { (client) throws(EtcdError) in try await client.memberList() }
-        guard list.members.count == destination.endpoints.clients.count else {
+        let list = try await ask(end) { (client) throws(EtcdError) in try await client.memberList() }
+        guard list.members.count == end.endpoints.clients.count else {
             throw ReplicationError(
-                .unavailable, "the destination", "the version of one of its members is unknown",
+                .unavailable, ClusterHead.name(end.endpoints), "the version of one of its members is unknown",
                 remedy: "passwords are copied when all members serve")
         }
         return true
@@ -250,18 +251,20 @@ public final class UserReplication: Sendable {
     }
 
     private func revision(of end: End) async throws -> Int64? {
-        try await ask(end) { (client) throws(EtcdError) in
-            if !state.withLock({ $0.old.contains(client.endpoint.url) }) {
-                do throws(EtcdError) {
-                    return Int64(clamping: try await client.authStatus().authRevision)
-                } catch {
-                    guard error.code == .unimplemented else { throw error }
-                    state.withLock { _ = $0.old.insert(client.endpoint.url) }
-                }
+        let name = end.endpoints.clients[0].endpoint.url
+        // A member of etcd 3.4 ends when it applies an AuthStatus that a newer member has proposed.
+        let knowsStatus =
+            if let known = state.withLock({ $0.knowsStatus[name] }) { known } else {
+                (try? await isAllNew(end)) ?? false
             }
+        let revision = try await ask(end) { (client) throws(EtcdError) -> Int64? in
+            if knowsStatus { return Int64(clamping: try await client.authStatus().authRevision) }
             _ = try await client.latestRevision()
             return try await client.authRevisionMetric()
         }
+        // Without the metric, the versions are read again.
+        state.withLock { $0.knowsStatus[name] = revision == nil ? nil : knowsStatus }
+        return revision
     }
 
     private func pause(for duration: Duration) async throws {
