@@ -260,7 +260,13 @@ public final class UserReplication: Sendable {
         let revision = try await ask(end) { (client) throws(EtcdError) -> Int64? in
             if knowsStatus { return Int64(clamping: try await client.authStatus().authRevision) }
             _ = try await client.latestRevision()
-            return try await client.authRevisionMetric()
+            do throws(EtcdError) {
+                return try await client.authRevisionMetric()
+            } catch {
+                // With --listen-client-http-urls, this port speaks only gRPC.
+                guard error.code == .unavailable else { throw error }
+                return nil
+            }
         }
         // Without the metric, the versions are read again.
         state.withLock { $0.knowsStatus[name] = revision == nil ? nil : knowsStatus }
