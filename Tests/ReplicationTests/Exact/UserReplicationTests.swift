@@ -62,6 +62,12 @@ struct UserReplicationTests {
                 #expect(try await settled() == [])
                 #expect(try await canRead(with: "known"))
                 #expect(try await AuthSurvey.read(pair.from) == AuthSurvey.read(pair.to))
+
+                // A source that is behind its destination has lost data.
+                try await pair.to.clients[0].put("lost", "1")
+                try await source.userDelete("app")
+                await #expect(throws: ReplicationError.self) { try await settled() }
+                #expect(try await canRead(with: "known"))
             }
         }
     }

@@ -159,6 +159,7 @@ public final class UserReplication: Sendable {
             guard Set(wanted.passwords.keys) == Set(wanted.users.keys) else { throw Self.changing }
         }
         guard !wanted.differences(of: found).isEmpty else { return Finding(mark: mark) }
+        try await requireHistory()
         let takesHashes = wanted.passwords == found.passwords ? true : try await isAllNew(destination)
         let changes = wanted.changes(of: found, login: destination.login?.user, takesHashes: takesHashes)
         if !changes.isEmpty { try await willWrite() }
@@ -179,6 +180,14 @@ public final class UserReplication: Sendable {
         // What was read during a change of the source may never have existed.
         if let mark, try await revision(of: source) != mark.source { throw Self.changing }
         return Finding(mark: next, differences: wanted.differences(of: found))
+    }
+
+    /// Requires that the source has the destination's history; one that lost its data has lost its users too.
+    private func requireHistory() async throws {
+        let first = try await ask(destination) { (client) throws(EtcdError) in
+            try await client.range(RangeRequest(.all, selection: .first(SourceHistory.most)))
+        }
+        try await SourceHistory(source.endpoints, seen: first.header.revision, witnesses: first.keyValues).check()
     }
 
     /// Whether a user has a password at both clusters, after it was set at the destination if necessary.
