@@ -81,6 +81,7 @@ actor SupervisedGateway {
             stored = (try? directory.configuration()) ?? wanted
         }
         (stored.address, stored.port, stored.tls) = (wanted.address, wanted.port, wanted.tls)
+        stored.requiresClientCertificate = wanted.requiresClientCertificate
         try await BlockingTask.run { [directory, stored] in
             try LocalFiles.makeDirectory(directory.path)
             try directory.store(stored)
