@@ -74,6 +74,7 @@ final class StreamPipe {
         owed += count
         guard !isDelivering else { return }
         isDelivering = true
+        let held = call.request.count
         while call.accepts(call.request.bytes, total: 0), isOpen, let length = call.request.bytes.messageLength,
             call.request.count >= length + 5
         {
@@ -85,6 +86,12 @@ final class StreamPipe {
         isDelivering = false
         if call.state == .finished { call.request.removeAll() }
         call.request.release()
+        if !call.request.isEmpty, call.request.count < held / 2 {
+            // The start of the next message must not keep the memory of a large one, which no budget counts.
+            var rest = ByteQueue()
+            rest.append(call.request.bytes)
+            swap(&rest, &call.request)
+        }
         if isOpen, call.isRequestComplete, !hasClientEnded {
             hasClientEnded = true
             relay.clientEnded(call)
