@@ -1,3 +1,4 @@
+import HTTP2
 import Model
 import TestSupport
 import Testing
@@ -156,6 +157,19 @@ import Traffic
             }
             guard let time = read(text) else { continue }
             #expect(read(Array(CallTimeout.text(time).utf8)) ?? -1 >= time)
+        }
+    }
+
+    @Test func noSpellingHidesAKnownMethod() {
+        let cases: [(String, Int?)] = [
+            ("/etcdserverpb.KV/Range", nil), ("/etcdserverpb.KV/Later", nil), ("other.Service/Method", 12),
+            ("/etcdserverpb.KV/Range?", 12), ("/etcdserverpb.KV/%52ange", 12),
+        ]
+        for (path, code) in cases {
+            var head = CallHead()
+            HTTP2Headers([(":path", path)]).each { head.read(name: $0, value: $1) }
+            head.end()
+            #expect(head.refusal?.code == code, "\(path)")
         }
     }
 

@@ -44,8 +44,9 @@ struct CallHead {
 
     /// Checks the headers after the last one.
     mutating func end() {
-        // grpc-go also accepts a path without its slash, which would hide a known method from the gateway.
-        guard method == .unknown, path.first != UInt8(ascii: "/") else { return }
+        guard method == .unknown else { return }
+        // etcd also accepts a path without its slash, and with TLS a query or escapes. These would hide a known method.
+        guard path.first != UInt8(ascii: "/") || path.contains(where: "%?".utf8.contains) else { return }
         refusal = CallStatus(12, "malformed method name")
     }
 
