@@ -45,7 +45,11 @@ struct Credentials: Sendable {
 
     /// The identity for a client whose certificate has this common name.
     func identity(for name: String) -> Identity {
-        !name.isEmpty && contexts[.user(name)] != nil ? .user(name) : .anonymous
+        // Swift equates some different spellings, such as K and the Kelvin sign; etcd compares bytes.
+        guard !name.isEmpty, let index = contexts.index(forKey: .user(name)),
+            case .user(let known) = contexts[index].key, known.utf8.elementsEqual(name.utf8)
+        else { return .anonymous }
+        return .user(name)
     }
 
     /// The context of an identity; nil if the members use no TLS.
