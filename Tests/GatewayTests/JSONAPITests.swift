@@ -125,7 +125,9 @@ import Transport
                 (configuration.tls, configuration.cluster.hasUsers) = (own, true)
             } _: { gateway in
                 let (put, body, stranger) = ("\(gateway.url)/v3/kv/put", #"{"key":"YQ=="}"#, try options(name: ""))
-                #expect(try await curl(put, body, options(name: "root")).text.hasPrefix("CommonName of client"))
+                // The answer can precede the body. Over HTTP/2 a reset follows then, which some curls report.
+                let named = try options(name: "root") + ["--http1.1"]
+                #expect(try await curl(put, body, named).text.hasPrefix("CommonName of client"))
                 #expect(try await curl(put, body, stranger).json["message"] == "etcdserver: user name is empty")
                 #expect(try await curl(put, body, stranger + ["-H", "Authorization: foreign.999999"]).status == 401)
                 let login = try await curl(
