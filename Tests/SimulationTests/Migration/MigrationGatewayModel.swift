@@ -133,7 +133,8 @@ final class MigrationGatewayModel {
     private func reconcile(_ index: Int) {
         let gateway = records[instances[index].gateway]
         guard instances[index].isReachable, let route = gateway.route else { return }
-        if route.epoch > instances[index].epoch {
+        // A pass that cannot build the configuration only asks for a report.
+        if route.epoch > instances[index].epoch, !hasFaults || life.chance(70) {
             life.note("\(instances[index].status.name) switches to \(route.cluster)")
             (instances[index].cluster, instances[index].epoch, instances[index].hold) = (
                 route.cluster, route.epoch, nil
