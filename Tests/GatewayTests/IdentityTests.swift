@@ -50,6 +50,23 @@ import Transport
             client: nil, requiresClientCertificate: true)
     }
 
+    @Test func aMemberThatAcceptsOnlyTheProbeIsReported() async throws {
+        let other = try CertificateAuthority(commonName: "other", lifetime: .seconds(3600))
+        try await withRealEtcd(tls: try files()) { etcd in
+            try await TestGateway.with(etcd) { configuration in
+                configuration.cluster.probe = try certificate("root")
+                configuration.cluster.tls = try certificate("", by: other)
+            } _: { gateway in
+                let channel = try gateway.channel()
+                try await eventually("the report names the rejection", timeout: .seconds(60)) {
+                    #expect(try await failure { try await channel.put("a", "1", timeout: .milliseconds(200)) } != nil)
+                    let report = await gateway.obey(.report)
+                    return report.leader.isEmpty && report.problems.values.contains { $0.contains("for a client") }
+                }
+            }
+        }
+    }
+
     @Test func noClientGetsMoreRightsThanAtEtcd() async throws {
         let version = try #require(RealEtcd.availableVersions.last)
         try await withRealEtcd(version: version, tls: try files(), extraArguments: ["--bcrypt-cost", "4"]) { etcd in

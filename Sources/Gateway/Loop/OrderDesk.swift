@@ -218,9 +218,9 @@ final class OrderDesk {
         report.refusal = refusal ?? ""
         report.startTime = loop.startTime
         (report.cluster, report.epoch) = (cluster.settings.name, cluster.settings.epoch)
-        report.leader = cluster.leader?.name ?? ""
+        report.leader = cluster.leader.flatMap { $0.rejection == nil ? $0.name : nil } ?? ""
         report.reachable = cluster.members.filter { $0.view.health == .up }.map(\.name)
-        for member in cluster.members { report.problems[member.name] = member.problem }
+        for member in cluster.members { report.problems[member.name] = member.problem ?? member.rejection }
         report.connections = loop.clients.count
         loop.calls.forEach { call in
             report.calls += 1

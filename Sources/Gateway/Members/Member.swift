@@ -35,6 +35,8 @@ final class Member {
     private var retired: [LinkPool] = []
     /// The IP addresses, with the one to try next at the start.
     private var places: [SocketAddress]
+    /// The last connection for clients that failed while the member answered the gateway's own calls.
+    private var rejected: (identity: Credentials.Identity, reason: String, at: Int64)?
     private let hasName: Bool
     private var resolvedAt: Int64?
     private var isResolving: Bool = false
@@ -51,6 +53,13 @@ final class Member {
     var identities: [Credentials.Identity] { pools.keys.filter { $0 != .probe } }
     /// The number of connections to the member.
     var connectionCount: Int { allPools.reduce(0) { $0 + $1.links.count } }
+
+    /// Why clients could not connect in the last ten seconds, although the member answers.
+    var rejection: String? {
+        rejected.flatMap {
+            loop.now - $0.at < 10 * .second ? "it rejects the connection for a client: \($0.reason)" : nil
+        }
+    }
 
     private var allPools: [LinkPool] { pools.values.flatMap { [$0.calls, $0.streams] } + retired }
 
@@ -99,6 +108,7 @@ final class Member {
 
     func connected(_ link: MemberLink) {
         link.pool.notBefore = 0
+        if link.pool.identity == rejected?.identity { rejected = nil }
         if link.pool.identity == .probe { probe.hurry() } else { loop.dispatcher.needsReview = true }
     }
 
@@ -115,7 +125,8 @@ final class Member {
             tryNextPlace()
         } else {
             link.pool.notBefore = loop.now + 500 * .millisecond
-            loop.log("The gateway cannot connect to the member \(name) for a client: \(reason)")
+            if rejection == nil { loop.log("The gateway cannot connect to the member \(name) for a client: \(reason)") }
+            if view.health == .up { rejected = (link.pool.identity, reason, loop.now) }
         }
     }
 
@@ -128,6 +139,7 @@ final class Member {
             loop.log(problem.map { "The member \(name) does not serve: \($0)" } ?? "The member \(name) serves.")
         }
         (view.health, self.problem) = (health, problem)
+        if health == .down { rejected = nil }
         cluster?.review()
     }
 
