@@ -12,7 +12,7 @@ import Transport
 
     /// The client never opens a stream again, like python-etcd3, so only the gateway can keep them going.
     @Test(arguments: versions) func streamsSurviveDrainKillAndSwitch(version: RealEtcd.Version) async throws {
-        try await withRealEtcd(members: 3, version: version, extraArguments: ["--pre-vote"]) { etcd in
+        try await withRealEtcd(members: 3, version: version, extraArguments: MemberFailureTests.patient) { etcd in
             try await TestGateway.with(etcd) { gateway in
                 let (client, channel) = (try gateway.client(), try gateway.channel())
                 let leader = try await eventually("the lease and the election exist") { () -> [UInt8]? in
