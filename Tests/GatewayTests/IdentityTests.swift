@@ -59,7 +59,8 @@ import Transport
             } _: { gateway in
                 let channel = try gateway.channel()
                 try await eventually("the report names the rejection", timeout: .seconds(60)) {
-                    #expect(try await failure { try await channel.put("a", "1", timeout: .milliseconds(200)) } != nil)
+                    let error = try await failure { try await channel.put("a", "1", timeout: .milliseconds(200)) }
+                    #expect(error != nil)
                     let report = await gateway.obey(.report)
                     return report.leader.isEmpty && report.problems.values.contains { $0.contains("for a client") }
                 }
