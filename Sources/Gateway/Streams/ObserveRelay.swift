@@ -21,6 +21,7 @@ final class ObserveRelay: StreamRelay {
     }
 
     func memberEnded(_ status: CallStatus, _ call: Call) {
-        CallOutlet(call).finish(stream.end(after: StreamEnd(status.code, status.message)))
+        guard let end = stream.end(after: StreamEnd(status.code, status.message)) else { return call.move() }
+        CallOutlet(call).finish(end)
     }
 }

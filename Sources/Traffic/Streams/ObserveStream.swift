@@ -10,6 +10,8 @@ package final class ObserveStream {
     private var attachments: Int = 0
     /// Whether the present member has not answered yet.
     private var isSilent: Bool = true
+    /// How many members in a row have ended the stream without an answer.
+    private var failures: Int = 0
     /// The encoded key and value of the last answer.
     private var leader: [UInt8] = []
     private var parts: [UInt8] = []
@@ -55,12 +57,14 @@ package final class ObserveStream {
             throw .unreadableAnswer
         }
         if !isSilent || attachments == 1 || next != leader { outlet.toClient(encoded: message) }
-        (leader, isSilent) = (next, false)
+        (leader, isSilent, failures) = (next, false, 0)
     }
 
-    /// Takes the status with which the member ended the stream, and returns that for the client.
-    package func end(after status: StreamEnd) -> StreamEnd {
-        // etcd ends the stream without an error if it does not accept the token.
-        attachments > 1 && isSilent && status.code == 0 ? .loginNeeded : status
+    /// Takes the status with which the member ended the stream, and returns that for the client; nil to move again.
+    package func end(after status: StreamEnd) -> StreamEnd? {
+        // etcd ends the stream without an error if its first read fails: during an election, or because of the token.
+        guard attachments > 1, isSilent, status.code == 0 else { return status }
+        failures += 1
+        return failures > 3 ? .loginNeeded : nil
     }
 }

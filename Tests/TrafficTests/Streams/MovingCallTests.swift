@@ -43,7 +43,7 @@ struct MovingCallTests {
         stream.endRequests(to: outlet)
         try answer(revision: 5, leader: 5)
         stream.attach(to: outlet)
-        #expect(stream.end(after: StreamEnd(0, "")) == .loginNeeded)
+        #expect((0..<4).map { _ in stream.end(after: StreamEnd(0, "")) } == [nil, nil, nil, .loginNeeded])
         try answer(revision: 6, leader: 5)
         stream.attach(to: outlet)
         // The next leader's key can be older than the last proclamation.
