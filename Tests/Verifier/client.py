@@ -10,21 +10,27 @@ on the standard error. The lines of the output:
     read REVISION        a linearizable read           from REVISION        the watch begins, or must after a compaction
     lease SECONDS        a renewal; 0 if it is gone    idle                 no write is under way, as the settings ask
 """
-import faulthandler
 import io
 import itertools
 import json
+import os
+import socket
+import ssl
 import sys
 import threading
 import time
 from collections.abc import Callable, Iterator
+from urllib.parse import unquote, urlsplit
 
-import grpc
+import h2.connection
+import h2.events
+import h2.exceptions
+import h2.settings
 
 Fields = dict[int, list]
 LIFETIME: int = 1800
-# Each call has a deadline of a few seconds, so a step that takes longer than this hangs in the gRPC library.
-PATIENCE: int = 30
+WINDOW: int = 64 << 20
+FAILURES: tuple = (OSError, h2.exceptions.H2Error)
 output = threading.Lock()
 
 
@@ -67,12 +73,75 @@ def settings() -> dict:
         return json.load(file)
 
 
+class Channel:
+    """gRPC on one HTTP/2 connection, one call at a time. grpcio 1.51 can hang or crash when a member stops."""
+
+    def __init__(self, url: str, wanted: dict, seconds: float) -> None:
+        self.url, self.session = urlsplit(url), h2.connection.H2Connection()
+        self.socket = socket.create_connection((self.url.hostname, self.url.port), seconds)
+        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        if wanted["ca"]:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+            context.set_alpn_protocols(["h2"])
+            context.load_verify_locations(cadata=wanted["ca"])
+            with open(os.memfd_create("pair"), "w") as pair:
+                print(wanted["cert"], wanted["key"], sep="\n", file=pair, flush=True)
+                context.load_cert_chain(f"/proc/self/fd/{pair.fileno()}")
+            self.socket = context.wrap_socket(self.socket, server_hostname=self.url.hostname)
+        self.session.initiate_connection()
+        self.session.update_settings({h2.settings.SettingCodes.INITIAL_WINDOW_SIZE: WINDOW})
+        self.session.increment_flow_control_window(WINDOW)
+
+    def send(self, method: str, body: bytes, metadata: list, seconds: float, is_stream: bool) -> Iterator[bytes]:
+        """Yields the responses. A stream stays open, and ends without an error between two of them after `seconds`."""
+        number, end, data = self.session.get_next_available_stream_id(), time.monotonic() + seconds, bytearray()
+        self.session.send_headers(number, [
+            (":method", "POST"), (":scheme", self.url.scheme), (":authority", self.url.netloc),
+            (":path", f"/etcdserverpb.{method}"), ("content-type", "application/grpc"), ("te", "trailers"), *metadata,
+        ])
+        self.session.send_data(number, b"\0" + len(body).to_bytes(4, "big") + body, end_stream=not is_stream)
+        while True:
+            try:
+                events = self.receive(seconds if data else end - time.monotonic())
+            except TimeoutError:
+                if data or not is_stream:
+                    raise
+                return self.session.reset_stream(number, 8)
+            for event in events:
+                if isinstance(event, h2.events.ConnectionTerminated):
+                    raise OSError("the server is going away")
+                if getattr(event, "stream_id", 0) != number:
+                    continue
+                if isinstance(event, h2.events.StreamReset):
+                    raise OSError("the stream was reset")
+                if isinstance(event, h2.events.DataReceived):
+                    data += event.data
+                    self.session.acknowledge_received_data(event.flow_controlled_length, number)
+                while len(data) >= (size := 5 + int.from_bytes(data[1:5], "big")):
+                    yield bytes(data[5:size])
+                    del data[:size]
+                headers = dict(getattr(event, "headers", []))
+                if headers.get(b"grpc-status") == b"0" and not is_stream:
+                    return
+                if b"grpc-status" in headers:
+                    raise OSError(unquote(headers.get(b"grpc-message", b"")) or "the stream has ended")
+
+    def receive(self, seconds: float) -> list:
+        if seconds <= 0:
+            raise TimeoutError("timed out")
+        self.socket.settimeout(60)
+        self.socket.sendall(self.session.data_to_send())
+        self.socket.settimeout(seconds)
+        if not (data := self.socket.recv(1 << 20)):
+            raise OSError("the server has closed the connection")
+        return self.session.receive_data(data)
+
+
 class Connection:
     """A connection to one member. After an error it connects to the next member, with the settings of that time."""
 
     def __init__(self, turn: int = 0) -> None:
         self.turn, self.channel, self.metadata, self.endpoints = turn, None, [], []
-        self.last_step, self.is_given_up = time.monotonic(), False
 
     def open(self) -> None:
         wanted = settings()
@@ -81,58 +150,36 @@ class Connection:
         if self.channel:
             self.close()
         self.endpoints, self.metadata = wanted["endpoints"], [("hasleader", "true")]
-        address = self.endpoints[self.turn % len(self.endpoints)].partition("://")[2]
-        options = [
-            ("grpc.enable_http_proxy", 0), ("grpc.use_local_subchannel_pool", 1),
-            ("grpc.max_receive_message_length", -1),
-        ]
-        if wanted["ca"]:
-            files = [wanted[name].encode() for name in ("ca", "key", "cert")]
-            self.channel = grpc.secure_channel(address, grpc.ssl_channel_credentials(*files), options)
-        else:
-            self.channel = grpc.insecure_channel(address, options)
+        self.channel = Channel(self.endpoints[self.turn % len(self.endpoints)], wanted, wanted.get("seconds") or 5)
         if wanted["user"]:
             login = self.call("Auth/Authenticate", {1: wanted["user"].encode(), 2: wanted["password"].encode()})
             self.metadata.append(("token", login[2][0].decode()))
 
     def close(self) -> None:
         if self.channel:
-            # This waits for the threads of the channel's calls.
-            threading.Thread(target=self.channel.close, daemon=True).start()
+            self.channel.socket.close()
         self.turn, self.channel = self.turn + 1, None
 
     def call(self, method: str, fields: dict) -> Fields:
-        send = self.channel.unary_unary(f"/etcdserverpb.{method}")
-        return parse(send(message(fields), timeout=settings().get("seconds") or 5, metadata=self.metadata))
+        seconds = settings().get("seconds") or 5
+        responses = list(self.channel.send(method, message(fields), self.metadata, seconds, is_stream=False))
+        if not responses:
+            raise OSError("no answer")
+        return parse(responses[0])
 
     def stream(self, method: str, fields: dict) -> Iterator[Fields]:
         """Sends one request and yields the responses for some seconds, so that new settings are noticed."""
-        ended = threading.Event()
-
-        def requests() -> Iterator[bytes]:
-            yield message(fields)
-            ended.wait()
-
-        send = self.channel.stream_stream(f"/etcdserverpb.{method}")
-        responses = send(requests(), timeout=settings().get("seconds") or 3, metadata=self.metadata)
-        try:
-            yield from map(parse, responses)
-        except grpc.RpcError as error:
-            if error.code() != grpc.StatusCode.DEADLINE_EXCEEDED:
-                raise
-        finally:
-            responses.cancel()
-            ended.set()
+        seconds = settings().get("seconds") or 3
+        return map(parse, self.channel.send(method, message(fields), self.metadata, seconds, is_stream=True))
 
     def repeat(self, step: Callable[["Connection"], None], pause: float) -> None:
-        while not self.is_given_up:
-            self.last_step = time.monotonic()
+        while True:
             try:
                 self.open()
                 step(self)
                 time.sleep(pause)
-            except grpc.RpcError as error:
-                print(step.__name__, error.details(), file=sys.stderr, flush=True)
+            except FAILURES as error:
+                sys.stderr.write(f"{step.__name__} {error}\n")
                 self.close()
                 time.sleep(0.5)
 
@@ -155,8 +202,8 @@ class Client:
         try:
             self.reader.open()
             say("read", revision(self.reader.call("KV/Range", {1: b"verifier/0"})))
-        except grpc.RpcError as error:
-            print("read", error.details(), file=sys.stderr, flush=True)
+        except FAILURES as error:
+            sys.stderr.write(f"read {error}\n")
             self.reader.close()
             time.sleep(0.2)
 
@@ -179,25 +226,12 @@ class Client:
     def renew(self, connection: Connection) -> None:
         if not self.lease:
             self.lease = connection.call("Lease/LeaseGrant", {1: 60})[2][0]
-        for response in connection.stream("Lease/LeaseKeepAlive", {1: self.lease}):
-            return say("lease", response.get(3, [0])[0])
-        print("renew", "no answer", file=sys.stderr, flush=True)
-        connection.close()
+        say("lease", connection.call("Lease/LeaseKeepAlive", {1: self.lease}).get(3, [0])[0])
 
     def run(self) -> None:
-        """Repeats each step in a thread, and replaces a thread that hangs or has ended with an exception."""
-        pauses, connections = {self.watch: 0, self.write: 0.1, self.renew: 1}, {}
-        for _ in range(LIFETIME):
-            for step, pause in pauses.items():
-                if former := connections.get(step):
-                    if time.monotonic() - former.last_step < PATIENCE:
-                        continue
-                    former.is_given_up = True
-                    faulthandler.dump_traceback()
-                connections[step] = Connection()
-                threading.Thread(target=connections[step].repeat, args=(step, pause), daemon=True).start()
-            time.sleep(1)
+        for step, pause in (self.watch, 0), (self.write, 0.1), (self.renew, 1):
+            threading.Thread(target=Connection().repeat, args=(step, pause), daemon=True).start()
+        time.sleep(LIFETIME)
 
 
-if __name__ == "__main__":
-    Client().run()
+Client().run()

@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 /// Features together, on real etcd, beside an independent client, and without a restart of the controller.
-@Suite(.enabled(if: Verifier.isInstalled && RealEtcd.isAvailable(.v3_5_30), "needs python3-grpcio and etcd 3.5.30"))
+@Suite(.enabled(if: Verifier.isInstalled && RealEtcd.isAvailable(.v3_5_30), "needs python3-h2 and etcd 3.5.30"))
 struct FeatureTests {
     @Test(.timeLimit(.minutes(10)), arguments: FeatureCase.chosen)
     func together(_ features: FeatureCase) async throws {

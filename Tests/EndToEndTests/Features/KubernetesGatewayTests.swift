@@ -6,7 +6,7 @@ import Testing
 @Suite(
     .timeLimit(.minutes(30)), .enabled(if: Soak.isLong, "takes many minutes; make soak runs it"),
     .enabled(if: Companions.apiServer != nil, "put micromamba on the PATH and run scripts/fetch-companions"),
-    .enabled(if: Verifier.isInstalled, "needs python3-grpcio"),
+    .enabled(if: Verifier.isInstalled, "needs python3-h2"),
     .enabled(if: RealEtcd.isAvailable(.v3_5_16) && RealEtcd.isAvailable(.v3_5_30), "an etcd is missing"))
 struct KubernetesGatewayTests {
     @Test("No client notices an upgrade, the drain of every host, a migration or its rollback")

@@ -6,7 +6,7 @@ import Testing
 
 /// Runs the independent client beside a test: it writes, reads, watches and keeps a lease.
 final class Verifier: Sendable {
-    static let isInstalled = system("/usr/bin/python3 -c 'import grpc' 2>/dev/null") == 0
+    static let isInstalled = system("/usr/bin/python3 -c 'import h2' 2>/dev/null") == 0
 
     private let directory: TemporaryDirectory
     private let process = Mutex<ChildProcess?>(nil)
@@ -37,7 +37,7 @@ final class Verifier: Sendable {
 
     /// The calls that failed, except for an expired login, after which clientv3 logs in and repeats by itself.
     var errors: [String] {
-        let logins = ["invalid auth token", "revision of auth store is old", "does not accept its login"]
+        let logins = ["invalid auth token", "revision of auth store is old", "does not accept the login"]
         return (readTextFile(directory.file("errors")) ?? "").split(separator: "\n").map { String($0) }
             .filter { line in !logins.contains { line.contains($0) } }
     }
