@@ -27,7 +27,8 @@ struct GatewayBenchmark {
         }
         var table = Table("", "Lodestone", "HAProxy", "grpc-proxy", "÷ HAProxy", "÷ grpc-proxy")
         for tls in [nil, try certificates()] {
-            let etcd = try await RealEtcd.start(version: options.etcd, tls: tls)
+            // With an authority, etcd asks every client for a certificate.
+            let etcd = try await RealEtcd.start(version: options.etcd, tls: tls, extraArguments: ["--trusted-ca-file="])
             for row in try await measure(etcd) {
                 let medians = Proxy.Kind.allCases.map { Spread(row.figures[$0] ?? []).median }
                 let ratios = [Proxy.Kind.haproxy, .grpcProxy].map { other in

@@ -35,7 +35,9 @@ struct Proxy {
         }
     }
 
-    /// The gateway enforces 20 rules. The one with the lowest priority matches, and its rate is never reached.
+    /// The gateway enforces 20 rules.
+    ///
+    /// The one with the lowest priority matches, and its rate is never reached.
     private static func gateway(
         at port: Int, before etcd: RealEtcd, in directory: String, _ options: BenchOptions, limits: GatewayLimits?
     ) throws -> [String] {
