@@ -108,11 +108,11 @@ struct GatewayBenchmark {
         }
     }
 
-    /// `h2load` cannot show a certificate, so only the servers have one.
+    /// `h2load` cannot show a certificate, so only the servers have one; grpc-proxy needs one without a common name.
     private func certificates() throws -> RealEtcd.TLS {
         let authority = try CertificateAuthority(commonName: "bench", lifetime: .seconds(86_400))
         let issued = try authority.issueServerCertificate(
-            commonName: "etcd", hosts: ["127.0.0.1"], lifetime: .seconds(86_400))
+            commonName: "", hosts: ["127.0.0.1"], lifetime: .seconds(86_400))
         let paths = ["ca.crt", "tls.crt", "tls.key"].map { "\(options.directory)/gateway-\($0)" }
         for (path, text) in zip(paths, [authority.certificatePEM, issued.certificatePEM, issued.privateKeyPEM]) {
             try writeTextFile(path, text, mode: 0o600)

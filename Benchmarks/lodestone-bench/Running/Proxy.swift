@@ -93,7 +93,10 @@ struct Proxy {
 
     private static func grpcProxy(at port: Int, before etcd: RealEtcd, in directory: String) -> [String] {
         let tls = etcd.tls.map {
-            ["--cacert=\($0.authority)", "--cert-file=\($0.certificate)", "--key-file=\($0.key)"]
+            [
+                "--cacert=\($0.authority)", "--cert-file=\($0.certificate)", "--key-file=\($0.key)",
+                "--cert=\($0.certificate)", "--key=\($0.key)",
+            ]
         }
         return [
             "\(etcd.version.directory ?? "")/etcd", "grpc-proxy", "start", "--endpoints=\(etcd.endpoints[0])",
