@@ -108,15 +108,22 @@ struct GatewayBenchmark {
         }
     }
 
-    /// `h2load` cannot show a certificate, so only the servers have one; grpc-proxy needs one without a common name.
+    /// `h2load` cannot show a certificate, so none is required; grpc-proxy starts only with one that has no common name.
     private func certificates() throws -> RealEtcd.TLS {
         let authority = try CertificateAuthority(commonName: "bench", lifetime: .seconds(86_400))
         let issued = try authority.issueServerCertificate(
-            commonName: "", hosts: ["127.0.0.1"], lifetime: .seconds(86_400))
-        let paths = ["ca.crt", "tls.crt", "tls.key"].map { "\(options.directory)/gateway-\($0)" }
-        for (path, text) in zip(paths, [authority.certificatePEM, issued.certificatePEM, issued.privateKeyPEM]) {
+            commonName: "etcd", hosts: ["127.0.0.1"], lifetime: .seconds(86_400))
+        let client = try authority.issueClientCertificate(
+            commonName: "", organizations: ["bench"], lifetime: .seconds(86_400))
+        func file(_ name: String, _ text: String) throws -> String {
+            let path = "\(options.directory)/gateway-\(name)"
             try writeTextFile(path, text, mode: 0o600)
+            return path
         }
-        return RealEtcd.TLS(authority: paths[0], certificate: paths[1], key: paths[2], requiresClientCertificate: false)
+        return try RealEtcd.TLS(
+            authority: file("ca.crt", authority.certificatePEM), certificate: file("tls.crt", issued.certificatePEM),
+            key: file("tls.key", issued.privateKeyPEM),
+            client: (file("client.crt", client.certificatePEM), file("client.key", client.privateKeyPEM)),
+            requiresClientCertificate: false)
     }
 }

@@ -95,7 +95,7 @@ struct Proxy {
         let tls = etcd.tls.map {
             [
                 "--cacert=\($0.authority)", "--cert-file=\($0.certificate)", "--key-file=\($0.key)",
-                "--cert=\($0.certificate)", "--key=\($0.key)",
+                "--cert=\($0.client?.certificate ?? "")", "--key=\($0.client?.key ?? "")",
             ]
         }
         return [
