@@ -1,6 +1,8 @@
 import Glibc
 
-/// A stream socket in a directory, which carries lines and open descriptors. All calls block their thread.
+/// A stream socket in a directory, which carries lines and open descriptors.
+///
+/// All calls block their thread.
 ///
 /// The permissions of the directory decide who may connect.
 package final class UnixSocket: Sendable {

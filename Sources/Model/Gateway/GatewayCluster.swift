@@ -2,7 +2,9 @@
 public struct GatewayCluster: Structure {
     /// The name of its record.
     public var name: String = ""
-    /// Its ID in hexadecimal; a member that answers with another one gets no requests. Empty if it is not known.
+    /// Its ID in hexadecimal; a member that answers with another one gets no requests.
+    ///
+    /// Empty if it is not known.
     public var clusterID: String = ""
     /// Counts the changes of the cluster behind the gateway.
     ///
@@ -12,7 +14,9 @@ public struct GatewayCluster: Structure {
     public var continuesHistory: Bool = false
     /// The voting members.
     public var members: [GatewayMember] = []
-    /// The certificate for clients without a user of their own; it has no common name. Nil without TLS.
+    /// The certificate for clients without a user of their own; it has no common name.
+    ///
+    /// Nil without TLS.
     public var tls: GatewayCertificate?
     /// The certificates for clients that etcd knows by the common name of theirs, by that name.
     public var users: [String: GatewayCertificate] = [:]

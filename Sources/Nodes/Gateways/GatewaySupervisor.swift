@@ -3,7 +3,9 @@ import Synchronization
 import System
 import Threads
 
-/// Keeps the instances of gateways on this machine running. Like members, their processes outlive this one.
+/// Keeps the instances of gateways on this machine running.
+///
+/// Like members, their processes outlive this one.
 final class GatewaySupervisor: Sendable {
     /// How often ended processes are looked for.
     private static let interval: Duration = .milliseconds(250)
