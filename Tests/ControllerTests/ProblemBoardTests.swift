@@ -49,6 +49,9 @@ struct ProblemBoardTests {
             let early = try await parts.services.makeProblemBoard().current()
             #expect(early?.isUncertain(Problem.ID(code: .orphanMembers)) == true)
             _ = parts.services.orphans.put([OrphanBoard.Search(host: "local", homes: [])])
+            let between = try await parts.services.makeProblemBoard().current()
+            #expect(between?.unknown == [Problem.ID(code: .orphanGateways)])
+            try await parts.services.gatewayOrphans.search()
             let late = try await parts.services.makeProblemBoard().current()
             #expect(late?.unknown == [])
         }
