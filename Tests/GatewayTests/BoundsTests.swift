@@ -69,7 +69,8 @@ import Transport
         try await ask(4..<50)
         try await stalled.read(until: "stalled calls are reset") { $0.frames.contains { $0.type == 3 } }
         #expect(try await gateway.channel().get("big") == Self.large)
-        #expect(await gateway.obey(.report).bufferedBytes <= limit + 131_072)
+        // A report can come between the reading of a turn and its end, which enforces the limit.
+        try await gateway.wait("the memory is within its limit") { $0.bufferedBytes <= limit + 131_072 }
     }
 
     private func unfinishedRequests(_ gateway: TestGateway, limit: Int) async throws {
@@ -89,7 +90,7 @@ import Transport
             for connection in connections { connection.read() }
             return connections.contains { $0.hasEnded(1) }
         }
-        #expect(await gateway.obey(.report).bufferedBytes <= limit + 131_072)
+        try await gateway.wait("the memory is within its limit") { $0.bufferedBytes <= limit + 131_072 }
     }
 
     private func manyCalls(_ gateway: TestGateway) async throws {

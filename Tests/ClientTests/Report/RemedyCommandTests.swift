@@ -6,10 +6,12 @@ import Testing
 
 /// Every remedy for a Local cluster can be followed with Lodestone alone.
 struct RemedyCommandTests {
-    /// Findings about the controller and its machine, which have no cluster.
+    /// Findings about the controller and its machine, which have no cluster, and those of gateways and their traffic.
     private static let elsewhere: Set<String> = [
         "OrphanMembers", "CertificateFilesUnusable", "ServingCertificateExpires", "KubeconfigOutdated",
         "AuditLogIncomplete", "HostSilent", "ControllerMissing", "ControllerUnfit", "RecordsFull", "RecordsNearlyFull",
+        "GatewayDown", "GatewayDegraded", "GatewayUnknown", "GatewayCertificateExpires", "OrphanGateways",
+        "ClientRequestsGrew", "ClientBytesGrew", "DataUnread",
     ]
 
     @Test("Each finding about a Local cluster names only commands of Lodestone that are valid")
