@@ -234,4 +234,5 @@ class Client:
         time.sleep(LIFETIME)
 
 
-Client().run()
+if __name__ == "__main__":
+    Client().run()
