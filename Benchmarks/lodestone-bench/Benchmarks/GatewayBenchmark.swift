@@ -66,7 +66,7 @@ struct GatewayBenchmark {
                     figures.append(try await single.run(at: proxy.url, in: etcd.scratchDirectory) - direct)
                     figures.append(Double(try ProcessFigures(of: proxy.process.pid).peakMemory))
                 } catch  where kind == .grpcProxy {
-                    // With TLS, that of 3.5.30 drops all connections during many writes.
+                    // With TLS, that of 3.5.30 drops all connections during many calls.
                     options.say(
                         "\(kind.rawValue) has failed; its further figures are missing: \("\(error)".prefix(60))")
                     figures += repeatElement(.nan, count: rows.count - figures.count)
