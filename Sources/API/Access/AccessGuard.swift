@@ -1,7 +1,7 @@
 import Model
 import Store
 
-/// The rules for writes of roles, bindings and tokens.
+/// The rules for writes of roles, bindings, tokens and gateways.
 ///
 /// As in Kubernetes, users can grant only rights that they hold. Built-in roles cannot be changed.
 struct AccessGuard: Sendable {
@@ -25,6 +25,9 @@ struct AccessGuard: Sendable {
             return try check(try read(new, RoleBinding.self), old.map { try? RoleBinding(document: $0) } ?? nil)
         case AccessToken.kind:
             return try check(try read(new, AccessToken.self), old.map { try? AccessToken(document: $0) } ?? nil)
+        case EtcdGateway.kind:
+            try check(try read(new, EtcdGateway.self), old.map { try? EtcdGateway(document: $0) } ?? nil)
+            return []
         default: return []
         }
     }
@@ -129,6 +132,31 @@ struct AccessGuard: Sendable {
             try requireRights(Role.admin.spec.rules, in: "", for: AccessToken.kind, name)
         }
         return []
+    }
+
+    /// A gateway decides which certificates count as users of its cluster, also as `root`.
+    ///
+    /// A switch counts too, because the gateway takes its authorities and its clients along.
+    private func check(_ new: EtcdGateway, _ old: EtcdGateway?) throws(APIStatus) {
+        var new = new
+        // The store keeps these, whatever the request says.
+        (new.status, new.metadata.uid) = (old?.status ?? EtcdGatewayStatus(), old?.metadata.uid ?? new.metadata.uid)
+        let isSwitched = old.map { $0.spec.clusterRef != new.spec.clusterRef || $0.route != new.route } ?? false
+        guard isSwitched || new.spec.tls ?? GatewayTLS() != old?.spec.tls ?? GatewayTLS() else { return }
+        let (name, namespace) = (new.metadata.name, new.metadata.namespace)
+        for cluster in [new.spec.clusterRef.name, new.clusterName] {
+            let mayChange = [AccessVerb.update, .patch].contains { verb in
+                let action = AccessAttributes(verb, EtcdCluster.kind, namespace: namespace, name: cluster)
+                return index.policy.decide(user: requester.user, groups: requester.groups, action).isAllowed
+            }
+            guard !mayChange else { continue }
+            throw APIStatus(
+                .forbidden,
+                "\(EtcdGateway.kind.qualifiedPlural) \"\(name)\" is forbidden for user \"\(requester.user)\": "
+                    + "\(isSwitched ? "spec.clusterRef" : "spec.tls"): decides who can log in to EtcdCluster "
+                    + "\"\(cluster)\"; this needs the right to update or patch that cluster",
+                details: APIStatus.Details(EtcdGateway.kind, name: name))
+        }
     }
 
     // MARK: Refusals

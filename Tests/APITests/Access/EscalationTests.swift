@@ -34,6 +34,36 @@ struct EscalationTests {
         Role(name: name, rules: rules).document
     }
 
+    @Test("Only a user who may change a cluster decides who logs in to it through a gateway")
+    func gateways() async throws {
+        let api = try await APIFixture()
+        let token = try await api.makeToken(
+            "porter", user: "porter",
+            rules: [RoleRule([.all], on: ["etcdgateways"]), RoleRule([.patch], on: ["etcdclusters"], named: ["own"])])
+        let path = "\(Sample.group)/namespaces/default/etcdgateways"
+        let tls: Value = ["clientCASecretRef": ["name": "mine"], "users": ["root"]]
+        func create(_ name: String, _ spec: Value) async throws -> Int {
+            try await api.call("POST", path, ["metadata": ["name": .string(name)], "spec": spec], token: token).status
+        }
+        func patch(_ name: String, _ patch: Value) async throws -> Int {
+            try await api.call("PATCH", "\(path)/\(name)", patch, type: "application/merge-patch+json", token: token)
+                .status
+        }
+        #expect(try await create("theirs", ["clusterRef": ["name": "orders"], "tls": tls]) == 403)
+        #expect(try await create("theirs", ["clusterRef": ["name": "orders"]]) == 201)
+        #expect(try await patch("theirs", ["spec": ["tls": tls]]) == 403)
+        #expect(try await patch("theirs", ["spec": ["replicas": 2]]) == 200)
+
+        #expect(try await create("mine", ["clusterRef": ["name": "own"], "tls": tls]) == 201)
+        #expect(try await patch("mine", ["spec": ["clusterRef": ["name": "orders"]]]) == 403)
+        let stored = try await api.call("GET", "\(path)/mine")
+        var switched = try EtcdGateway(document: Value(json: stored.text))
+        switched.point(to: "orders", continuesHistory: true, cause: "migration move")
+        // The annotation alone switches a gateway, also in a request without the uid.
+        (switched.spec.clusterRef.name, switched.metadata.uid) = ("own", "")
+        #expect(try await api.call("PUT", "\(path)/mine", switched.document, token: token).status == 403)
+    }
+
     @Test("A role can grant only rights that its writer holds, whatever the type of write")
     func roles() async throws {
         let (api, clerk) = try await Self.fixture()
