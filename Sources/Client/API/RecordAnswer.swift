@@ -1,3 +1,4 @@
+import Manifests
 import Model
 
 extension Resource {
@@ -13,27 +14,11 @@ extension Resource {
                 self = try Self(document: document)
             } catch {
                 let added = error.problems.filter { $0.reason == .unknown && $0.path.steps.first == .member("status") }
-                self = try Self(document: added.reduce(document) { $0.removing($1.path.steps[...]) })
+                self = try Self(document: document.removing(added.map { $0.path.steps[...] }))
             }
         } catch {
             throw APIError.unintelligible(
                 "cannot read a record of the controller; compare both versions with \"lodestone version\" (\(error))")
         }
-    }
-}
-
-extension Value {
-    /// This document without the member at a path.
-    fileprivate func removing(_ steps: ArraySlice<FieldPath.Step>) -> Value {
-        var result = self
-        switch (steps.first, self) {
-        case (.member(let key)?, .object):
-            result[key] = steps.count == 1 ? Value?.none : self[key]?.removing(steps.dropFirst())
-        case (.element(let index)?, .array(var elements)) where elements.indices.contains(index):
-            elements[index] = elements[index].removing(steps.dropFirst())
-            result = .array(elements)
-        default: break
-        }
-        return result
     }
 }
