@@ -51,7 +51,9 @@ public struct RecordsSpace: Sendable, Equatable {
             guard let status = try? await client.status(timeout: EtcdCommitLog.callLimit) else { continue }
             sizes.append(status.databaseSize)
             revision = status.header.revision
-            if let quota = try? await client.quota(timeout: EtcdCommitLog.callLimit), quota > 0 { quotas.append(quota) }
+            if let quota = try? await EtcdPages(client).quota(timeout: EtcdCommitLog.callLimit), quota > 0 {
+                quotas.append(quota)
+            }
         }
         (size, quota) = (sizes.max() ?? size, quotas.min() ?? quota)
     }

@@ -53,7 +53,7 @@ struct ComparisonJob: MigrationJob {
             }
             if let proof = Self.silence(source, destination) { return proof }
             // The member's own counter: counting the keys would take a tenth of a second while writes are stopped.
-            async let keys = destination.members[0].client.keysTotal(timeout: .seconds(2))
+            async let keys = EtcdPages(destination.members[0].client).keysTotal(timeout: .seconds(2))
             let evidence =
                 revision == nil
                 ? try await exact.proveKeyspace(at: reached) : try await exact.prove(at: reached)

@@ -17,7 +17,7 @@ struct ImportedFlags {
         var args = await ForeignFlags.read(ofMembersAt: urls)
         if args.isEmpty { args = ForeignFlags.read(from: await publishedCommandLines()) }
         var quota = args.removeValue(forKey: "quota-backend-bytes").flatMap { Int64($0) }
-        if quota == nil, let published = try? await clients.first?.quota(timeout: .seconds(2)),
+        if quota == nil, let published = try? await clients.first.map(EtcdPages.init)?.quota(timeout: .seconds(2)),
             published != 2 << 30  // etcd's default
         {
             quota = published
@@ -29,7 +29,7 @@ struct ImportedFlags {
     private func publishedCommandLines() async -> [[String]] {
         var lines: [[String]] = []
         for client in clients {
-            guard let line = try? await client.commandLine(timeout: .seconds(2)) else { return [] }
+            guard let line = try? await EtcdPages(client).commandLine(timeout: .seconds(2)) else { return [] }
             lines.append(line)
         }
         return lines

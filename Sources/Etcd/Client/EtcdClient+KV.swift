@@ -45,7 +45,8 @@ extension EtcdClient {
 
     /// Counts the keys of a range.
     ///
-    /// For a large range this is expensive: it blocks writes for about 0.3 µs per key. `keysTotal()` is cheap.
+    /// For a large range this is expensive: it blocks writes for about 0.3 µs per key. `EtcdPages` counts all
+    /// keys cheaply.
     public func count(
         _ range: KeyRange, revision: Int64 = 0, isSerializable: Bool = false, timeout: Duration? = nil
     ) async throws(EtcdError) -> Int64 {

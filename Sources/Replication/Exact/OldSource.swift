@@ -35,8 +35,10 @@ public struct OldSource: Sendable {
         var counts: [Int64] = []
         for member in endpoints.clients {
             do throws(EtcdError) {
-                if let count = try await member.writesRejectedAsCorrupt() { counts.append(count) }
+                if let count = try await EtcdPages(member).writesRejectedAsCorrupt() { counts.append(count) }
             } catch {
+                // With --listen-client-http-urls, this port speaks only gRPC.
+                if error.code == .unavailable, (try? await member.status()) != nil { continue }
                 throw ReplicationError(error, member.endpoint.url)
             }
         }

@@ -20,10 +20,10 @@ struct MaintenanceTests {
             #expect(status.raftAppliedIndex == status.raftIndex)
             #expect(status.raftTerm == status.header.raftTerm)
             #expect(status.errors.isEmpty)
-            #expect(try await client.keysTotal() == 70)
+            #expect(try await EtcdPages(client).keysTotal() == 70)
             #expect(try await client.count(.all) == 70)
-            #expect(try await client.quota() == 2 << 30)
-            #expect(try await client.commandLine()?.contains("--data-dir") == true)
+            #expect(try await EtcdPages(client).quota() == 2 << 30)
+            #expect(try await EtcdPages(client).commandLine()?.contains("--data-dir") == true)
 
             let revision = status.header.revision
             let hash = try await client.hashKV()
@@ -37,7 +37,7 @@ struct MaintenanceTests {
             let before = try await client.hashKV(revision: revision).hash
             try await client.defragment()
             #expect(try await client.hashKV(revision: revision).hash == before)
-            #expect(try await client.keysTotal() == 70)
+            #expect(try await EtcdPages(client).keysTotal() == 70)
             // After a compaction of its whole history, a member can still hash the keyspace at that revision.
             try await client.compact(at: revision, isPhysical: true)
             // Since 3.5.5 the answer comes from a cache, with the compact revision of before.

@@ -270,7 +270,7 @@ public final class UserReplication: Sendable {
             if knowsStatus { return Int64(clamping: try await client.authStatus().authRevision) }
             _ = try await client.latestRevision()
             do throws(EtcdError) {
-                return try await client.authRevisionMetric()
+                return try await EtcdPages(client).authRevisionMetric()
             } catch {
                 // With --listen-client-http-urls, this port speaks only gRPC.
                 guard error.code == .unavailable else { throw error }

@@ -2,7 +2,13 @@ import Glibc
 import Model
 import Transport
 
-extension EtcdClient {
+/// Reads what a member serves over HTTP at its client URL: metrics, profiles and its command line.
+public struct EtcdPages: Sendable {
+    private let client: EtcdClient
+
+    /// Creates a reader that uses the connection and the time limit of a client.
+    public init(_ client: EtcdClient) { self.client = client }
+
     /// The number of keys in the member's store, from its metric `etcd_debugging_mvcc_keys_total`.
     ///
     /// It equals a count of the whole keyspace but causes no load. The value was exact on etcd 3.4.23, also after
@@ -61,7 +67,7 @@ extension EtcdClient {
     private func page(_ path: String, _ timeout: Duration?) async throws(EtcdError) -> String? {
         let response: HTTPClientResponse
         do {
-            response = try await http.send(HTTPClientRequest(path: path, timeout: timeout ?? self.timeout))
+            response = try await client.http.send(HTTPClientRequest(path: path, timeout: timeout ?? client.timeout))
         } catch {
             let code: EtcdError.Code =
                 switch error.kind {
@@ -72,13 +78,13 @@ extension EtcdClient {
                 case .unavailable: .unavailable
                 }
             throw EtcdError(
-                code, error.message, endpoint: endpoint.url, wasSent: error.wasSent, isIdempotent: true)
+                code, error.message, endpoint: client.endpoint.url, wasSent: error.wasSent, isIdempotent: true)
         }
         return response.status == 200 ? response.text : nil
     }
 
     /// The value of a metric without labels, in the text format of Prometheus.
-    static func metric(_ name: String, in text: String) -> Double? {
+    private static func metric(_ name: String, in text: String) -> Double? {
         // A cut-over waits for this, and a search among characters takes many times longer.
         ("\n" + text).withCString { page in
             guard let line = strstr(page, "\n\(name) ") else { return nil }
