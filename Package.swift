@@ -172,7 +172,7 @@ let package = Package(
             of: "Client",
             [
                 "Model", "Report", "Inspectors", "Manifests", "Transport", "Telemetry", "Crypto", "Store", "Etcd",
-                "Archive", "API", "Build", "TestSupport",
+                "Archive", "API", "Build", "Plans", "TestSupport",
                 "Kubernetes", "KeyRestore",
             ]),
         tests(of: "Store", ["Model", "Threads", "TestSupport"]),

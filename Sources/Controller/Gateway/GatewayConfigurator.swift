@@ -60,11 +60,12 @@ struct GatewayConfigurator: Sendable {
         let upstream = configuration.cluster
         let isLimited = issuer.credentials.verifiesClients && upstream.tls?.certificate.isEmpty ?? false
         let own = [configuration.tls, upstream.tls].compactMap(\.self) + upstream.users.values
+        var front = GatewayFront(
+            hasTLS: book.server != nil, verifiesClients: configuration.requiresClientCertificate,
+            onlyUsers: isLimited ? upstream.users.keys.sorted() : nil)
+        front.trustsFormerCluster = issuer.trustsFormerCluster(book)
         return Material(
-            configuration: configuration,
-            front: GatewayFront(
-                hasTLS: book.server != nil, verifiesClients: configuration.requiresClientCertificate,
-                onlyUsers: isLimited ? upstream.users.keys.sorted() : nil),
+            configuration: configuration, front: front,
             expires: own.compactMap { Timestamp(endOf: $0.certificate) }.min(),
             problem: problem ?? issuer.objection(to: book),
             isRenewed: !gateway.status.endpoints.isEmpty && stored.server != nil && book.server != stored.server)

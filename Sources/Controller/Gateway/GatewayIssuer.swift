@@ -49,7 +49,8 @@ struct GatewayIssuer {
             book.isKept = book.server != nil && gateway.route?.cause != GatewayRoute.byUser
             book.cluster = cluster.metadata.name
         }
-        if book.isKept, isInherited(book) { book.isKept = false }
+        let isAccepted = gateway.metadata.annotations[EtcdGateway.acceptedAuthority] == cluster.metadata.name
+        if book.isKept, isAccepted || isInherited(book) { book.isKept = false }
         let tls = gateway.spec.tls
         if tls?.secretRef != nil || book.isKept || gateway.followsTLS(of: cluster) {
             if !book.isKept { book.signer = credentials.signer }
@@ -73,6 +74,12 @@ struct GatewayIssuer {
             reason: "CertificateInvalid",
             description: "the gateway's certificate is not valid for \(missing.joined(separator: ", ")); give "
                 + "spec.tls.secretRef a certificate with these names, or set spec.advertisedURLs to names that it has")
+    }
+
+    /// Whether clients can log in with certificates of a former cluster that the present one rejects.
+    func trustsFormerCluster(_ book: GatewayBook) -> Bool {
+        book.isKept && gateway.spec.tls?.clientCASecretRef == nil
+            && !book.clientAuthorities.allSatisfy(credentials.accepted.contains)
     }
 
     /// Whether the cluster gives clients all that the former one gave them.

@@ -2,6 +2,7 @@ import ControllerRuntime
 import Members
 import Model
 import Nodes
+import Plans
 import Store
 import Synchronization
 
@@ -30,14 +31,7 @@ final class GatewayOrphans: Component {
     /// A finding for each host with such instances.
     var findings: [Finding] {
         (found.withLock(\.self) ?? [:]).filter { !$0.value.isEmpty }.sorted { $0.key < $1.key }.map { host, keys in
-            Finding(
-                .orphanGateways, .warning,
-                "no record exists for these gateway instances on machine \"\(host)\": \(keys.joined(separator: ", ")). "
-                    + "They still serve, but follow no change of members and no migration",
-                remedy: """
-                    Restore the controller's record store. If they are not needed, delete the directories with these \
-                    names from members/.gateways in the machine's data directory, and stop the processes that name them.
-                    """)
+            Finding(orphanGateways: keys, on: host)
         }
     }
 

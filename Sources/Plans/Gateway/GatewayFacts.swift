@@ -60,10 +60,19 @@ package struct GatewayFront: Equatable, Sendable {
     package var verifiesClients: Bool
     /// The only common names for which the members accept the gateway; nil if they accept it for all clients.
     package var onlyUsers: [String]?
+    /// Whether the gateway accepts certificates of a former cluster that the present one rejects.
+    package var trustsFormerCluster: Bool = false
 
     package init(hasTLS: Bool, verifiesClients: Bool, onlyUsers: [String]? = nil) {
         (self.hasTLS, self.verifiesClients, self.onlyUsers) = (hasTLS, verifiesClients, onlyUsers)
     }
+}
+
+extension EtcdGateway {
+    /// The annotation that ends the use of the authorities of former clusters.
+    ///
+    /// Its value is the name of the present cluster, so it has no effect on a later switch.
+    package static let acceptedAuthority: String = "lodestone.dev/accept-authority"
 }
 
 extension EtcdCluster {

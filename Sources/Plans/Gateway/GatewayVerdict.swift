@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// The conditions and findings of a gateway whose instances were just asked.
 struct GatewayVerdict {
@@ -116,7 +116,7 @@ struct GatewayVerdict {
 
     // MARK: Findings
 
-    var findings: [Finding] { [stateFinding, expiryFinding, plainFinding].compactMap(\.self) }
+    var findings: [Finding] { [stateFinding, expiryFinding, plainFinding, trustFinding].compactMap(\.self) }
 
     private var name: String { gateway.metadata.name }
     private var inspection: Remedy {
@@ -177,6 +177,37 @@ struct GatewayVerdict {
             remedy: """
                 Prepare the clients for TLS, then run \(cluster.metadata.command("edit ec \(cluster.metadata.name)")) \
                 and set spec.tls.automatic to true.
+                """)
+    }
+
+    /// Former authorities stay until a user ends them, because only the user knows when all clients have moved.
+    private var trustFinding: Finding? {
+        guard facts.front?.trustsFormerCluster == true else { return nil }
+        let present = gateway.clusterName
+        let ends = facts.migrations.filter { $0.spec.destinationRef.name == present }.compactMap(\.status.rollbackUntil)
+        let isEarly = (ends + [(gateway.route?.time ?? now) + .seconds(86_400)]).contains { now < $0 }
+        return Finding(
+            .gatewayDegraded, isEarly ? .info : .warning,
+            "gateway \(name) still trusts the certificate authority of a former cluster; its certificates count as "
+                + "users of \(present)",
+            remedy: """
+                Give all clients a certificate of \(present), and let them trust its authority too. Then run \
+                \(gateway.metadata.command("edit eg \(name)")) and set the annotation \
+                \(EtcdGateway.acceptedAuthority) to "\(present)".
+                """)
+    }
+}
+
+extension Finding {
+    /// Creates the finding about instances of gateways that no record lists.
+    package init(orphanGateways keys: [String], on host: String) {
+        self.init(
+            .orphanGateways, .warning,
+            "no record exists for these gateway instances on machine \"\(host)\": \(keys.joined(separator: ", ")). "
+                + "They still serve, but follow no change of members and no migration",
+            remedy: """
+                Restore the controller's record store. If they are not needed, delete the directories with these \
+                names from members/.gateways in the machine's data directory, and stop the processes that name them.
                 """)
     }
 }

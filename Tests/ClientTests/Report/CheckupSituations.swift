@@ -73,7 +73,8 @@ struct CheckupSituations {
         (report.largestKeys, report.mostWrittenKeys) = ([key], [key])
         var prefix = KeyspacePrefix()
         (prefix.prefix, prefix.keys) = ("/a/", 1 << 40)
-        report.prefixes = [prefix]
+        (prefix.use, prefix.bytes) = (.unread, .gibibytes(1))
+        (report.prefixes, report.reads) = ([prefix], KeyspaceReads())
         report.leases.largestKeys = 1 << 40
         report.cold = ColdKeys()
         report.cold?.bytes = .gibibytes(4)

@@ -6,12 +6,10 @@ import Testing
 
 /// Every remedy for a Local cluster can be followed with Lodestone alone.
 struct RemedyCommandTests {
-    /// Findings about the controller and its machine, which have no cluster, and those of gateways and their traffic.
+    /// Findings about the controller and its machine, which have no cluster.
     private static let elsewhere: Set<String> = [
         "OrphanMembers", "CertificateFilesUnusable", "ServingCertificateExpires", "KubeconfigOutdated",
         "AuditLogIncomplete", "HostSilent", "ControllerMissing", "ControllerUnfit", "RecordsFull", "RecordsNearlyFull",
-        "GatewayDown", "GatewayDegraded", "GatewayUnknown", "GatewayCertificateExpires", "OrphanGateways",
-        "ClientRequestsGrew", "ClientBytesGrew", "DataUnread",
     ]
 
     @Test("Each finding about a Local cluster names only commands of Lodestone that are valid")
@@ -44,6 +42,7 @@ struct RemedyCommandTests {
             take(consistency.inspect(Self.consistency(&random)).findings)
         }
         take(CheckupSituations.findings(about: cluster))
+        take(GatewaySituations.findings(about: cluster))
         for report in Self.reports { take(report.clusters.flatMap { $0.findings.map(\.finding) }) }
 
         let root = "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/")

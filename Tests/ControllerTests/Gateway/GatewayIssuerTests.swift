@@ -100,6 +100,36 @@ struct GatewayIssuerTests {
         }
     }
 
+    @Test("A former authority is reported until the user accepts that of the present cluster")
+    func formerAuthority() throws {
+        let (source, destination) = (try Self.credentials(), try Self.credentials())
+        var book = GatewayBook()
+        try Self.issuer(source).updateFront(&book)
+        for (accepted, isKept) in [("orders", true), ("next", false), (nil, false)] {
+            let issuer = Self.issuer(destination, cluster: "next") {
+                $0.point(to: "next", continuesHistory: true, cause: "migration move")
+                $0.metadata.annotations[EtcdGateway.acceptedAuthority] = accepted
+            }
+            try issuer.updateFront(&book)
+            #expect(issuer.trustsFormerCluster(book) == isKept)
+            #expect(book.clientAuthorities == (isKept ? source.accepted : []) + destination.accepted)
+            #expect(Self.isSigned(book.server, by: isKept ? source : destination))
+        }
+
+        var (world, migration) = (GatewayWorld(), EtcdMigration())
+        (migration.spec.destinationRef.name, migration.status.rollbackUntil) = ("orders", world.now + Self.year)
+        world.facts.front?.trustsFormerCluster = true
+        func severities() -> [Severity] {
+            world.settle()
+            return world.gateway.status.findings.map(\.severity)
+        }
+        #expect(severities() == [.info])
+        world.now = world.now + .seconds(86_400)
+        #expect(severities() == [.warning])
+        world.facts.migrations = [migration]
+        #expect(severities() == [.info])
+    }
+
     @Test("An authority that has not signed the client certificate of an Imported cluster verifies no client")
     func publicAuthority() throws {
         let (servers, clients) = (try Self.credentials(), try Self.credentials(["client"]))
