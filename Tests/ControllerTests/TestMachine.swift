@@ -9,6 +9,9 @@ import Transport
 
 /// A machine in the test process, with its own directory and loopback address, that can stop answering.
 final class TestMachine: MemberHost {
+    /// An instance of a gateway with this port never answers.
+    static let hangingPort = 1
+
     let inner: LocalHost
     /// The directory with the homes of its members.
     let path: String
@@ -58,7 +61,11 @@ final class TestMachine: MemberHost {
         return try await answering().ensureRunning(member)
     }
     func runGateway(_ configuration: GatewayConfiguration) async throws -> GatewayReport {
-        try await answering().runGateway(configuration)
+        if configuration.port == Self.hangingPort {
+            called.withLock { $0.append(configuration.instance) }
+            try await Task.sleep(for: .seconds(3600))
+        }
+        return try await answering().runGateway(configuration)
     }
     func askGateway(_ instance: String, _ order: GatewayOrder) async throws -> GatewayReport {
         try await answering().askGateway(instance, order)

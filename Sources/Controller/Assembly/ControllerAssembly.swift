@@ -333,7 +333,9 @@ public struct ControllerAssembly: Sendable {
             executor: MigrationExecutor(
                 ends: migrationEnds, jobs: migrations, board: migrationBoard, spools: spools, connections: connections,
                 hosts: local.hosts, staging: local.staging, events: events, scratch: archives.scratchDirectory,
-                gateways: MigrationGatewayAccess(store: store, instances: gatewayInstances) { [gatewayConfigurator] in
+                gateways: MigrationGatewayAccess(
+                    store: store, instances: gatewayInstances, confirmation: gatewayBoard.switches.confirmation
+                ) { [gatewayConfigurator] in
                     try await gatewayConfigurator.upstream($0, for: $1)
                 }))
     }

@@ -31,6 +31,23 @@ struct GatewayReader: Sendable {
         return facts
     }
 
+    /// Returns when the stored record asks for another cluster than `gateway`.
+    func awaitSwitch(of gateway: EtcdGateway) async throws {
+        let metadata = gateway.metadata
+        let query = RecordQuery(EtcdGateway.kind, namespace: metadata.namespace, name: metadata.name)
+        for try await event in store.watch(query, from: .present) {
+            switch event {
+            case .added(let record), .modified(let record, _):
+                let route = record.document[path: "metadata", "annotations", GatewayRoute.key]?.string
+                let wanted = record.document[path: "spec", "clusterRef", "name"]?.string
+                if route != metadata.annotations[GatewayRoute.key] || wanted != gateway.spec.clusterRef.name { return }
+            case .deleted, .complete, .bookmark: break
+            }
+        }
+        // The pass has ended, or the store was closed.
+        throw CancellationError()
+    }
+
     /// Why hosts cannot take a new instance: a record has its port, or the host itself objects.
     func objections(to gateway: EtcdGateway, on views: [HostView]) async throws -> [String: String] {
         let port = gateway.spec.port
@@ -55,6 +72,8 @@ struct GatewayReader: Sendable {
 /// Remembers which gateways depend on which cluster, to wake them when it changes.
 final class GatewayBoard: Sendable {
     private let clusters: Mutex<[RecordID: Set<String>]> = Mutex([:])
+    /// What the instances have confirmed.
+    let switches: SwitchBoard = SwitchBoard()
 
     /// Notes the names of the clusters on which a gateway depends now.
     func note(_ gateway: RecordID, serves names: Set<String>) {

@@ -13,7 +13,32 @@ struct GatewayReconciler: Reconciler {
     let events: EventRecorder
     let policies: TrafficPolicyKeeper
 
+    /// Takes a pass, but gives it up for a switch: clients wait for that, and a silent instance prolongs a pass.
     func reconcile(_ gateway: inout EtcdGateway) async throws -> Outcome {
+        let stored = gateway
+        let result = try await withThrowingTaskGroup(of: (EtcdGateway, Result<Outcome, any Error>)?.self) { group in
+            defer { group.cancelAll() }
+            group.addTask {
+                var gateway = stored
+                do {
+                    let outcome = try await pass(&gateway)
+                    return (gateway, .success(outcome))
+                } catch {
+                    return (gateway, .failure(error))
+                }
+            }
+            group.addTask {
+                try await reader.awaitSwitch(of: stored)
+                return nil
+            }
+            return try await group.next() ?? nil
+        }
+        guard let result else { return .again(after: .zero, because: "the gateway is switched") }
+        gateway = result.0
+        return try result.1.get()
+    }
+
+    private func pass(_ gateway: inout EtcdGateway) async throws -> Outcome {
         var facts = try await reader.facts(of: gateway, at: .now)
         if let next = take(GatewayStep.route(gateway, facts, now: .now), &gateway) { return next }
         var shared = try await prepare(gateway, &facts)
@@ -21,10 +46,13 @@ struct GatewayReconciler: Reconciler {
         if shared?.cluster.quota == nil { shared?.cluster.quota = round.quota }
         // A switch reaches the instances before any host is asked for room.
         let results = await call(GatewayStep.calls(to: gateway, facts), of: gateway, shared, round.limits)
+        // Cancelled calls look like silent hosts.
+        try Task.checkCancellation()
         policies.end(round, of: gateway, results: results)
         try await AbandonedHolds(store: reader.store, instances: instances).release(in: results, of: gateway)
         facts.trafficFindings = await traffic.findings(of: gateway, after: results)
         let sites = try await sites(for: gateway, &facts)
+        try Task.checkCancellation()
         let next = take(GatewayStatusStep.step(gateway, facts, results: results, sites: sites, now: .now), &gateway)
         return next ?? .settled
     }
@@ -104,6 +132,9 @@ struct GatewayReconciler: Reconciler {
                         case (.run, let own?): await instances.run(instance, with: own)
                         default: await instances.ask(instance, of: gateway, GatewayOrder())
                         }
+                    let (switches, key) = (reader.board.switches, gateway.key(of: instance))
+                    if case .report(let report) = result { switches.note(report.epoch, of: key) }
+                    if call == .remove { switches.note(nil, of: key) }
                     return (instance.number, result)
                 }
             }

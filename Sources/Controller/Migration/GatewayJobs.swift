@@ -31,6 +31,14 @@ struct GatewaySwitchJob: MigrationJob {
         for name in change.names {
             if let gateway = try await point(name, change) { gateways.append(gateway) }
         }
+        // The instances are asked only if their reconciler takes long.
+        let usual = ContinuousClock.now + .seconds(1)
+        while !gateways.isEmpty, ContinuousClock.now < usual {
+            if let end = work.gateways.confirmation(gateways) {
+                return .switched(pause: work.gateways.takeStart(of: migration).map { end - $0 }, late: [])
+            }
+            try await Task.sleep(for: .milliseconds(10))
+        }
         let deadline = ContinuousClock.now + Self.patience
         var order = GatewayOrder()
         order.patience = .zero

@@ -12,12 +12,15 @@ final class MigrationGatewayAccess: Sendable {
     let upstream: @Sendable (EtcdCluster, EtcdGateway) async throws -> GatewayCluster
     /// When writes began to wait, by the uid of the migration.
     private let starts: Mutex<[String: ContinuousClock.Instant]> = Mutex([:])
+    /// When the last instance confirmed the route of its gateway to the gateway's reconciler; nil while one has not.
+    let confirmation: @Sendable ([EtcdGateway]) -> ContinuousClock.Instant?
 
     init(
         store: RecordStore, instances: GatewayInstances,
+        confirmation: @escaping @Sendable ([EtcdGateway]) -> ContinuousClock.Instant?,
         upstream: @escaping @Sendable (EtcdCluster, EtcdGateway) async throws -> GatewayCluster
     ) {
-        (self.store, self.instances, self.upstream) = (store, instances, upstream)
+        (self.store, self.instances, self.confirmation, self.upstream) = (store, instances, confirmation, upstream)
     }
 
     /// The gateways that a migration moves next.

@@ -127,8 +127,9 @@ actor SupervisedGateway {
     /// - Throws: if a process runs and is silent. After ``silenceLimit`` it is killed.
     private func probe() async throws -> GatewayAnswer? {
         do {
-            return try await exchange(GatewayOrder())
+            return try await exchange(GatewayOrder(), isCancellable: true)
         } catch {
+            try Task.checkCancellation()
             guard try await !processes().isEmpty else { return nil }
             let since = silentSince ?? .now
             silentSince = since
