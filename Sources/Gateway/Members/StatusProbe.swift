@@ -22,7 +22,8 @@ final class StatusProbe: CallSink {
     private var nextRun: Int64 = .max
     private var askedAt: Int64 = 0
     private var pingedAt: Int64 = 0
-    private var loginAt: Int64?
+    /// When the next login may begin, because each one costs the member a password hash.
+    private var nextLogin: Int64 = .min
 
     init(_ member: Member) { self.member = member }
 
@@ -118,6 +119,8 @@ final class StatusProbe: CallSink {
             return loop.dispatcher.rescue(from: member)
         }
         isDenied = false
+        // The last login has worked, so only a new change of users or a restart can end its token.
+        nextLogin = min(nextLogin, loop.now + .second)
         (member.version, member.revision) = (EtcdVersion(status.version), status.header.revision)
         member.database = (status.databaseSize, status.databaseQuota)
         let hasChanged = member.view.leader != status.leader
@@ -154,10 +157,9 @@ final class StatusProbe: CallSink {
     }
 
     private func logIn() {
-        guard login == nil, let settings = member.cluster?.settings, !settings.probeUser.isEmpty,
-            loginAt.map({ loop.now - $0 > 10 * .second }) ?? true
+        guard login == nil, let settings = member.cluster?.settings, !settings.probeUser.isEmpty, loop.now >= nextLogin
         else { return }
-        loginAt = loop.now
+        nextLogin = loop.now + 10 * .second
         var request = ProtobufWriter()
         request.string(1, settings.probeUser)
         request.string(2, settings.probePassword)

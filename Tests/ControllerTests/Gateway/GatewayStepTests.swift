@@ -152,7 +152,8 @@ struct GatewayStepTests {
 
     @Test("Only a gateway whose instances all answer and reach the leader is ready")
     func verdicts() {
-        let leaderless = Self.report { $0.leader = "" }
+        let leaderless = Self.report { ($0.leader, $0.reachable, $0.problems) = ("", ["m"], ["m": "it has no leader"]) }
+        let loggedOut = Self.report { ($0.leader, $0.reachable) = ("", ["m"]) }
         let table: [(ready: String, available: ConditionStatus, findings: [String], change: Change)] = [
             ("Unknown HostSilent", .true, ["Warning GatewayUnknown"], { $0.silence("a") }),
             (
@@ -172,6 +173,11 @@ struct GatewayStepTests {
                     $0.facts.clusters["orders"]?.status.phase = .hibernated
                 }
             ),
+            (
+                "False NoLeader", .true, ["Warning GatewayDegraded"],
+                { $0.answers["a"] = Self.report { $0.leader = "" } }
+            ),
+            ("True Serving", .true, [], { $0.answers = ["a": loggedOut, "b": loggedOut] }),
             ("False ClusterMissing", .true, ["Warning GatewayDegraded"], { $0.facts.clusters = [:] }),
             (
                 "False SecretMissing", .true, ["Warning GatewayDegraded"],
