@@ -83,6 +83,22 @@ struct GatewayHandoverTests {
         #expect(GatewayHandover.objection(migration, [])?.reason == "GatewayMissing")
     }
 
+    @Test("The pause includes the time until another controller has switched the gateways")
+    func inheritedPause() {
+        var migration = Self.migration(.exact, .completed)
+        (migration.status.gateways, migration.status.frozenRevision) = (MigrationGateways(), 7)
+        (migration.status.pause, migration.status.completionTime) = (.seconds(1), Timestamp(secondsSinceEpoch: 100))
+        let table: [(measured: Duration?, late: [String], expected: Duration)] = [
+            (.seconds(2), [], .seconds(2)), (nil, [], .seconds(8)), (nil, ["front-0"], .seconds(1)),
+        ]
+        for row in table {
+            var step = Step<EtcdMigration, MigrationEffect>(migration)
+            _ = GatewayHandover.take(
+                .switched(pause: row.measured, late: row.late), &step, at: Timestamp(secondsSinceEpoch: 107))
+            #expect(step.record.status.pause == row.expected)
+        }
+    }
+
     @Test("Every change that stops a member or may move the leader drains the gateways")
     func drains() {
         var needs: [ClusterAction.Kind: [String]] = [:]

@@ -39,7 +39,10 @@ struct MigrationFollower {
                 return { document in
                     let migration = try EtcdMigration(answer: document)
                     _ = seen.replace(with: migration.status.presentWork)
-                    try progress.show(migration.status)
+                    // The pause is not over, and its length is unknown, until the gateways have switched.
+                    if migration.status.gateways?.isSwitched != false || !migration.status.phase.isOver {
+                        try progress.show(migration.status)
+                    }
                     guard Self.hasReached(migration, goal) else { return false }
                     try progress.finish()
                     return true

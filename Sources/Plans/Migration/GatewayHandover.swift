@@ -162,7 +162,7 @@ package enum GatewayHandover {
         case .wait(let why): return .again(after: .milliseconds(500), because: why)
         case .switched(let pause, let late):
             step.effects.append(.forget(job: job(.switchGateways, stored).name))
-            noteSwitch(pause: pause, late: late, &step)
+            noteSwitch(pause: pause ?? (late.isEmpty ? inheritedPause(stored.status, at: now) : nil), late: late, &step)
             return .again(after: .zero, because: "the gateways are switched")
         case .repeatSwitch(let failure):
             step.effects.append(.forget(job: job(.switchGateways, stored).name))
@@ -182,6 +182,14 @@ package enum GatewayHandover {
             step.record.status.nextCutoverTime = nil
             return .again(after: .zero, because: "the attempt is stored before it begins")
         }
+    }
+
+    /// The pause of a cut-over that a former controller has decided: its part, and the time since the decision.
+    private static func inheritedPause(_ status: EtcdMigrationStatus, at now: Timestamp) -> Duration? {
+        guard status.frozenRevision != nil, let pause = status.pause, let end = status.completionTime else {
+            return nil
+        }
+        return pause + (now - end)
     }
 
     private static func noteSwitch(pause: Duration?, late: [String], _ step: inout Step<EtcdMigration, MigrationEffect>)
