@@ -67,6 +67,18 @@ struct GrowthJudgeTests {
         #expect(limit.limits.maxInFlight == 1 && limit.policy(for: "front", in: "team").validate().isEmpty)
     }
 
+    @Test("The command of a remedy prints the limit of that remedy, with the settings of the gateway")
+    func sameLimit() throws {
+        // The bytes cost more, but only the requests have grown.
+        let report = Self.report(requests: (100, 0), mebibytes: (50, 50))
+        var gateway = EtcdGateway()
+        gateway.spec.analysis.growth.requestsPerSecond = 20
+        gateway.status.findings = GrowthJudge(gateway).findings([report])
+        let limits = try #require(GrowthJudge(gateway).limit(for: report.clients[0], in: report)).limits
+        #expect(limits.rate == 5 && limits.bytesPerSecond == nil)
+        #expect(gateway.status.findings.map { $0.remedy.contains(limits.encoded.json) } == [true])
+    }
+
     @Test("A rule names only what it can match exactly, and only what has most of the traffic")
     func rules() throws {
         func rule(_ report: TrafficReport) -> TrafficRule? { SuggestedLimit(for: report.clients[0], in: report)?.rule }

@@ -56,7 +56,7 @@ struct TopCommand: Command {
     func run(in session: Session) async throws -> ExitCode {
         let connection = try await connection.connect(in: session)
         let traffic = try await read(connection)
-        if let limited { return try printPolicy(for: limited, traffic, connection, session) }
+        if let limited { return try await printPolicy(for: limited, traffic, connection, session) }
         let hasScreen = !output.isDocument && session.console.isTerminal && session.environment["TERM"] != "dumb"
         guard watches || hasScreen && !isOnce else {
             try print(traffic, session)
@@ -122,6 +122,12 @@ struct TopCommand: Command {
             throw APIError.unintelligible("the controller sent an unknown format; compare with \"lodestone version\"")
         }
         guard traffic.gateways.isEmpty else { return traffic }
+        let gateways = try await connection.client.gateways(in: connection.namespace)
+        if let moved = gateways.first(where: { $0.status.route?.formerClusters.contains(cluster) == true }) {
+            throw CommandFailure(
+                "etcdcluster/\(cluster) has no gateway, because gateway \(moved.metadata.name) now serves "
+                    + "\(moved.clusterName); run \(connection.command("top \(moved.clusterName)"))")
+        }
         throw CommandFailure(
             """
             etcdcluster/\(cluster) has no gateway, and only a gateway sees the requests of clients; run \
@@ -131,7 +137,7 @@ struct TopCommand: Command {
 
     private func printPolicy(
         for name: String, _ traffic: ClusterTraffic, _ connection: Connection, _ session: Session
-    ) throws -> ExitCode {
+    ) async throws -> ExitCode {
         let clients = traffic.traffic?.clients ?? []
         guard let report = traffic.traffic,
             let client = clients.first(where: { $0.name == name }) ?? clients.first(where: { $0.address == name })
@@ -140,10 +146,13 @@ struct TopCommand: Command {
                 "the gateway has seen no recent traffic of \"\(name.inert)\"; run "
                     + connection.command("top \(cluster) --show clients"))
         }
-        guard let limit = SuggestedLimit(for: client, in: report) else {
-            throw CommandFailure("\"\(name.inert)\" mostly watches keys or uses leases, which a gateway never limits")
-        }
+        let records = try await connection.client.gateways(in: connection.namespace)
         for (index, gateway) in traffic.gateways.enumerated() {
+            let judge = GrowthJudge(records.first { $0.metadata.name == gateway } ?? EtcdGateway())
+            guard let limit = judge.limit(for: client, in: report) else {
+                throw CommandFailure(
+                    "\"\(name.inert)\" mostly watches keys or uses leases, which a gateway never limits")
+            }
             var document = limit.policy(for: gateway, in: connection.namespace).document
             document["status"] = nil
             let format = output.isDocument ? output : .yaml

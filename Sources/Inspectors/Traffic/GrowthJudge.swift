@@ -33,6 +33,14 @@ public struct GrowthJudge: Sendable {
         }
     }
 
+    /// The limit for any client; for one that a finding names, it is the limit in the remedy.
+    public func limit(for client: ClientTraffic, in report: TrafficReport) -> SuggestedLimit? {
+        let grown = zip(Self.codes, [SuggestedLimit.Measure.requests, .bytes]).filter { code, measure in
+            gateway.status.findings.contains { $0.code == code } && !abnormal([client], measure, isOpen: true).isEmpty
+        }
+        return SuggestedLimit(for: client, in: report, grown.count == 1 ? grown[0].1 : nil, limits)
+    }
+
     /// The clients above both limits, the highest first; an open finding ends only a fifth below them.
     private func abnormal(_ clients: [ClientTraffic], _ measure: SuggestedLimit.Measure, isOpen: Bool)
         -> [ClientTraffic]
