@@ -54,6 +54,25 @@ struct GatewayRules {
         return warnings
     }
 
+    /// Warnings about a valid policy that probably limits nothing.
+    func warnings(_ policy: EtcdTrafficPolicy) async -> [String] {
+        var warnings: [String] = []
+        let name = policy.spec.gatewayRef.name
+        // If the store does not answer, the write that follows reports it.
+        if let known = try? await store.list(EtcdGateway.self, in: policy.metadata.namespace),
+            !known.contains(where: { $0.metadata.name == name })
+        {
+            warnings.append("spec.gatewayRef: EtcdGateway \"\(name)\" does not exist yet, so the policy has no effect")
+        }
+        for (index, rule) in policy.spec.rules.enumerated()
+        where rule.prefix.contains("*") || rule.prefix.last?.isWhitespace == true {
+            warnings.append(
+                "spec.rules[\(index)].prefix: only keys that begin with exactly \"\(rule.prefix.inert)\" match; "
+                    + "a prefix has no wildcards, and spaces count")
+        }
+        return warnings
+    }
+
     /// Why the record of a machine may not be deleted, as far as gateways are concerned; nil if it may.
     func objection(toRemovingHost name: String) async throws(StoreError) -> String? {
         let gateways = try await store.readable(EtcdGateway.self).objects

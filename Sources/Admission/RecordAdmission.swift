@@ -57,6 +57,9 @@ public struct RecordAdmission: Sendable {
         if kind == EtcdGateway.kind, let gateway = try? EtcdGateway(document: new) {
             return await GatewayRules(store: store).warnings(gateway)
         }
+        if kind == EtcdTrafficPolicy.kind, let policy = try? EtcdTrafficPolicy(document: new) {
+            return await GatewayRules(store: store).warnings(policy)
+        }
         var warnings = await SourceWarnings(store: store).warnings(new, of: kind)
         guard kind == EtcdCluster.kind, let cluster = try? EtcdCluster(document: new) else { return warnings }
         for (field, name) in Self.secrets(of: cluster) {

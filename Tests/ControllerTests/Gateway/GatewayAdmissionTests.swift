@@ -50,6 +50,19 @@ struct GatewayAdmissionTests {
             try await parts.store.update(stored)
             let warnings = await admission.warnings(world.gateway.document, of: EtcdGateway.kind)
             #expect(warnings.first?.contains("lodestone expose orders --name orders --switch") == true)
+
+            let mistakes: [(gateway: String, prefix: String, fields: [String])] = [
+                ("orders", "/a/", []), ("order", "/a/", ["spec.gatewayRef"]),
+                ("orders", "/a/*", ["spec.rules[0].prefix"]), ("orders", "/a/ ", ["spec.rules[0].prefix"]),
+            ]
+            for row in mistakes {
+                var (policy, limits, rule) = (EtcdTrafficPolicy(), TrafficClass(), TrafficRule())
+                (limits.name, rule.name, rule.className, rule.prefix) = ("slow", "all", "slow", row.prefix)
+                (policy.metadata, policy.spec.gatewayRef.name) = (ObjectMeta(name: "limit"), row.gateway)
+                (policy.spec.classes, policy.spec.rules) = ([limits], [rule])
+                let warnings = await admission.warnings(policy.document, of: EtcdTrafficPolicy.kind)
+                #expect(warnings.map { String($0.prefix { $0 != ":" }) } == row.fields)
+            }
         }
     }
 
