@@ -1,5 +1,6 @@
 import Crypto
 import Etcd
+import HTTP2
 import Model
 import TestSupport
 import Testing
@@ -86,6 +87,7 @@ import Transport
                 configuration.cluster.hasUsers = true
             } _: { gateway in
                 try await rights(gateway)
+                try await reportDuringHandshake(gateway)
                 try await status(gateway)
                 try await newCertificates(gateway)
             }
@@ -118,6 +120,22 @@ import Transport
         #expect(named.refusal.hasSuffix("use a certificate without a common name"))
         let other = try await gateway.configure { $0.cluster.users["bob"] = try certificate("root") }
         #expect(other.refusal.hasSuffix(#"use a certificate with the common name "bob""#))
+    }
+
+    /// A report of the traffic must not decide who a client is before the client has shown its certificate.
+    private func reportDuringHandshake(_ gateway: TestGateway) async throws {
+        let own = try certificate("alice")
+        let tls = try TLSSession(
+            .client(authority: own.authorities, certificate: own.certificate, key: own.key), peer: "127.0.0.1")
+        // The gateway accepts connections in order, so this one is open when a later one has been served.
+        let connection = try RawConnection(port: gateway.port)
+        _ = await writable(try gateway.client(tls: try options("")))
+        await gateway.obey(.traffic)
+        try await connection.secure(with: tls)
+        try await connection.send(RawConnection.preface)
+        try await connection.send([.headers(1, "/etcdserverpb.KV/Put"), .message(1, Array("\n\u{5}alice".utf8))])
+        try await connection.read(until: "the write is answered") { $0.hasEnded(1) }
+        #expect(!connection.data(1).isEmpty)
     }
 
     /// The identity for Status finds the leader, and no client can use it.

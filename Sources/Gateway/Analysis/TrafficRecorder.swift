@@ -67,7 +67,7 @@ final class TrafficRecorder {
         var present: [UInt64: Presence] = [:]
         var watches: [ObjectIdentifier: Int] = [:]
         for connection in loop.clients.all {
-            let client = connection.peer.lastClient
+            let client = connection.lastClient
             present[client.id, default: Presence(client: client)].connections += 1
         }
         loop.calls.forEach { call in

@@ -1,5 +1,6 @@
 import HTTP2
 import Model
+import Traffic
 
 /// The connection of a client, whose first bytes select its protocol.
 final class ClientConnection: Link {
@@ -29,6 +30,9 @@ final class ClientConnection: Link {
         (self.address, openedAt) = (address, loop.now)
         super.init(loop: loop, descriptor: descriptor, tls: tls, isConnecting: false)
     }
+
+    /// The client for reports; it must not create `peer` during the handshake, which would lose the certificate.
+    var lastClient: TrafficClient { speaker == nil ? TrafficClient(address: address) : peer.lastClient }
 
     /// Lets the requests under way finish, and then closes.
     func shutDown() {

@@ -1,7 +1,8 @@
 import Glibc
+import HTTP2
 import TestSupport
 
-/// A plain TCP connection to a local port, for clients that break the rules of HTTP/2 or do not read.
+/// A TCP connection to a local port, for clients that break the rules of HTTP/2 or do not read.
 final class RawConnection {
     /// A frame of HTTP/2.
     struct Frame {
@@ -53,6 +54,9 @@ final class RawConnection {
     private(set) var isClosed = false
     private let descriptor: Int32
     private var input: [UInt8] = []
+    private var tls: TLSSession?
+    /// The bytes of TLS that are not sent yet.
+    private var encrypted = ByteQueue()
 
     init(port: Int) throws {
         descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
@@ -67,6 +71,17 @@ final class RawConnection {
 
     deinit { close(descriptor) }
 
+    /// Makes the handshake; `send` and `read` use TLS afterwards.
+    func secure(with session: TLSSession) async throws {
+        tls = session
+        try session.start(output: &encrypted)
+        try await eventually("the handshake is complete", timeout: .seconds(60), poll: .milliseconds(2)) {
+            try await send([UInt8]())
+            read()
+            return session.isEstablished
+        }
+    }
+
     /// Sends as much as the socket takes now, and returns how much that was.
     func offer(_ bytes: ArraySlice<UInt8>) -> Int {
         let count = bytes.withUnsafeBytes {
@@ -79,6 +94,11 @@ final class RawConnection {
     /// Sends all bytes, unless the other side closes the connection.
     func send(_ bytes: [UInt8]) async throws {
         var rest = bytes[...]
+        if let tls {
+            try bytes.withUnsafeBytes { try tls.write($0, output: &encrypted) }
+            rest = ArraySlice(encrypted.bytes)
+            encrypted.removeAll()
+        }
         try await eventually("the gateway takes the bytes", timeout: .seconds(60), poll: .milliseconds(2)) {
             rest = rest.dropFirst(offer(rest))
             return rest.isEmpty || isClosed
@@ -94,7 +114,7 @@ final class RawConnection {
                 let count = recv(descriptor, buffer.baseAddress, buffer.count, Int32(MSG_DONTWAIT))
                 if count == 0 || (count < 0 && errno != EAGAIN) { isClosed = true }
                 guard count > 0 else { break }
-                input += UnsafeBufferPointer(rebasing: buffer.bindMemory(to: UInt8.self)[..<count])
+                take(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
             }
         }
         var start = 0
@@ -108,6 +128,16 @@ final class RawConnection {
             start = end
         }
         input.removeFirst(start)
+    }
+
+    private func take(_ bytes: UnsafeRawBufferPointer) {
+        guard let tls else { return input += bytes.bindMemory(to: UInt8.self) }
+        var rest = bytes
+        withUnsafeTemporaryAllocation(byteCount: 16 << 10, alignment: 1) { plain in
+            while let count = try? tls.read(from: &rest, into: plain, output: &encrypted), count > 0 {
+                input += plain[..<count]
+            }
+        }
     }
 
     /// Reads until a condition holds.
