@@ -143,6 +143,34 @@ import Transport
         }
     }
 
+    @Test func callsWithLargeHeadersEndOnlyThemselves() async throws {
+        var bounds = GatewayBounds()
+        bounds.bufferedBytes = 512 << 10
+        try await withRealEtcd { etcd in
+            try await TestGateway.with(etcd, bounds: bounds) { gateway in
+                let (watcher, other) = (try RawConnection(port: gateway.port), try RawConnection(port: gateway.port))
+                try await watcher.send(RawConnection.preface)
+                try await watcher.send([
+                    .headers(1, "/etcdserverpb.Watch/Watch"), .message(1, [0x0a, 3, 0x0a, 1, 0x77], ends: false),
+                ])
+                try await watcher.read(until: "the watch is created") { !$0.data(1).isEmpty }
+                let padding = Array(repeating: ("padding", String(repeating: "p", count: 120)), count: 80)
+                var call = RawConnection.Frame.headers(1, Self.range, padding)
+                try await other.send(RawConnection.preface)
+                for stream in stride(from: 1, to: 120, by: 2) {
+                    call.stream = stream
+                    try await other.send(call.bytes)
+                }
+                try await other.read(until: "the oldest call is ended") { $0.hasEnded(1) }
+                try await gateway.channel().put("w", "still here")
+                try await watcher.read(until: "the watch has an answer") {
+                    $0.hasEnded(1) || $0.data(1).contains("still here".utf8)
+                }
+                #expect(!watcher.hasEnded(1))
+            }
+        }
+    }
+
     @Test func manyConnectionsWatch() async throws {
         var files = rlimit()
         getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &files)

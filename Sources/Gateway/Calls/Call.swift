@@ -233,7 +233,8 @@ final class Call {
         isCut = isCut || !answer.isEmpty
         request = ByteQueue()
         answer = ByteQueue()
-        pipe?.forgetBytes()
+        // The call stays until the client has read its status, which may be never.
+        (head, headBytes, pipe) = (CallHead(), 0, nil)
         account()
         if isCut { sink?.answerChanged(self) }
     }

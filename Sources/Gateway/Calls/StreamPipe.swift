@@ -52,11 +52,6 @@ final class StreamPipe {
         relay.detached(call)
     }
 
-    func forgetBytes() {
-        detached()
-        relayBytes = 0
-    }
-
     /// Moves the stream as soon as the relay is ready.
     func leave() {
         guard isOpen, moveBy == nil else { return }
