@@ -171,6 +171,33 @@ import Transport
         }
     }
 
+    @Test func anUnfinishedGreetingEndsItsConnection() async throws {
+        var bounds = GatewayBounds()
+        bounds.greeting = .seconds(1)
+        let gateway = try TestGateway(GatewayCluster(), bounds: bounds)
+        func connect(_ bytes: [UInt8]) async throws -> RawConnection {
+            let connection = try RawConnection(port: gateway.port)
+            try await connection.send(bytes)
+            return connection
+        }
+        // A loaded machine can delay a greeting beyond the limit; then the client tries again.
+        let idle = try await eventually("a greeting is acknowledged", timeout: .seconds(60)) { () -> RawConnection? in
+            let connection = try await connect(RawConnection.preface)
+            try await connection.read(until: "the gateway answers") {
+                $0.isClosed || $0.frames.contains { $0.type == 4 && $0.flags == 1 }
+            }
+            return connection.isClosed ? nil : connection
+        }
+        var silent: [RawConnection] = []
+        for text in ["", "PR", "PRI ", "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "GET / HTTP/1.1\r\n"] {
+            silent.append(try await connect(Array(text.utf8)))
+        }
+        for connection in silent { try await connection.read(until: "the connection is closed") { $0.isClosed } }
+        idle.read()
+        #expect(!idle.isClosed)
+        await gateway.server.halt()
+    }
+
     @Test func manyConnectionsWatch() async throws {
         var files = rlimit()
         getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &files)

@@ -8,6 +8,8 @@ final class ClientConnection: Link {
     private static let preface: [UInt8] = Array("PRI ".utf8)
 
     let openedAt: Int64
+    /// Whether the client has completed its greeting; as in etcd, it may then be idle for any time.
+    var hasGreeted: Bool = false
     /// Whether the protocol takes more bytes.
     var isReading: Bool = true {
         didSet { if isReading != oldValue { wake() } }

@@ -7,9 +7,6 @@ import Synchronization
 
 /// Accepts the connections of clients, and keeps them.
 final class ClientTable {
-    /// How long a client may take from connecting to its first request.
-    private static let greetingTime: Int64 = 30 * .second
-
     private unowned let loop: GatewayLoop
     private let shared: SharedListener
     private var listener: Listener?
@@ -74,8 +71,9 @@ final class ClientTable {
     /// Called once a second.
     func tick() {
         if count < limit * 9 / 10 { isRefusing = false }
-        for connection in connections.values where connection.speaker == nil {
-            if loop.now - connection.openedAt > Self.greetingTime { connection.close() }
+        let overdue = loop.now - loop.bounds.greeting.clampedNanoseconds
+        for connection in connections.values where !connection.hasGreeted && connection.openedAt < overdue {
+            connection.close()
         }
     }
 

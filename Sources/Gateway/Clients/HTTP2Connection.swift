@@ -135,6 +135,7 @@ final class HTTP2Connection: ClientProtocol, HTTP2Delegate, CallSink {
     }
 
     func happened(_ event: HTTP2Event) {
+        if case .settings = event { connection.hasGreeted = true }
         if case .pingAnswered = event, isShuttingDown { sayGoodbye() }
     }
 

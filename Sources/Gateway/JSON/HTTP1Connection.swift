@@ -23,17 +23,10 @@ final class HTTP1Connection: ClientProtocol {
     /// The bytes of later requests.
     private var backlog: [UInt8] = []
     private var refusal: WebRefusal?
-    private var hasBegun: Bool = false
     private var isLast: Bool = false
     private(set) var isFinished: Bool = false
 
-    init(_ connection: ClientConnection) {
-        self.connection = connection
-        // As in etcd, a connection may be idle between requests for any time, but it must make a first one.
-        connection.loop.at(connection.loop.now + 30 * .second) { [weak self] in
-            if let self, !hasBegun, !isFinished { self.connection.close() }
-        }
-    }
+    init(_ connection: ClientConnection) { self.connection = connection }
 
     func receive(_ bytes: UnsafeRawBufferPointer) {
         guard !isFinished, refusal == nil else { return }
@@ -63,7 +56,7 @@ final class HTTP1Connection: ClientProtocol {
             while exchange?.hasRequestEnded != true, let event = try parser.next(from: &input) {
                 switch event {
                 case .head(let head):
-                    hasBegun = true
+                    connection.hasGreeted = true
                     if head.isOld || head.lists("close", in: "connection") { isLast = true }
                     let call = WebCall(head, on: connection) { [unowned connection] in connection.wake() }
                     let expects = !head.isOld && head.lists("100-continue", in: "expect")

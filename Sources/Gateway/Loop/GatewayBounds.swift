@@ -14,6 +14,8 @@ package struct GatewayBounds: Sendable {
     package var assuredCalls: Int = 16
     /// The connections of clients; the limit of open files may allow fewer.
     package var connections: Int = 65_536
+    /// How long a client may take from connecting to its HTTP/2 settings, or to its first request over HTTP/1.1.
+    package var greeting: Duration = .seconds(30)
 
     /// Creates the limits that the documentation states.
     package init() {}
