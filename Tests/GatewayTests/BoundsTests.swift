@@ -198,6 +198,22 @@ import Transport
         await gateway.server.halt()
     }
 
+    @Test func requestsForMetricsThatArriveTogetherShareOnePage() async throws {
+        let gateway = try TestGateway(GatewayCluster())
+        let connection = try RawConnection(port: gateway.port)
+        let page = [(":method", "GET"), (":path", "/metrics")]
+        try await connection.send(RawConnection.preface)
+        // The gateway refuses and counts the call between them at once.
+        try await connection.send([
+            .headers(1, page), .headers(3, "/etcdserverpb.Maintenance/Defragment"), .headers(5, page),
+        ])
+        try await connection.read(until: "both pages arrive") { $0.hasEnded(1) && $0.hasEnded(5) }
+        try await connection.send([.headers(7, page)])
+        try await connection.read(until: "a later page arrives") { $0.hasEnded(7) }
+        #expect([1, 5, 7].map { connection.data($0).contains("Maintenance".utf8) } == [false, false, true])
+        await gateway.server.halt()
+    }
+
     @Test func manyConnectionsWatch() async throws {
         var files = rlimit()
         getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &files)

@@ -18,6 +18,7 @@ final class TrafficRecorder {
     }
 
     private let meter: TrafficMeter = TrafficMeter(now: .monotonic, time: .now)
+    private var page: (turn: Int64, text: String)?
 
     func configure(_ configuration: GatewayConfiguration) { meter.configure(configuration.analysis) }
 
@@ -58,9 +59,14 @@ final class TrafficRecorder {
     }
 
     /// The page `/metrics`.
+    ///
+    /// It visits all calls and connections, and one read can bring thousands of requests. So a turn makes it only once.
     func metrics(_ loop: GatewayLoop) -> String {
+        if let page, page.turn == loop.now { return page.text }
         let report = loop.desk.report(for: GatewayOrder(.traffic))
-        return String(decoding: GatewayMetrics.text(of: report, loop.configuration), as: UTF8.self)
+        let text = String(decoding: GatewayMetrics.text(of: report, loop.configuration), as: UTF8.self)
+        page = (loop.now, text)
+        return text
     }
 
     private func traffic(_ loop: GatewayLoop) -> TrafficReport {

@@ -24,8 +24,13 @@ final class RawConnection {
                 (":method", "POST"), (":scheme", "http"), (":path", path), (":authority", "test"),
                 ("content-type", "application/grpc"), ("te", "trailers"),
             ]
+            return headers(stream, fields + more)
+        }
+
+        /// The headers of any request.
+        static func headers(_ stream: Int, _ fields: [(String, String)]) -> Frame {
             var payload: [UInt8] = []
-            for (name, value) in fields + more {
+            for (name, value) in fields {
                 payload.append(0)
                 for text in [name, value] {
                     payload.append(UInt8(text.utf8.count))
