@@ -1,4 +1,3 @@
-import CPlatform
 import Crypto
 import Glibc
 import HTTP2
@@ -28,7 +27,7 @@ final class ClientTable {
     var all: [ClientConnection] { Array(connections.values) }
 
     func listen() {
-        if let listener { loop.watch(listener.descriptor, events: EPOLLIN.rawValue) }
+        if let listener { loop.watch(listener.descriptor, for: (reads: true, writes: false)) }
     }
 
     func stopListening() {

@@ -3,15 +3,18 @@ import Glibc
 import HTTP2
 import Model
 import Synchronization
-import System
 import Threads
 import Traffic
+import Transport
 
 /// The thread of a gateway, and the owner of all its parts.
 ///
 /// It outlives its parts, so those on the path of a call refer to it without a check.
 /// Each turn reads from the sockets that are ready, runs the timers that are due, and then writes once to each socket.
 final class GatewayLoop {
+    /// The events of a socket that begin a turn.
+    typealias Interest = (reads: Bool, writes: Bool)
+
     /// The time of this turn in nanoseconds, on a clock that never goes back.
     private(set) var now: Int64 = .monotonic
     private(set) var setup: Setup
@@ -34,7 +37,6 @@ final class GatewayLoop {
     /// When the instance last switched to a cluster that lacks the revisions of the one before.
     private(set) var historyChanged: Int64?
 
-    private let poller: Poller
     private let listener: SharedListener
     private let store: GatewayServer.Store
     /// The connections, by their descriptors.
@@ -46,11 +48,10 @@ final class GatewayLoop {
     private var isRunning: Bool = true
 
     init(
-        _ setup: Setup, bounds: GatewayBounds, poller: Poller, listener: SharedListener, mailbox: Mailbox,
+        _ setup: Setup, bounds: GatewayBounds, listener: SharedListener, mailbox: Mailbox,
         store: @escaping GatewayServer.Store
     ) {
         (self.setup, self.bounds, self.listener, self.mailbox, self.store) = (setup, bounds, listener, mailbox, store)
-        self.poller = poller
     }
 
     var configuration: GatewayConfiguration { setup.configuration }
@@ -61,19 +62,18 @@ final class GatewayLoop {
     /// Serves until `stop()`.
     func run() {
         lodestone_set_thread_name("gateway")
-        watch(mailbox.bell, events: EPOLLIN.rawValue)
         configureParts()
         cluster.start()
         clients.listen()
         tick()
-        let events = UnsafeMutablePointer<epoll_event>.allocate(capacity: 256)
-        defer { events.deallocate() }
+        var events: [Poller.Event] = []
         while isRunning {
             finishTurn()
             guard isRunning else { break }
-            let count = Int(epoll_wait(poller.descriptor, events, 256, timeout))
+            let hasLetters = mailbox.poller.wait(milliseconds: timeout, into: &events)
             now = .monotonic
-            for index in 0..<max(count, 0) { handle(events[index].data.fd, events: events[index].events) }
+            for event in events { handle(event) }
+            if hasLetters { for letter in mailbox.take() { letter(self) } }
         }
         clients.stopListening()
         cluster.retire()
@@ -147,11 +147,11 @@ final class GatewayLoop {
         _ = write(STDERR_FILENO, line, line.count)
     }
 
-    func register(_ link: Link, events: UInt32) {
+    func register(_ link: Link, for interest: Interest) {
         let index = Int(link.descriptor)
         if index >= links.count { links += repeatElement(nil, count: index + 1 - links.count) }
         links[index] = link
-        watch(link.descriptor, events: events)
+        watch(link.descriptor, for: interest)
     }
 
     /// Closes the socket of a connection.
@@ -161,17 +161,12 @@ final class GatewayLoop {
         _ = Glibc.close(link.descriptor)
     }
 
-    func watch(_ descriptor: Int32, events: UInt32) {
-        var event = epoll_event()
-        event.events = events
-        event.data.fd = descriptor
-        if epoll_ctl(poller.descriptor, EPOLL_CTL_MOD, descriptor, &event) != 0 {
-            _ = epoll_ctl(poller.descriptor, EPOLL_CTL_ADD, descriptor, &event)
-        }
+    func watch(_ descriptor: Int32, for interest: Interest) {
+        mailbox.poller.watch(descriptor, tag: 0, reads: interest.reads, writes: interest.writes)
     }
 
     /// Stops watching a descriptor; closing it is not enough while another process has a copy.
-    func forget(_ descriptor: Int32) { _ = epoll_ctl(poller.descriptor, EPOLL_CTL_DEL, descriptor, nil) }
+    func forget(_ descriptor: Int32) { mailbox.poller.forget(descriptor) }
 
     func flushLater(_ link: Link) { awake.append(link) }
 
@@ -188,11 +183,10 @@ final class GatewayLoop {
         return Int32((max(next - now, 0) + .millisecond - 1) / .millisecond)
     }
 
-    private func handle(_ descriptor: Int32, events: UInt32) {
-        if Int(descriptor) < links.count, let link = links[Int(descriptor)] {
-            link.handle(events: events)
-        } else if descriptor == mailbox.bell {
-            for letter in mailbox.take() { letter(self) }
+    private func handle(_ event: Poller.Event) {
+        let index = Int(event.descriptor)
+        if index < links.count, let link = links[index] {
+            link.handle(isReadable: event.isReadable || event.isBroken)
         } else {
             clients.accept()
         }
@@ -232,17 +226,4 @@ final class GatewayLoop {
 /// The result of work on another thread.
 private final class Outcome<Value: Sendable>: Sendable {
     let value: Mutex<Value?> = Mutex(nil)
-}
-
-/// An epoll descriptor that closes with its last reference.
-final class Poller: Sendable {
-    let descriptor: Int32
-
-    init() throws(GatewayError) {
-        let descriptor = epoll_create1(Int32(EPOLL_CLOEXEC))
-        guard descriptor >= 0 else { throw GatewayError("the gateway cannot open a file (\(SystemError.text(errno)))") }
-        self.descriptor = descriptor
-    }
-
-    deinit { _ = Glibc.close(descriptor) }
 }

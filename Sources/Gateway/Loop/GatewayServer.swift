@@ -34,7 +34,6 @@ public final class GatewayServer: Sendable {
     ) throws(GatewayError) {
         let setup = try Setup(configuration, former: nil)
         let mailbox = try Mailbox()
-        let poller = try Poller()
         let socket: SharedListener
         if let listener {
             socket = SharedListener(Listener(descriptor: listener))
@@ -43,7 +42,7 @@ public final class GatewayServer: Sendable {
         }
         (self.mailbox, self.socket) = (mailbox, socket)
         DetachedThread.start {
-            GatewayLoop(setup, bounds: bounds, poller: poller, listener: socket, mailbox: mailbox, store: store).run()
+            GatewayLoop(setup, bounds: bounds, listener: socket, mailbox: mailbox, store: store).run()
         }
     }
 

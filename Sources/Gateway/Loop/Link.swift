@@ -1,4 +1,3 @@
-import CPlatform
 import Glibc
 import HTTP2
 import System
@@ -38,13 +37,13 @@ class Link {
     private var isConnecting: Bool
     private var isLingering: Bool = false
     private var isGone: Bool = false
-    private var interest: UInt32
+    private var interest: GatewayLoop.Interest
 
     init(loop: GatewayLoop, descriptor: Int32, tls: TLSSession?, isConnecting: Bool) {
         (self.loop, self.descriptor, self.tls, self.isConnecting) = (loop, descriptor, tls, isConnecting)
         (heardAt, wroteAt) = (loop.now, loop.now)
-        interest = isConnecting ? EPOLLOUT.rawValue : EPOLLIN.rawValue
-        loop.register(self, events: interest)
+        interest = (reads: !isConnecting, writes: isConnecting)
+        loop.register(self, for: interest)
     }
 
     /// Takes decrypted bytes.
@@ -77,12 +76,11 @@ class Link {
         wake()
     }
 
-    final func handle(events: UInt32) {
+    final func handle(isReadable: Bool) {
         guard endReason == nil else { return }
         wake()
         guard !isConnecting else { return connected() }
-        let isBroken = events & (EPOLLHUP.rawValue | EPOLLERR.rawValue) != 0
-        guard isBroken || events & EPOLLIN.rawValue != 0 else { return }
+        guard isReadable else { return }
         let buffer = loop.buffers.received
         let count = recv(descriptor, buffer.baseAddress, min(buffer.count, max(appetite, 4096)), 0)
         guard count > 0 else {
@@ -146,11 +144,10 @@ class Link {
         if unsent.isEmpty, tls?.isEstablished ?? true { hasMore = writeBatch() }
         if unsent.isEmpty, !hasMore, isFinished { linger() }
         // A connection with more to send continues in the next turn, so that it cannot starve the others.
-        let wanted =
-            (appetite > 0 || isLingering ? EPOLLIN.rawValue : 0) | (hasMore || !unsent.isEmpty ? EPOLLOUT.rawValue : 0)
+        let wanted = (reads: appetite > 0 || isLingering, writes: hasMore || !unsent.isEmpty)
         guard wanted != interest else { return }
         interest = wanted
-        loop.watch(descriptor, events: wanted)
+        loop.watch(descriptor, for: wanted)
     }
 
     /// Produces and sends one batch, and returns whether it was full.

@@ -4,19 +4,19 @@ import Glibc
 /// Waits for events on sockets, and for a signal from other threads (epoll and eventfd).
 ///
 /// The value contains only two file descriptors. Only the thread of its owner may call functions other than `wake()`.
-struct Poller: Sendable {
+package struct Poller: Sendable {
     /// An event on a socket.
-    struct Event {
+    package struct Event {
         /// The socket.
-        let descriptor: Int32
+        package let descriptor: Int32
         /// The number with which the socket was registered.
         let tag: Int
         /// Data can be read, or the other side closed the connection.
-        let isReadable: Bool
+        package let isReadable: Bool
         /// Data can be written.
         let isWritable: Bool
         /// The connection broke.
-        let isBroken: Bool
+        package let isBroken: Bool
     }
 
     /// The tag of events that report the end of an idle connection.
@@ -28,7 +28,7 @@ struct Poller: Sendable {
     private let bell: Int32
 
     /// Creates the file descriptors; nil if the process has none left.
-    init?() {
+    package init?() {
         set = epoll_create1(Int32(EPOLL_CLOEXEC))
         bell = eventfd(0, Int32(EFD_CLOEXEC | EFD_NONBLOCK))
         guard set >= 0, bell >= 0 else {
@@ -39,7 +39,7 @@ struct Poller: Sendable {
     }
 
     /// Closes both file descriptors.
-    func close() {
+    package func close() {
         for descriptor in [set, bell] where descriptor >= 0 {
             _ = Glibc.close(descriptor)
         }
@@ -48,14 +48,14 @@ struct Poller: Sendable {
     /// Makes the current or the next wait return.
     ///
     /// Every thread can call it.
-    func wake() {
+    package func wake() {
         var one: UInt64 = 1
         // The write fails only if the counter is full. Then the signal is already set.
         _ = write(bell, &one, 8)
     }
 
     /// Watches a socket, or changes the events to watch for.
-    func watch(_ descriptor: Int32, tag: Int, reads: Bool, writes: Bool) {
+    package func watch(_ descriptor: Int32, tag: Int, reads: Bool, writes: Bool) {
         var event = epoll_event()
         event.events = (reads ? EPOLLIN.rawValue : 0) | (writes ? EPOLLOUT.rawValue : 0)
         event.data.u64 = UInt64(UInt32(bitPattern: descriptor)) | UInt64(tag) << 32
@@ -76,21 +76,30 @@ struct Poller: Sendable {
     /// Stops watching a socket.
     ///
     /// The kernel removes closed sockets automatically.
-    func forget(_ descriptor: Int32) {
+    package func forget(_ descriptor: Int32) {
         var event = epoll_event()
         _ = epoll_ctl(set, EPOLL_CTL_DEL, descriptor, &event)
     }
 
     /// Waits until an event occurs, `wake()` is called or the time is over; nil waits without a limit.
     func wait(milliseconds: Int32?) -> [Event] {
-        withUnsafeTemporaryAllocation(of: epoll_event.self, capacity: 256) { buffer in
-            guard let events = buffer.baseAddress else { return [] }
-            let count = epoll_wait(set, events, Int32(buffer.count), milliseconds ?? -1)
+        var events: [Event] = []
+        wait(milliseconds: milliseconds, into: &events)
+        return events
+    }
+
+    /// Waits in the same way, but reuses the memory of `events`; returns whether `wake()` was called.
+    @discardableResult
+    package func wait(milliseconds: Int32?, into events: inout [Event]) -> Bool {
+        events.removeAll(keepingCapacity: true)
+        return withUnsafeTemporaryAllocation(of: epoll_event.self, capacity: 256) { buffer in
+            guard let start = buffer.baseAddress else { return false }
             // An interrupted wait counts as a wait without events.
-            guard count > 0 else {
-                return []
+            let count = max(0, Int(epoll_wait(set, start, Int32(buffer.count), milliseconds ?? -1)))
+            for raw in buffer[..<count] {
+                if let event = event(of: raw) { events.append(event) }
             }
-            return buffer[..<Int(count)].compactMap { event(of: $0) }
+            return events.count < count
         }
     }
 
