@@ -93,7 +93,8 @@ let package = Package(
         // Layer 4: machines that run members; reconciling in general, which knows nothing of etcd.
         library("Nodes", ["Model", "System", "Threads", "Crypto", "Transport", "Etcd", "Archive", "CPlatform"], quick),
         library(
-            "Gateway", ["Model", "System", "Threads", "Crypto", "HTTP2", "Transport", "Etcd", "Traffic", "CPlatform"],
+            "Gateway",
+            ["Model", "System", "Threads", "Telemetry", "Crypto", "HTTP2", "Transport", "Etcd", "Traffic", "CPlatform"],
             hot),
         library("ControllerRuntime", ["Model", "Store", "Telemetry"]),
         library("Past", ["Model", "System", "Threads", "Etcd", "Archive"]),
@@ -186,7 +187,7 @@ let package = Package(
         tests(of: "KeyRestore", ["Model", "Etcd", "Kubernetes", "TestSupport"]),
         tests(of: "Inspectors", ["Model"]),
         tests(of: "Traffic", ["Model", "Etcd", "Telemetry", "TestSupport"]),
-        tests(of: "Gateway", ["Model", "Crypto", "HTTP2", "Transport", "Etcd", "Traffic", "TestSupport"]),
+        tests(of: "Gateway", ["Model", "Telemetry", "Crypto", "HTTP2", "Transport", "Etcd", "Traffic", "TestSupport"]),
         tests(of: "LogAnalysis", ["Model", "TestSupport"]),
         tests(of: "Observers", ["TestSupport", "Model", "Inspectors", "Transport", "Etcd", "Crypto"]),
         tests(

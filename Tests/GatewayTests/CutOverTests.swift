@@ -119,7 +119,9 @@ import Transport
                 let load = Load(channel, writers: 2)
                 try await load.run {
                     try await load.advance()
-                    let successor = try GatewayServer(gateway.stored, listener: dup(gateway.server.listener)) { _ in }
+                    let successor = try GatewayServer(
+                        gateway.stored, listener: dup(gateway.server.listener), logger: TestGateway.logger
+                    ) { _ in }
                     await gateway.server.retire()
                     try await load.advance()
                     load.stop()

@@ -1,4 +1,5 @@
 import HTTP2
+import Telemetry
 
 /// The open calls of all clients, and the memory that they occupy.
 final class CallTable {
@@ -51,6 +52,7 @@ final class CallTable {
             holder.end()
             count += 1
         }
-        loop.log("The buffers are full. The gateway ended \(count) calls or connections that were stalled.")
+        loop.logger.warning(
+            "The buffers are full, so the gateway ended stalled calls or connections", ["count": .integer(Int64(count))])
     }
 }

@@ -1,5 +1,6 @@
 import HTTP2
 import Model
+import Telemetry
 import Traffic
 
 /// Takes each call through the limiter and the pauses to a member, and keeps those that must wait.
@@ -210,7 +211,7 @@ final class Dispatcher {
                 loop.at(new.end) { [unowned self] in change { [now = loop.now] in $0.expire(now: now) } }
             }
             guard old?.id != new.id || old?.phase != new.phase else { continue }
-            loop.log("The \(name) \(new.id) is in the phase \(new.phase.rawValue).")
+            loop.logger.info("The \(name) has a new phase", ["id": .text(new.id), "phase": .text(new.phase.rawValue)])
         }
         loop.cluster.review()
         if former.holdsProposals, !pauses.holdsProposals { loop.cluster.probeAll() }

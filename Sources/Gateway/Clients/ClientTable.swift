@@ -3,6 +3,7 @@ import Glibc
 import HTTP2
 import Model
 import Synchronization
+import Telemetry
 
 /// Accepts the connections of clients, and keeps them.
 final class ClientTable {
@@ -50,7 +51,11 @@ final class ClientTable {
             }
             let tls = loop.setup.server.flatMap { try? TLSSession($0) }
             guard count < limit, tls != nil || loop.setup.server == nil else {
-                if !isRefusing { loop.log("The gateway refuses connections: it has \(count); its limit is \(limit).") }
+                if !isRefusing {
+                    loop.logger.warning(
+                        "The gateway refuses connections",
+                        ["connections": .integer(Int64(count)), "limit": .integer(Int64(limit))])
+                }
                 isRefusing = true
                 _ = close(descriptor)
                 continue

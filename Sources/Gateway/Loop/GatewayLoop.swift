@@ -3,6 +3,7 @@ import Glibc
 import HTTP2
 import Model
 import Synchronization
+import Telemetry
 import Threads
 import Traffic
 import Transport
@@ -20,6 +21,7 @@ final class GatewayLoop {
     private(set) var setup: Setup
     let bounds: GatewayBounds
     let mailbox: Mailbox
+    let logger: Logger
     let startTime: Timestamp = .now
     let buffers: LinkBuffers = LinkBuffers()
     let calls: CallTable = CallTable()
@@ -48,10 +50,11 @@ final class GatewayLoop {
     private var isRunning: Bool = true
 
     init(
-        _ setup: Setup, bounds: GatewayBounds, listener: SharedListener, mailbox: Mailbox,
+        _ setup: Setup, bounds: GatewayBounds, listener: SharedListener, mailbox: Mailbox, logger: Logger,
         store: @escaping GatewayServer.Store
     ) {
         (self.setup, self.bounds, self.listener, self.mailbox, self.store) = (setup, bounds, listener, mailbox, store)
+        self.logger = logger
     }
 
     var configuration: GatewayConfiguration { setup.configuration }
@@ -118,7 +121,7 @@ final class GatewayLoop {
         cluster = members
         dispatcher.leaveCluster()
         old.retire()
-        log("The cluster \(members.settings.name) gets the requests now.")
+        logger.info("Another cluster gets the requests", ["cluster": .text(members.settings.name)])
     }
 
     func retire() {
@@ -140,12 +143,6 @@ final class GatewayLoop {
 
     /// The answer to `/metrics`.
     func metrics() -> String { recorder.metrics(self) }
-
-    /// Writes a line to the log of the process.
-    func log(_ sentence: String) {
-        let line = "\(Timestamp.now) \(sentence)".utf8.map { $0 < 0x20 || $0 == 0x7f ? 0x20 : $0 } + [0x0a]
-        _ = write(STDERR_FILENO, line, line.count)
-    }
 
     func register(_ link: Link, for interest: Interest) {
         let index = Int(link.descriptor)

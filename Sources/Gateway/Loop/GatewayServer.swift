@@ -1,6 +1,7 @@
 import HTTP2
 public import Model
 import Synchronization
+public import Telemetry
 import Threads
 
 /// One instance of a gateway: a thread that carries the calls of clients to the members of an etcd cluster.
@@ -20,17 +21,19 @@ public final class GatewayServer: Sendable {
     /// - Parameters:
     ///   - configuration: The configuration; the port 0 lets the system select one.
     ///   - listener: The listening socket of a former process, which the server then owns.
+    ///   - logger: Gets the changes of members, holds and drains, and the limits that are reached.
     ///   - store: Called before the server confirms an order that it must remember after a restart.
     /// - Throws: ``GatewayError`` if the port or a certificate cannot be used.
     public convenience init(
-        _ configuration: GatewayConfiguration, listener: Int32? = nil, store: @escaping Store
+        _ configuration: GatewayConfiguration, listener: Int32? = nil, logger: Logger, store: @escaping Store
     ) throws(GatewayError) {
-        try self.init(configuration, listener: listener, bounds: GatewayBounds(), store: store)
+        try self.init(configuration, listener: listener, bounds: GatewayBounds(), logger: logger, store: store)
     }
 
     /// Starts to serve with other limits than the stated ones.
     package init(
-        _ configuration: GatewayConfiguration, listener: Int32? = nil, bounds: GatewayBounds, store: @escaping Store
+        _ configuration: GatewayConfiguration, listener: Int32? = nil, bounds: GatewayBounds, logger: Logger,
+        store: @escaping Store
     ) throws(GatewayError) {
         let setup = try Setup(configuration, former: nil)
         let mailbox = try Mailbox()
@@ -42,7 +45,7 @@ public final class GatewayServer: Sendable {
         }
         (self.mailbox, self.socket) = (mailbox, socket)
         DetachedThread.start {
-            GatewayLoop(setup, bounds: bounds, listener: socket, mailbox: mailbox, store: store).run()
+            GatewayLoop(setup, bounds: bounds, listener: socket, mailbox: mailbox, logger: logger, store: store).run()
         }
     }
 

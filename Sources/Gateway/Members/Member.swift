@@ -2,6 +2,7 @@ import Glibc
 import HTTP2
 import Model
 import System
+import Telemetry
 
 /// One member behind the gateway: its connections, and what its status says.
 final class Member {
@@ -125,7 +126,11 @@ final class Member {
             tryNextPlace()
         } else {
             link.pool.notBefore = loop.now + 500 * .millisecond
-            if rejection == nil { loop.log("The gateway cannot connect to the member \(name) for a client: \(reason)") }
+            if rejection == nil {
+                loop.logger.warning(
+                    "The gateway cannot connect to the member for a client",
+                    ["member": .text(name), "reason": .text(reason)])
+            }
             if view.health == .up { rejected = (link.pool.identity, reason, loop.now) }
         }
     }
@@ -136,7 +141,11 @@ final class Member {
     /// Notes whether the member answers.
     func note(_ health: MemberView.Health, problem: String?) {
         if problem != self.problem, cluster != nil {
-            loop.log(problem.map { "The member \(name) does not serve: \($0)" } ?? "The member \(name) serves.")
+            if let problem {
+                loop.logger.warning("The member does not serve", ["member": .text(name), "reason": .text(problem)])
+            } else {
+                loop.logger.info("The member serves", ["member": .text(name)])
+            }
         }
         (view.health, self.problem) = (health, problem)
         if health == .down { rejected = nil }

@@ -41,7 +41,7 @@ final class GatewayProcess: Sendable {
         let former = takesOver ? try Self.takeOver(directory) : nil
         let ownership = Ownership(try Self.lock(directory))
         let configuration = try Self.configuration(in: directory)
-        server = try GatewayServer(configuration, listener: former?.listener) { changed in
+        server = try GatewayServer(configuration, listener: former?.listener, logger: logger) { changed in
             try ownership.lock.withLock { lock in
                 guard lock != nil else { throw GatewayFailure("another process has taken over") }
                 try directory.store(changed)

@@ -1,6 +1,7 @@
 import Etcd
 import Model
 import Synchronization
+import Telemetry
 import TestSupport
 import Transport
 
@@ -9,6 +10,7 @@ import Transport
 /// A gateway in the process of the test, with what it has stored.
 final class TestGateway: Sendable {
     static let engine = HTTPEngine(name: "gateway-tests")
+    static let logger = Logger(label: "gateway", sink: .standardError(format: .text))
 
     let port: Int
     private let bounds: GatewayBounds
@@ -48,7 +50,7 @@ final class TestGateway: Sendable {
         }
         let disk = Disk(configuration)
         (port, self.bounds, self.disk) = (configuration.port, bounds, disk)
-        current = Mutex(try GatewayServer(configuration, bounds: bounds) { try disk.store($0) })
+        current = Mutex(try GatewayServer(configuration, bounds: bounds, logger: Self.logger) { try disk.store($0) })
     }
 
     /// Runs `body` with a gateway before `etcd` that knows the leader, and stops the gateway afterwards.
@@ -119,7 +121,7 @@ final class TestGateway: Sendable {
         await server.halt()
         // A child process of another test may hold a copy of the socket for an instant.
         let next = try await eventually("the port is free") { [disk] () -> GatewayServer? in
-            try GatewayServer(stored, bounds: bounds) { try disk.store($0) }
+            try GatewayServer(stored, bounds: bounds, logger: Self.logger) { try disk.store($0) }
         }
         current.withLock { $0 = next }
     }
