@@ -4,8 +4,10 @@ import System
 
 /// The buffers that all connections of a loop share, so that an idle connection has none.
 final class LinkBuffers {
-    let received: UnsafeMutableRawBufferPointer = .allocate(byteCount: 256 << 10, alignment: 16)
-    let decrypted: UnsafeMutableRawBufferPointer = .allocate(byteCount: 64 << 10, alignment: 16)
+    /// A turn reads no more from a member than it can write to a client, so a large answer does not pile up.
+    let received: UnsafeMutableRawBufferPointer = .allocate(byteCount: Link.batch, alignment: 16)
+    /// One record of TLS.
+    let decrypted: UnsafeMutableRawBufferPointer = .allocate(byteCount: 16 << 10, alignment: 16)
     var frames: ByteQueue = ByteQueue()
     var encrypted: ByteQueue = ByteQueue()
 
