@@ -11,7 +11,8 @@ import Transport
     private static let election = "/v3electionpb.Election/"
 
     /// The client never opens a stream again, like python-etcd3, so only the gateway can keep them going.
-    @Test(arguments: versions) func streamsSurviveDrainKillAndSwitch(version: RealEtcd.Version) async throws {
+    @Test(arguments: Array(versions.suffix(Soak.rounds(1, long: 2))))
+    func streamsSurviveDrainKillAndSwitch(version: RealEtcd.Version) async throws {
         try await withRealEtcd(members: 3, version: version, extraArguments: MemberFailureTests.patient) { etcd in
             try await TestGateway.with(etcd) { gateway in
                 let (client, channel) = (try gateway.client(), try gateway.channel())

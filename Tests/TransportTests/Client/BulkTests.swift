@@ -34,38 +34,40 @@ struct BulkTests {
             defer { engine.shutdown() }
             let channel = GRPCChannel(engine: engine, endpoint: try Endpoint(url: etcd.endpoints[0]))
             try await Self.fill(channel, count: 32, byteCount: 64 << 10)
+            let rounds = Soak.rounds(2, long: 20)
             let pages = try await withThrowingTaskGroup(of: Int.self) { group in
                 for start in 0..<16 {
                     group.addTask {
-                        for _ in 0..<20 {
+                        for _ in 0..<rounds {
                             let request = EtcdWire.rangeRequest(Self.key(start), end: "l", limit: 16)
                             let options = CallOptions(timeout: .seconds(30), lane: lane)
                             let answer = try await channel.call(EtcdWire.range, request, options: options)
                             #expect(answer.byteCount > 1 << 20)
                             #expect(EtcdWire.keyValues(answer).map(\.key) == (start..<start + 16).map(Self.key))
                         }
-                        return 20
+                        return rounds
                     }
                 }
                 return try await group.reduce(0, +)
             }
-            #expect(pages == 320)
+            #expect(pages == 16 * rounds)
             #expect(engine.statistics.repeats == 0)
             #expect(engine.statistics.connectionsOpened <= 8)
         }
     }
 
-    @Test("20 snapshots arrive complete and without a stall, in particular at their end")
+    @Test("Snapshots arrive complete and without a stall, in particular at their end")
     func snapshots() async throws {
         try await withRealEtcd(extraArguments: ["--max-request-bytes", "2000000"]) { etcd in
             let engine = HTTPEngine()
             defer { engine.shutdown() }
             let channel = GRPCChannel(engine: engine, endpoint: try Endpoint(url: etcd.endpoints[0]))
-            try await Self.fill(channel, count: 64, byteCount: 768 << 10)
+            let count = Soak.rounds(16, long: 64)
+            try await Self.fill(channel, count: count, byteCount: 768 << 10)
             var longest = Duration.zero
-            for _ in 0..<20 {
+            for _ in 0..<Soak.rounds(3, long: 20) {
                 let run = try await Snapshot.read(channel)
-                #expect(run.byteCount > 48 << 20)
+                #expect(run.byteCount > count * (768 << 10))
                 #expect(run.byteCount == run.announced)
                 #expect(run.left == 0)
                 longest = max(longest, run.longestGap)
@@ -82,7 +84,7 @@ struct BulkTests {
             defer { engine.shutdown() }
             let channel = GRPCChannel(engine: engine, endpoint: try Endpoint(url: etcd.endpoints[0]))
             try await Self.fill(channel, count: 8, byteCount: 768 << 10)
-            for round in 0..<40 {
+            for round in 0..<Soak.rounds(2, long: 40) {
                 let run = try await Snapshot.read(channel) { number in
                     if number % 8 == round % 8 { try? await Task.sleep(for: .milliseconds(2)) }
                 }

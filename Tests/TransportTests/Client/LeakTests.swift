@@ -21,10 +21,11 @@ struct LeakTests {
                 try await eventually("all streams are closed") { engine.statistics.openConnections <= 8 }
                 let memory = ProcessFigures.residentByteCount
                 let descriptors = ProcessFigures.descriptorCount
-                try await LeakTests.cancelStreams(channel, rounds: 150)
+                let rounds = Soak.rounds(50, long: 150)
+                try await LeakTests.cancelStreams(channel, rounds: rounds)
                 try await eventually("all streams are closed") { engine.statistics.openConnections <= 8 }
                 let grown = ProcessFigures.residentByteCount - memory
-                #expect(grown < 3 << 20, "600 cancelled streams cost \(grown) bytes of memory.")
+                #expect(grown < 3 << 20, "\(4 * rounds) cancelled streams cost \(grown) bytes of memory.")
                 #expect(ProcessFigures.descriptorCount == descriptors)
             }
         }
@@ -81,12 +82,12 @@ struct LeakTests {
                 let engine = HTTPEngine()
                 defer { engine.shutdown() }
                 let channel = GRPCChannel(engine: engine, endpoint: try Endpoint(url: etcd.endpoints[0]))
-                try await BulkTests.fill(channel, count: 64, byteCount: 768 << 10)
+                try await BulkTests.fill(channel, count: Soak.rounds(24, long: 64), byteCount: 768 << 10)
                 _ = try await Snapshot.read(channel)
                 let memory = ProcessFigures.residentByteCount
                 var highest = memory
                 var read = 0
-                // 48 MB in about a hundred steps. Without a limit, the server would have sent everything after the
+                // Steps of half a megabyte. Without a limit, the server would have sent everything after the
                 // first few steps.
                 let run = try await Snapshot.read(channel) { byteCount in
                     if byteCount - read > 500_000 {

@@ -59,19 +59,18 @@ struct GzipTests {
         let gzip = GzipStream()
         var received: [UInt8] = []
         let reader = Inflater { received += $0 }
-        var sent: [UInt8] = []
         for number in 0..<200 {
             let piece = Array("{\"number\": \(number), \"text\": \"\(Self.text.prefix(number * 50))\"}\n".utf8)
-            sent += piece
             let packed = gzip.next(piece)
             #expect(number < 10 || packed.count < 100 + piece.count / 20)
             try packed.withUnsafeBytes { try reader.write($0) }
-            #expect(received == sent)
+            #expect(received == piece)
+            received = []
         }
         var random = SeededRandom(seed: 1)
         let noise = (0..<100_000).map { _ in UInt8.random(in: 0...255, using: &random) }
         try gzip.next(noise).withUnsafeBytes { try reader.write($0) }
-        #expect(received == sent + noise)
+        #expect(received == noise)
     }
 
     @Test("Small answers, streams and encoded answers stay unchanged")

@@ -20,7 +20,7 @@ struct HTTPFuzzTests {
     @Test("A damaged request gets an answer, or its connection is closed")
     func brokenRequests() async throws {
         var random = SeededRandom(seed: TestSeed.of("broken HTTP requests"))
-        let requests = (0..<(Soak.isLong ? 40_000 : 5_000)).map { _ in
+        let requests = (0..<(Soak.isLong ? 40_000 : 600)).map { _ in
             Self.broken(Self.templates[Int.random(in: 0..<Self.templates.count, using: &random)], &random)
         }
         try await withServer(

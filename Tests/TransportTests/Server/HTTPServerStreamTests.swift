@@ -39,7 +39,9 @@ struct HTTPServerStreamTests {
         let authority = try CertificateAuthority(commonName: "ca", lifetime: .seconds(600))
         let issued = try authority.issueServerCertificate(
             commonName: "s", hosts: ["127.0.0.1"], lifetime: .seconds(600))
-        let pieces = (0..<2_000).map { index in (0..<index).map { UInt8(truncatingIfNeeded: $0 &* index) } }
+        let pieces = (0..<Soak.rounds(600, long: 2_000)).map { index in
+            (0..<index).map { UInt8(truncatingIfNeeded: $0 &* index) }
+        }
         let directory = try TemporaryDirectory("stream")
         try await withServer { options in
             if encrypted {

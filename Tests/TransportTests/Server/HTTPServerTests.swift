@@ -131,7 +131,7 @@ struct HTTPServerTests {
             await echo($0)
         } _: { (server) async throws in
             var addresses: [String] = []
-            for size in stride(from: 1_000, through: 7_000, by: isEncrypted ? 200 : 50) {
+            for size in stride(from: 1_000, through: 7_000, by: (isEncrypted ? 200 : 50) * Soak.rounds(4, long: 1)) {
                 let item = String(repeating: "y", count: max(1, size / max(1, items)))
                 let query = (0..<max(1, items)).map { "i\($0)=\(item)" }.joined(separator: "&")
                 addresses.append("\(isEncrypted ? "https" : "http")://127.0.0.1:\(server.port)/?\(query)")
@@ -149,7 +149,7 @@ struct HTTPServerTests {
     @Test("Requests on one connection are answered in order, also if they arrive together")
     func pipelining() async throws {
         try await withServer(handler: echo) { (server) async throws in
-            for round in 0..<Soak.rounds(50, long: 20_000) {
+            for round in 0..<Soak.rounds(20, long: 20_000) {
                 let client = try RawClient(port: server.port)
                 client.send((1...20).map { "GET /\($0) HTTP/1.1\r\nHost: x\r\n\r\n" }.joined())
                 let answer = try await client.read { $0.contains("[20]") }
