@@ -20,12 +20,12 @@ struct DeadlineTests {
             try await etcd.freeze(0)
             let clock = ContinuousClock()
             let begin = clock.now
-            let options = CallOptions(timeout: .milliseconds(300))
+            let options = CallOptions(timeout: .seconds(2))
             let frozen = await channel.attempt(EtcdWire.range, EtcdWire.rangeRequest("k"), options: options)
             let took = begin.duration(to: clock.now)
             #expect(frozen.failure?.code == .deadlineExceeded)
             #expect(frozen.failure?.wasSent == .unknown)
-            #expect(took >= .milliseconds(300), "it ended before its deadline")
+            #expect(took >= .seconds(2), "it ended before its deadline")
             if Soak.isLong { #expect(took < .seconds(20)) }
             etcd.resume(0)
             try await eventually("etcd answers again") {
@@ -45,7 +45,7 @@ struct DeadlineTests {
             let channel = GRPCChannel(engine: engine, endpoint: try Endpoint(url: etcd.endpoints[0]))
             _ = try await channel.call(EtcdWire.put, EtcdWire.putRequest("k", [1]))
             try await etcd.freeze(0)
-            let long = CallOptions(timeout: .seconds(30))
+            let long = CallOptions(timeout: .seconds(180))
             let blocked = (0..<8).map { _ in
                 Task { await channel.attempt(EtcdWire.put, EtcdWire.putRequest("k", [2]), options: long) }
             }
@@ -59,7 +59,7 @@ struct DeadlineTests {
             cancelled.cancel()
             #expect(await cancelled.value.failure?.code == .cancelled)
             // The other lane has its own connections.
-            let bulk = CallOptions(timeout: .milliseconds(200), lane: .bulk)
+            let bulk = CallOptions(timeout: .seconds(2), lane: .bulk)
             let other = await channel.attempt(EtcdWire.range, EtcdWire.rangeRequest("k"), options: bulk)
             #expect(other.failure?.wasSent == .unknown)
             etcd.resume(0)

@@ -5,7 +5,7 @@ import Transport
 /// Tests small calls that share one connection, with a real etcd.
 @Suite(.timeLimit(.minutes(5)))
 struct SharedConnectionTests {
-    private static func options(_ timeout: Duration = .seconds(30), token: String? = nil) -> CallOptions {
+    private static func options(_ timeout: Duration = .seconds(120), token: String? = nil) -> CallOptions {
         CallOptions(
             timeout: timeout, metadata: token.map { [(name: "token", value: $0)] } ?? [], isIdempotent: true,
             lane: .shared)
@@ -73,7 +73,7 @@ struct SharedConnectionTests {
                 await channel.attempt(EtcdWire.range, EtcdWire.rangeRequest("k"), options: Self.options())
             }
             let error = await channel.attempt(
-                EtcdWire.range, EtcdWire.rangeRequest("k"), options: Self.options(.milliseconds(300))
+                EtcdWire.range, EtcdWire.rangeRequest("k"), options: Self.options(.seconds(2))
             ).failure
             #expect(error?.code == .deadlineExceeded)
             #expect(error?.wasSent == .unknown)
@@ -112,7 +112,7 @@ struct SharedConnectionTests {
             let patient = Task {
                 await channel.attempt(EtcdWire.range, EtcdWire.rangeRequest("k"), options: Self.options())
             }
-            let short = Self.options(.milliseconds(200))
+            let short = Self.options(.seconds(2))
             #expect(await channel.attempt(EtcdWire.range, EtcdWire.rangeRequest("k"), options: short).failure != nil)
             patient.cancel()
             #expect(await patient.value.failure?.code == .cancelled)

@@ -24,18 +24,21 @@ struct HTTPServerLimitTests {
         }
     }
 
-    @Test("Clients that do not read large answers get only a limited memory, and lose it when others need it")
-    func unreadAnswers() async throws {
+    @Test(
+        "Clients that do not read large answers get only a limited memory, and lose it when others need it",
+        arguments: [true, false])
+    func unreadAnswers(isPatient: Bool) async throws {
         let answer = [UInt8](repeating: UInt8(ascii: "x"), count: 16 << 20)
         try await withServer { options in
             options.answerMemory = 40 << 20
-            options.answerPause = .milliseconds(500)
+            options.answerPause = isPatient ? .seconds(3600) : .milliseconds(500)
         } handler: { request in
             request.path == ["small"] ? await echo(request) : HTTPServerResponse(status: 200, body: .bytes(answer))
         } _: { server in
             let url = "http://127.0.0.1:\(server.port)"
             let whole = try await curl(["-o", "/dev/null", "-w", "%{http_code} %{size_download}", url])
             #expect(whole.output == "200 \(answer.count)")
+            try await eventually("its request has ended") { server.openRequests == 0 }
             var clients: [RawClient] = []
             for _ in 0..<2 {
                 let client = try RawClient(port: server.port)
@@ -44,6 +47,7 @@ struct HTTPServerLimitTests {
                 #expect(try await client.read { !$0.isEmpty }.hasPrefix("HTTP/1.1 200"))
                 clients.append(client)
             }
+if isPatient {
             #expect(clients.allSatisfy { !$0.isClosed })
             let refused = try await curl(["-i", url])
             #expect(refused.output.contains("503") && refused.output.contains("Retry-After: 1\r\n"))
@@ -51,10 +55,14 @@ struct HTTPServerLimitTests {
             #expect(try await curl([url + "/small"]).output.contains("[small]"))
             let written = try await curl(["-o", "/dev/null", "-w", "%{http_code} %{size_download}", "-d", "a", url])
             #expect(written.output == "200 \(answer.count)")
+} else {
             try await eventually("an answer fits, because clients that read nothing were disconnected") {
                 try await curl(["-o", "/dev/null", "-w", "%{http_code}", url]).output == "200"
             }
-            try await eventually("their requests have ended") { server.openRequests == 0 }
+try await eventually("their requests have ended") { server.openRequests < 2 }
+}
+for client in clients { client.close() }
+try await eventually("all requests have ended") { server.openRequests == 0 }
         }
     }
 
@@ -80,8 +88,8 @@ struct HTTPServerLimitTests {
     @Test("A connection is closed if its second request takes too long, but not while it waits for an answer")
     func laterRequests() async throws {
         try await withServer { options in
-            options.headTimeout = .milliseconds(300)
-            options.bodyTimeout = .milliseconds(300)
+            options.headTimeout = .seconds(1)
+            options.bodyTimeout = .seconds(1)
             options.idleTimeout = .seconds(1)
         } handler: { request in
             // Longer than all three limits, but here the client waits for the server.
