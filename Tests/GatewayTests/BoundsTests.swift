@@ -125,8 +125,21 @@ import Transport
             .headers(5, "/etcdserverpb.Lease/LeaseKeepAlive"), .message(5, [0x08, 1], ends: false), .reset(5),
             .headers(7, "/other.Service/Method"), .message(7, [], ends: false), .message(7, create),
         ]
-        for _ in 0..<Soak.rounds(300, long: 50_000) {
-            var bytes = RawConnection.preface + frames.flatMap(\.bytes)
+        let (range, watch) = (#"{"key":"YQ=="}"#, #"{"create_request":{"key":"dw=="}}"#)
+        let json: [RawConnection.Frame] = [
+            .headers(1, [(":method", "POST"), (":path", "/v3/kv/range")]),
+            .init(type: 0, flags: 1, stream: 1, payload: Array(range.utf8)),
+            .headers(3, [(":method", "POST"), (":path", "/v3/watch")]),
+            .init(type: 0, stream: 3, payload: Array(watch.utf8)),
+        ]
+        let http1 =
+            "POST /v3/kv/range HTTP/1.1\r\nContent-Length: \(range.count)\r\n\r\n\(range)GET /health HTTP/1.1\r\n\r\n"
+            + "POST /v3/watch HTTP/1.1\r\nExpect: 100-continue\r\nTransfer-Encoding: chunked\r\n\r\n"
+            + "\(String(watch.count, radix: 16))\r\n\(watch)\r\n0\r\n\r\n"
+        let grpc = RawConnection.preface + frames.flatMap(\.bytes)
+        let conversations = [grpc, grpc, RawConnection.preface + json.flatMap(\.bytes), Array(http1.utf8)]
+        for round in 0..<Soak.rounds(400, long: 100_000) {
+            var bytes = conversations[round % conversations.count]
             for _ in 0..<Int.random(in: 1...4, using: &random) {
                 let index = Int.random(in: bytes.indices, using: &random)
                 switch Int.random(in: 0..<8, using: &random) {

@@ -60,7 +60,7 @@ import Traffic
     @Test func damagedRequestsGiveTheSameResultInPiecesAsWhole() {
         var random = TestSeed.generator()
         let likely = Array("\r\n :;0a9\0".utf8)
-        for round in 0..<600 {
+        for round in 0..<Soak.rounds(600, long: 100_000) {
             var bytes = Array(Self.three.utf8)
             for _ in 0...round % 3 {
                 let byte = round % 2 == 0 ? random.next() : likely[Int.random(in: likely.indices, using: &random)]

@@ -78,13 +78,50 @@ import Testing
         #expect(try json("/v3/kv/range", Array(range.dropLast()), piece: piece) == nil)
     }
 
+    /// An object with some fields of a layout, of which a few have a value of the wrong type or size.
+    private func object(_ layout: Int, depth: Int, _ random: inout SeededRandom) -> String {
+        let odd = ["null", "[]", "{}", "[null]", "1e999", "-0.0", "1.5", "-9223372036854775809", #""\ud800""#, #""=""#]
+        var members: [String] = []
+        for field in MessageLayout.all[layout].fields where depth < 5 && Bool.random(using: &random) {
+            var value =
+                switch field.content {
+                case .int64, .uint64, .uint32, .choice: String(random.next() as UInt64 >> 1)
+                case .bool: "true"
+                case .string, .bytes: #""YQ==""#
+                case .message(let inner): object(inner, depth: depth + 1, &random)
+                }
+            if field.isRepeated { value = "[\(value),\(value)]" }
+            if Int.random(in: 0..<8, using: &random) == 0 { value = odd[Int.random(in: odd.indices, using: &random)] }
+            members.append("\"\(field.name)\":\(value)")
+        }
+        return "{" + members.joined(separator: ",") + "}"
+    }
+
+    @Test func everyRouteTranslatesOrRefusesRandomMessages() throws {
+        var random = TestSeed.generator()
+        var (requests, answers) = (0, 0)
+        for round in 0..<Soak.rounds(400, long: 100_000) {
+            let path = "/v3/" + JSONRoute.declarations[round % JSONRoute.declarations.count].path
+            let route = try #require(JSONRoute(path: path))
+            let text = Array(object(route.request, depth: 0, &random).utf8)
+            guard var body = (try? messages(path, text, piece: 1 + round % 50))?.first else { continue }
+            requests += 1
+            // As an answer, a request has fields of the wrong types and numbers.
+            if round % 2 == 0 { body[Int.random(in: body.indices, using: &random)] = random.next() }
+            guard let answer = try json(path, body, piece: 1 + round % 7) else { continue }
+            answers += 1
+            #expect((try? Value(json: answer)) != nil, "\(path): \(answer)")
+        }
+        #expect(requests > 100 && answers > 20)
+    }
+
     @Test func damagedBytesGiveTheSameResultInPiecesAsWhole() throws {
         var random = TestSeed.generator()
         let answer = SampleRequest.framed(SampleRequest.rangeAnswer(keys: 2, count: 3, valueBytes: 2))
         let request = Array(
             #"{"compare":[{"target":"MOD","key":"YQ==","mod_revision":0}],"success":[{"request_put":{"key":"YQ=="}}]}"#
                 .utf8)
-        for round in 0..<600 {
+        for round in 0..<Soak.rounds(600, long: 100_000) {
             var (bytes, text) = (answer, request)
             bytes[Int.random(in: bytes.indices, using: &random)] = random.next()
             #expect(try json("/v3/kv/range", bytes, piece: 1000) == json("/v3/kv/range", bytes, piece: 1 + round % 7))

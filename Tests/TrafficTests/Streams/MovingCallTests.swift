@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Traffic
@@ -30,6 +31,21 @@ struct MovingCallTests {
         stream.attach(at: StreamPlace(), to: outlet)
         #expect(stream.end(after: expired) == .loginNeeded)
         #expect(stream.end(after: StreamEnd(0, "")) == StreamEnd(0, ""))
+    }
+
+    @Test func randomBytesPassUnchangedOrEndTheStream() {
+        var random = TestSeed.generator()
+        for round in 0..<Soak.rounds(500, long: 100_000) {
+            var bytes: [UInt8] = [8, 0x81, 1, 0x12, 2, 24, 5]
+            bytes[Int.random(in: bytes.indices, using: &random)] = random.next()
+            bytes.removeLast(round % 3)
+            let (renewals, observer) = (KeepAliveStream(), ObserveStream())
+            observer.attach(to: outlet)
+            let isRenewed = bytes.lend { (try? renewals.request($0, to: outlet)) != nil }
+            let isObserved = bytes.lend { (try? observer.answer($0, to: outlet)) != nil }
+            #expect(outlet.takeRequests() == (isRenewed ? [bytes] : []))
+            #expect(outlet.takeAnswers() == (isObserved ? [bytes] : []))
+        }
     }
 
     @Test func anObserverSeesEachLeaderOnce() throws {

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Transport
@@ -23,6 +24,31 @@ struct GRPCFormatTests {
         }
         #expect(found == messages)
         #expect(reader.isAtBoundary)
+    }
+
+    @Test("Damaged bodies give the same result in pieces as whole, and any status text can be decoded")
+    func damaged() {
+        func read(_ body: [UInt8], piece: Int) -> ([[UInt8]], Bool?) {
+            var (reader, found) = (GRPCFrameReader(), [[UInt8]]())
+            for start in stride(from: 0, to: body.count, by: piece) {
+                let result: Void? = try? body[start...].prefix(piece).withUnsafeBytes { bytes in
+                    try reader.read(bytes) { found.append($0.withBytes { Array($0) }) }
+                }
+                guard result != nil else { return (found, nil) }
+            }
+            return (found, reader.isAtBoundary)
+        }
+        var random = TestSeed.generator()
+        let letters = Array("%%%09afAFgé".unicodeScalars)
+        for round in 0..<Soak.rounds(300, long: 100_000) {
+            var body = frame([1, 2, 3]) + frame([]) + frame([0, 0, 0, 0, 1, 7])
+            for _ in 0...round % 3 {
+                body[Int.random(in: body.indices, using: &random)] = random.next() >> (round % 8)
+            }
+            #expect(read(body, piece: 100) == read(body, piece: 1 + round % 7))
+            let text = String(String.UnicodeScalarView(letters.shuffled(using: &random).prefix(round % 8)))
+            #expect(GRPCStatusReader.percentDecoded(text).utf8.count <= text.utf8.count)
+        }
     }
 
     @Test("A body that ends inside a frame is noticed", arguments: 1..<10)
