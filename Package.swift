@@ -94,7 +94,10 @@ let package = Package(
         library("Nodes", ["Model", "System", "Threads", "Crypto", "Transport", "Etcd", "Archive", "CPlatform"], quick),
         library(
             "Gateway",
-            ["Model", "System", "Threads", "Telemetry", "Crypto", "HTTP2", "Transport", "Etcd", "Traffic", "CPlatform"],
+            [
+                "Model", "System", "Threads", "Telemetry", "Crypto", "HTTP2", "Transport", "Etcd", "Traffic",
+                "CPlatform",
+            ],
             hot),
         library("ControllerRuntime", ["Model", "Store", "Telemetry"]),
         library("Past", ["Model", "System", "Threads", "Etcd", "Archive"]),

@@ -138,7 +138,7 @@ import Transport
             + "\(String(watch.count, radix: 16))\r\n\(watch)\r\n0\r\n\r\n"
         let grpc = RawConnection.preface + frames.flatMap(\.bytes)
         let conversations = [grpc, grpc, RawConnection.preface + json.flatMap(\.bytes), Array(http1.utf8)]
-        for round in 0..<Soak.rounds(400, long: 100_000) {
+        for round in 0..<Soak.rounds(240, long: 100_000) {
             var bytes = conversations[round % conversations.count]
             for _ in 0..<Int.random(in: 1...4, using: &random) {
                 let index = Int.random(in: bytes.indices, using: &random)

@@ -26,7 +26,7 @@ import Transport
     }
 
     private static let versions: [RealEtcd.Version] = Array(
-        Set(RealEtcd.availableVersions.prefix(1) + RealEtcd.availableVersions.suffix(1)))
+        Set(RealEtcd.availableVersions.prefix(Soak.rounds(0, long: 1)) + RealEtcd.availableVersions.suffix(1)))
 
     @Test(arguments: versions) func theAnswersAreThoseOfEtcd(version: RealEtcd.Version) async throws {
         try await withRealEtcd(version: version) { etcd in

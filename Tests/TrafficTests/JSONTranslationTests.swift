@@ -110,7 +110,13 @@ import Testing
             if round % 2 == 0 { body[Int.random(in: body.indices, using: &random)] = random.next() }
             guard let answer = try json(path, body, piece: 1 + round % 7) else { continue }
             answers += 1
-            #expect((try? Value(json: answer)) != nil, "\(path): \(answer)")
+            #expect(try json(path, body, piece: body.count) == answer)
+            do {
+                _ = try Value(json: answer)
+            } catch {
+                // Unlike etcd, such an answer can repeat a field that is no list.
+                #expect("\(error)".contains("twice"), "\(path): \(answer)")
+            }
         }
         #expect(requests > 100 && answers > 20)
     }

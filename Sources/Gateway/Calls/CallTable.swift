@@ -53,6 +53,7 @@ final class CallTable {
             count += 1
         }
         loop.logger.warning(
-            "The buffers are full, so the gateway ended stalled calls or connections", ["count": .integer(Int64(count))])
+            "The buffers are full, so the gateway ended stalled calls or connections", ["count": .integer(Int64(count))]
+        )
     }
 }

@@ -39,7 +39,9 @@ struct SharedConnectionTests {
                             EtcdWire.range, EtcdWire.rangeRequest(key), options: Self.options())
                         let pair = try #require(EtcdWire.keyValues(answer).first)
                         #expect(pair.key == key)
-                        #expect(pair.value.allSatisfy { $0 == UInt8(index % 50) })
+                        #expect(
+                            String(decoding: pair.value, as: UTF8.self)
+                                == String(repeating: Character(Unicode.Scalar(UInt8(index % 50))), count: 2000))
                     }
                 }
                 try await group.waitForAll()

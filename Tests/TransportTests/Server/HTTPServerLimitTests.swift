@@ -29,8 +29,10 @@ struct HTTPServerLimitTests {
         arguments: [true, false])
     func unreadAnswers(isPatient: Bool) async throws {
         let answer = [UInt8](repeating: UInt8(ascii: "x"), count: 16 << 20)
+        // The server disconnects clients only until an answer fits, so a second one could stay.
+        let stalled = isPatient ? 2 : 1
         try await withServer { options in
-            options.answerMemory = 40 << 20
+            options.answerMemory = (16 * stalled + 8) << 20
             options.answerPause = isPatient ? .seconds(3600) : .milliseconds(500)
         } handler: { request in
             request.path == ["small"] ? await echo(request) : HTTPServerResponse(status: 200, body: .bytes(answer))
@@ -40,29 +42,29 @@ struct HTTPServerLimitTests {
             #expect(whole.output == "200 \(answer.count)")
             try await eventually("its request has ended") { server.openRequests == 0 }
             var clients: [RawClient] = []
-            for _ in 0..<2 {
+            for _ in 0..<stalled {
                 let client = try RawClient(port: server.port)
                 client.shrinkReceiveBuffer()
                 client.send("GET / HTTP/1.1\r\nHost: x\r\n\r\n")
                 #expect(try await client.read { !$0.isEmpty }.hasPrefix("HTTP/1.1 200"))
                 clients.append(client)
             }
-if isPatient {
-            #expect(clients.allSatisfy { !$0.isClosed })
-            let refused = try await curl(["-i", url])
-            #expect(refused.output.contains("503") && refused.output.contains("Retry-After: 1\r\n"))
-            // Small answers and answers to writes need no free memory.
-            #expect(try await curl([url + "/small"]).output.contains("[small]"))
-            let written = try await curl(["-o", "/dev/null", "-w", "%{http_code} %{size_download}", "-d", "a", url])
-            #expect(written.output == "200 \(answer.count)")
-} else {
-            try await eventually("an answer fits, because clients that read nothing were disconnected") {
-                try await curl(["-o", "/dev/null", "-w", "%{http_code}", url]).output == "200"
+            if isPatient {
+                #expect(clients.allSatisfy { !$0.isClosed })
+                let refused = try await curl(["-i", url])
+                #expect(refused.output.contains("503") && refused.output.contains("Retry-After: 1\r\n"))
+                // Small answers and answers to writes need no free memory.
+                #expect(try await curl([url + "/small"]).output.contains("[small]"))
+                let written = try await curl(["-o", "/dev/null", "-w", "%{http_code} %{size_download}", "-d", "a", url])
+                #expect(written.output == "200 \(answer.count)")
+            } else {
+                try await eventually("an answer fits, because clients that read nothing were disconnected") {
+                    try await curl(["-o", "/dev/null", "-w", "%{http_code}", url]).output == "200"
+                }
+                try await eventually("their requests have ended") { server.openRequests == 0 }
             }
-try await eventually("their requests have ended") { server.openRequests < 2 }
-}
-for client in clients { client.close() }
-try await eventually("all requests have ended") { server.openRequests == 0 }
+            for client in clients { client.close() }
+            try await eventually("all requests have ended") { server.openRequests == 0 }
         }
     }
 
