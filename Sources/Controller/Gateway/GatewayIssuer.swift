@@ -76,10 +76,11 @@ struct GatewayIssuer {
                 + "spec.tls.secretRef a certificate with these names, or set spec.advertisedURLs to names that it has")
     }
 
-    /// Whether clients can log in with certificates of a former cluster that the present one rejects.
+    /// Whether the gateway accepts clients of a former cluster that the present one rejects.
     func trustsFormerCluster(_ book: GatewayBook) -> Bool {
-        book.isKept && gateway.spec.tls?.clientCASecretRef == nil
-            && !book.clientAuthorities.allSatisfy(credentials.accepted.contains)
+        guard book.isKept, gateway.spec.tls?.clientCASecretRef == nil else { return false }
+        return book.clientAuthorities.isEmpty
+            ? credentials.verifiesClients : !book.clientAuthorities.allSatisfy(credentials.accepted.contains)
     }
 
     /// Whether the cluster gives clients all that the former one gave them.

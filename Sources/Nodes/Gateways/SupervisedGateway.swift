@@ -51,6 +51,8 @@ actor SupervisedGateway {
         guard accepted != wanted else { return report }
         var order = GatewayOrder(.configure)
         order.configuration = wanted
+        // Without an answer, it is unknown which configuration the process has.
+        accepted = nil
         report = try await ask(order)
         if report.refusal.isEmpty { accepted = wanted }
         return report

@@ -60,7 +60,7 @@ package struct GatewayFront: Equatable, Sendable {
     package var verifiesClients: Bool
     /// The only common names for which the members accept the gateway; nil if they accept it for all clients.
     package var onlyUsers: [String]?
-    /// Whether the gateway accepts certificates of a former cluster that the present one rejects.
+    /// Whether the gateway accepts clients of a former cluster that the present one rejects.
     package var trustsFormerCluster: Bool = false
 
     package init(hasTLS: Bool, verifiesClients: Bool, onlyUsers: [String]? = nil) {
@@ -71,7 +71,7 @@ package struct GatewayFront: Equatable, Sendable {
 extension EtcdGateway {
     /// The annotation that ends the use of the authorities of former clusters.
     ///
-    /// Its value is the name of the present cluster, so it has no effect on a later switch.
+    /// Its value is the name of the present cluster, so it has no effect after a switch to another one.
     package static let acceptedAuthority: String = "lodestone.dev/accept-authority"
 }
 

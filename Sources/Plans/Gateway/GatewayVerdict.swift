@@ -120,10 +120,12 @@ struct GatewayVerdict {
 
     private var name: String { gateway.metadata.name }
     private var inspection: Remedy {
-        """
-        Run \(gateway.metadata.command("describe eg \(name)")) for its instances and events, and \
-        \(gateway.metadata.command("logs \(gateway.clusterName) --gateway \(name)")) for their logs.
-        """
+        let describe = gateway.metadata.command("describe eg \(name)")
+        guard !instances.isEmpty else { return "Run \(describe) for its conditions and events." }
+        return """
+            Run \(describe) for its instances and events, and \
+            \(gateway.metadata.command("logs \(gateway.clusterName) --gateway \(name)")) for their logs.
+            """
     }
 
     private var stateFinding: Finding? {
@@ -182,14 +184,16 @@ struct GatewayVerdict {
 
     /// Former authorities stay until a user ends them, because only the user knows when all clients have moved.
     private var trustFinding: Finding? {
-        guard facts.front?.trustsFormerCluster == true else { return nil }
+        guard let front = facts.front, front.trustsFormerCluster else { return nil }
         let present = gateway.clusterName
         let ends = facts.migrations.filter { $0.spec.destinationRef.name == present }.compactMap(\.status.rollbackUntil)
         let isEarly = (ends + [(gateway.route?.time ?? now) + .seconds(86_400)]).contains { now < $0 }
         return Finding(
             .gatewayDegraded, isEarly ? .info : .warning,
-            "gateway \(name) still trusts the certificate authority of a former cluster; its certificates count as "
-                + "users of \(present)",
+            front.verifiesClients
+                ? "gateway \(name) still trusts the certificate authority of a former cluster; its certificates count "
+                    + "as users of \(present)"
+                : "gateway \(name) still accepts clients without a certificate, although \(present) requires one",
             remedy: """
                 Give all clients a certificate of \(present), and let them trust its authority too. Then run \
                 \(gateway.metadata.command("edit eg \(name)")) and set the annotation \

@@ -116,6 +116,15 @@ struct GatewayIssuerTests {
             #expect(Self.isSigned(book.server, by: isKept ? source : destination))
         }
 
+        var open = source
+        (open.verifiesClients, open.accepted, book) = (false, [], GatewayBook())
+        try Self.issuer(open).updateFront(&book)
+        let issuer = Self.issuer(destination, cluster: "next") {
+            $0.point(to: "next", continuesHistory: true, cause: "migration move")
+        }
+        try issuer.updateFront(&book)
+        #expect(book.clientAuthorities.isEmpty && issuer.trustsFormerCluster(book), "clients need no certificate")
+
         var (world, migration) = (GatewayWorld(), EtcdMigration())
         (migration.spec.destinationRef.name, migration.status.rollbackUntil) = ("orders", world.now + Self.year)
         world.facts.front?.trustsFormerCluster = true
