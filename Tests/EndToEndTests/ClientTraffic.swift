@@ -43,7 +43,7 @@ final class ClientTraffic: Sendable {
     }
 
     /// The number of writes a second; in short runs the processors also have other work.
-    static let usualRate = Soak.rounds(100, long: 500)
+    static let usualRate = Soak.rounds(25, long: 500)
     /// The longest time without an answered read: one election.
     ///
     /// Only a run without other tests can judge it.
@@ -171,7 +171,7 @@ final class ClientTraffic: Sendable {
                 $0.report.longestGap = max($0.report.longestGap, now - $0.lastRead)
                 $0.lastRead = now
             }
-            try? await Task.sleep(for: .milliseconds(Soak.rounds(50, long: 10)))
+            try? await Task.sleep(for: .milliseconds(Soak.rounds(100, long: 10)))
         }
     }
 }

@@ -20,7 +20,7 @@ struct ClusterChangeTests {
                 let flags = round % 3 == 1 ? "  args: {heartbeat-interval: \"\(100 + round)\"}" : ""
                 try await fixture.apply(ControllerFixture.manifest("orders", size: size, more: flags))
                 if size == 3 { quarantined += 2 }
-                for _ in 0..<3 {
+                for _ in 0..<Soak.rounds(2, long: 3) {
                     try await Task.sleep(for: .milliseconds(Int.random(in: 0...1500, using: &random)))
                     try await fixture.killAndStart(&controller)
                 }

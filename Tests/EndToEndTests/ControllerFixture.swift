@@ -104,7 +104,7 @@ final class ControllerFixture: Sendable {
         try await eventually("the controller is ready", timeout: .seconds(60), poll: .milliseconds(50)) {
             // The command starts when it has an address to ask.
             guard access(data + "/kubeconfig", R_OK) == 0 else { return false }
-            return try await self.lodestone("wait", "--for", "ready", "--timeout", "5s").status == 0
+            return try await self.call(["wait", "--for", "ready", "--timeout", "5s"]).status == 0
         }
     }
 
@@ -133,10 +133,10 @@ final class ControllerFixture: Sendable {
         try await succeed(all: arguments, timeout: timeout)
     }
 
-    /// Runs a command that must succeed, and returns what it printed.
+    /// Runs a command that must succeed, and returns what it printed; see `CommandCall` for the process.
     @discardableResult
     func succeed(all arguments: [String], timeout: Duration = .seconds(120)) async throws -> String {
-        let output = try await run(arguments, timeout)
+        let output = try await call(arguments, timeout)
         guard output.status == 0 else {
             throw TestSupportError(
                 "lodestone \(arguments.joined(separator: " ")) ended with \(output.status): \(output.errors)")
@@ -145,9 +145,17 @@ final class ControllerFixture: Sendable {
     }
 
     private func run(_ arguments: [String], _ timeout: Duration) async throws -> Output {
-        try await ChildProcess.run(
-            Self.executable, arguments,
-            environment: ["PATH": "/usr/bin:/bin", "LODESTONE_KUBECONFIG": data + "/kubeconfig"], timeout: timeout)
+        try await ChildProcess.run(Self.executable, arguments, environment: environment, timeout: timeout)
+    }
+
+    /// Runs a command that is not the subject of a test, if possible without a new process.
+    func call(_ arguments: [String], _ timeout: Duration = .seconds(120)) async throws -> Output {
+        guard CommandCall.isPossible(arguments) else { return try await run(arguments, timeout) }
+        return try await CommandCall.run(arguments, environment: environment, timeout: timeout)
+    }
+
+    private var environment: [String: String] {
+        ["PATH": "/usr/bin:/bin", "LODESTONE_KUBECONFIG": data + "/kubeconfig"]
     }
 
     /// Applies a manifest given as text.
@@ -155,7 +163,7 @@ final class ControllerFixture: Sendable {
     func apply(_ manifest: String) async throws -> Output {
         let path = directory.file("manifest-\(uniqueName()).yaml")
         try writeTextFile(path, manifest)
-        return try await lodestone("apply", "-f", path)
+        return try await call(["apply", "-f", path])
     }
 
     /// A record as the API has it, or nil if there is none.

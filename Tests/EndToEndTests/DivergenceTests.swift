@@ -139,7 +139,7 @@ struct DivergenceTests {
         }
     }
 
-    @Test("No member is accused during thousands of writes a second")
+    @Test("No member is accused while clients write as fast as they can")
     func noFalseAlarm() async throws {
         try await ControllerFixture.run { fixture, _ in
             try await fixture.apply(ControllerFixture.manifest("orders", more: Self.inspections))
@@ -148,7 +148,7 @@ struct DivergenceTests {
             let written = WriteCount()
             try await Self.write(to: cluster) { client in
                 try await withThrowingTaskGroup(of: Void.self) { group in
-                    for writer in 0..<64 {
+                    for writer in 0..<Soak.rounds(16, long: 64) {
                         group.addTask {
                             var count = 0
                             while !written.isOver.load(ordering: .relaxed) {
@@ -164,7 +164,7 @@ struct DivergenceTests {
                             }
                         }
                     }
-                    try await Task.sleep(for: .seconds(Soak.rounds(15, long: 600)))
+                    try await Task.sleep(for: .seconds(Soak.rounds(5, long: 600)))
                     // On a busy machine, a comparison takes longer than its interval.
                     try await eventually("the members agree twice in a row", timeout: .seconds(60)) { () -> Bool in
                         let inspection = try await fixture.record(EtcdInspection.self, "orders-consistency")

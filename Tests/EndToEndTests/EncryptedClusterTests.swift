@@ -17,6 +17,7 @@ struct EncryptedClusterTests {
         spec:
           version: "3.4.23"
           size: 3
+          args: {bcrypt-cost: "4"}
         \(spec)
         """
     }

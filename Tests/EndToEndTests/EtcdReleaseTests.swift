@@ -3,16 +3,17 @@ import TestSupport
 import Testing
 
 /// Runs the whole product on the releases of etcd that people run, with passwords, because they differ most there.
+// Short runs take only the newest; `FeatureTests` has the others with users.
 // One after the other: each has a controller and several members.
 @Suite(.serialized, .timeLimit(.minutes(10)))
 struct EtcdReleaseTests {
     @Test(
         "An etcd with users is inspected, backed up, restored on trial, restored and migrated",
-        arguments: RealEtcd.availableReleases)
+        arguments: RealEtcd.availableReleases.suffix(Soak.rounds(1, long: .max)))
     func everything(release: RealEtcd.Version) async throws {
         let binaries = try #require(release.directory)
         try await withRealEtcd(members: 3, version: release) { etcd in
-            for number in 0..<20 { try await etcd.etcdctl("put", "key-\(number)", "value") }
+            try await SteadyWriter.fill(etcd.endpoints[0], (0..<20).map { "key-\($0)" }, with: "value")
             try await etcd.etcdctl("user", "add", "root:secret")
             try await etcd.etcdctl("user", "grant-role", "root", "root")
             try await etcd.etcdctl("auth", "enable")

@@ -7,6 +7,7 @@ import Testing
 @Suite(.timeLimit(.minutes(15)))
 struct GatewayRecordTests {
     private static let protection = """
+          args: {bcrypt-cost: "4"}
           tls:
             automatic: true
           auth:

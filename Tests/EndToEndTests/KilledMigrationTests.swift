@@ -22,7 +22,7 @@ struct KilledMigrationTests {
                 let (source, copy, name) = ("from\(round)", "to\(round)", "move\(round)")
                 try await fixture.apply(ControllerFixture.manifest(source, size: size))
                 let endpoint = try await fixture.waitForCluster(source).status.members[0].endpoint
-                try await fixture.succeed("load", source, "--keys", "2000")
+                try await fixture.succeed("load", source, "--keys", "\(Soak.rounds(500, long: 2000))")
                 let writer = try await SteadyWriter.start(at: endpoint)
                 try await fixture.succeed(
                     "migrate", source, copy, "--name", name, "--automatic", "--size", "\(size)", "--wait=false")

@@ -164,7 +164,7 @@ private final class LateWriter: Sendable {
                 // The status names up to 100 conflicts.
                 if count % (Soak.isLong ? 1000 : 25) == 0 { await delete("/part/\(number)/new/\(count - 20)", client) }
                 if isLate { step.withLock { if $0 == .moving { $0 = .moved } } }
-                try await Task.sleep(for: .milliseconds(10))
+                try await Task.sleep(for: .milliseconds(Soak.rounds(30, long: 10)))
             }
         }
     }

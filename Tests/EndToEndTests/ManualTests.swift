@@ -3,16 +3,24 @@ import TestSupport
 import Testing
 
 /// The commands of the manual's task pages work as they are written; `Tests/Manual/run` describes how they run.
+@Suite(
+    .enabled(
+        if: Companions.kubeadm != nil && !Companions.kubectl.isEmpty && RealEtcd.isAvailable(.v3_5_30),
+        "run scripts/fetch-companions"))
 struct ManualTests {
     private static let script = "/" + #filePath.split(separator: "/").dropLast(2).joined(separator: "/") + "/Manual/run"
-    private static let isPossible =
-        Companions.kubeadm != nil && !Companions.kubectl.isEmpty && RealEtcd.isAvailable(.v3_5_30)
 
-    @Test("A reader can follow the task pages", .enabled(if: isPossible, "run scripts/fetch-companions"))
-    func taskPages() async throws {
+    @Test("A reader can follow the task pages with an Imported cluster")
+    func imported() async throws { try await follow("imported") }
+
+    @Test("A reader can follow the task pages with a Local cluster")
+    func local() async throws { try await follow("local") }
+
+    private func follow(_ part: String) async throws {
         try await withTemporaryDirectory { directory in
             let log = "\(directory)/log"
-            let run = try await ChildProcess.start(Self.script, [ControllerFixture.executable, directory], output: log)
+            let run = try await ChildProcess.start(
+                Self.script, [ControllerFixture.executable, directory, part], output: log)
             defer { run.signal(SIGKILL) }
             let status = try await run.waitForExit(timeout: .seconds(1000))
             let lines = (readTextFile(log) ?? "").split(separator: "\n")

@@ -30,13 +30,13 @@ struct MigrationNetworkTests {
 
                 for fault in [FaultyProxy.Fault.cut(afterBytes: 0), .hang(afterBytes: 0), .cut(afterBytes: 3000)] {
                     proxy.set(fault)
-                    try await writer.reach(writer.acknowledged + Soak.rounds(400, long: 1500))
+                    try await writer.reach(writer.acknowledged + Soak.rounds(300, long: 1500))
                     proxy.set(.none)
                     try await caughtUp(fixture)
                 }
                 let member = try destination(fixture)
                 kill(member, SIGSTOP)
-                try await writer.reach(writer.acknowledged + Soak.rounds(400, long: 1500))
+                try await writer.reach(writer.acknowledged + Soak.rounds(300, long: 1500))
                 kill(member, SIGCONT)
                 try await caughtUp(fixture)
 

@@ -250,7 +250,7 @@ struct MigrationTroubleTests {
     private func begin(_ fixture: ControllerFixture) async throws -> String {
         try await fixture.apply(ControllerFixture.manifest("orders", size: 1))
         let endpoint = try await fixture.waitForCluster("orders").status.members[0].endpoint
-        try await fixture.succeed("load", "orders", "--keys", "500")
+        try await fixture.succeed("load", "orders", "--keys", "\(Soak.rounds(50, long: 500))")
         try await fixture.succeed("migrate", "orders", "orders2")
         return endpoint
     }

@@ -20,7 +20,7 @@ struct PastedRemedyTests {
         Fault(cluster: "imported", code: .memberUnreachable, provoke: addLearner),
         Fault(cluster: "local", code: .memberUnreachable, provoke: addLearner),
     ]
-    private static let quick = "  inspections: {health: {interval: 1s}}"
+    private static let quick = "  inspections: {health: {interval: 2s}}"
 
     @Test("The commands of a finding's remedy end the finding")
     func findings() async throws {
@@ -155,7 +155,7 @@ struct PastedRemedyTests {
     /// The commands of the remedy for a fault; nil if the report does not have its finding.
     private static func commands(for fault: Fault, _ fixture: ControllerFixture) async throws -> [[String]]? {
         let report = try Value(
-            json: try await fixture.lodestone("report", "--cluster", fault.cluster, "-o", "json").output)
+            json: try await fixture.call(["report", "--cluster", fault.cluster, "-o", "json"]).output)
         let findings = report["clusters"]?.array?.first?["findings"]?.array ?? []
         return findings.first { $0["code"]?.string == fault.code.rawValue }.map { finding in
             (finding["steps"]?.array ?? []).compactMap { $0["command"]?.array?.compactMap(\.string) }
@@ -165,7 +165,8 @@ struct PastedRemedyTests {
     private static func run(_ command: [String], _ fixture: ControllerFixture) async throws {
         let arguments = Array(command.dropFirst())
         guard command.first != "lodestone" else {
-            _ = try await fixture.succeed(all: arguments)
+            let result = try await fixture.lodestone(all: arguments)
+            try #require(result.status == 0, "\(command): \(result.errors)")
             return
         }
         let tools = try #require(RealEtcd.Version.v3_5_30.directory)

@@ -8,7 +8,7 @@ struct ProtectedCopyTests {
           tls: {automatic: true}
           auth: {enabled: true, secretRef: {name: root}}
           storage: {quota: 8Gi}
-          args: {max-request-bytes: "8000000"}
+          args: {max-request-bytes: "8000000", bcrypt-cost: "4"}
         """
 
     /// A client with the certificate and the password that a cluster gave it.

@@ -155,7 +155,8 @@ struct S3BackupTests {
         let client = EtcdClient(engine: engine, endpoint: try Endpoint(url: endpoint))
         var random = SeededRandom(seed: 7)
         for index in 0..<24 {
-            let words = (0..<(1 << 17)).map { _ in UInt64.random(in: 0 ... .max, using: &random) }
+            var words: [UInt64] = []
+            while words.count < 1 << 17 { words.append(random.next()) }
             _ = try await client.put(Array("key-\(index)".utf8), words.withUnsafeBytes { Array($0) })
         }
     }

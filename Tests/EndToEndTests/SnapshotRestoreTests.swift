@@ -60,7 +60,7 @@ struct SnapshotRestoreTests {
         try await withRealEtcd { etcd in
             try await etcd.etcdctl("put", "small", "1")
             let value = String(repeating: "x", count: 10_000)
-            for number in 0..<300 { try await etcd.etcdctl("put", "key-\(number)", value) }
+            try await SteadyWriter.fill(etcd.endpoints[0], (0..<300).map { "key-\($0)" }, with: value)
             try await etcd.etcdctl("snapshot", "save", path)
             let hash = try await etcd.etcdctl("endpoint", "hashkv")
             return String(hash.split(separator: ",").last?.filter(\.isNumber) ?? "")

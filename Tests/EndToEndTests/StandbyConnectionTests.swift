@@ -20,6 +20,7 @@ struct StandbyConnectionTests {
         spec:
           version: "3.4.23"
           size: 1
+          args: {bcrypt-cost: "4"}
           auth: {enabled: true, secretRef: {name: root}}
           backup: {interval: 1h, log: {interval: 1s}}
           \(hasTLS ? "tls: {automatic: true}" : "")

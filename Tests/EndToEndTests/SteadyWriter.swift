@@ -24,15 +24,15 @@ final class SteadyWriter: Sendable {
         (self.pause, self.connect) = (pause, connect)
     }
 
-    /// Begins to write.
+    /// Begins to write; without a pause only in long runs, where no other test needs the processors.
     static func start(at endpoint: String) async throws -> SteadyWriter {
-        try await start { engine in
+        try await start(pause: Soak.isLong ? .zero : .milliseconds(10)) { engine in
             EtcdEndpoints(EtcdClient(engine: engine, endpoint: try Endpoint(url: endpoint)))
         }
     }
 
     /// Begins to write with a pause after each write; after an error, the members are looked for again.
-    static func start(pause: Duration = .zero, _ connect: @escaping Connector) async throws -> SteadyWriter {
+    static func start(pause: Duration, _ connect: @escaping Connector) async throws -> SteadyWriter {
         let writer = SteadyWriter(pause: pause, connect)
         let endpoints = try await connect(writer.engine)
         let task = Task { await writer.write(endpoints) }
@@ -40,13 +40,18 @@ final class SteadyWriter: Sendable {
         return writer
     }
 
-    /// Writes each new key once, with one revision each, also if an election interrupts a write.
+    /// Writes each new key once, with an event of Kubernetes as its value.
     static func fill(_ endpoint: String, _ keys: [String]) async throws {
+        try await fill(endpoint, keys, with: #"{"kind":"Event","apiVersion":"v1"}"#)
+    }
+
+    /// Writes each new key once, with one revision each, also if an election interrupts a write.
+    static func fill(_ endpoint: String, _ keys: [String], with value: String) async throws {
         let engine = HTTPEngine(name: "writer")
         defer { engine.shutdown() }
         let client = EtcdClient(engine: engine, endpoint: try Endpoint(url: endpoint))
         for key in keys {
-            let request = PutRequest(key, #"{"kind":"Event","apiVersion":"v1"}"#)
+            let request = PutRequest(key, value)
             do throws(EtcdError) {
                 _ = try await client.put(request)
             } catch {

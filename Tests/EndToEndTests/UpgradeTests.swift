@@ -18,7 +18,9 @@ struct UpgradeTests {
             let before = try await fixture.wait(for: EtcdCluster.self, "orders", until: "runs and has a leader") {
                 $0.status.phase == .running && !$0.status.leader.isEmpty
             }
-            let traffic = try ClientTraffic.start(at: before.status.members.map(\.endpoint))
+            // The upgrade can be over in five seconds.
+            let traffic = try ClientTraffic.start(
+                at: before.status.members.map(\.endpoint), rate: Soak.rounds(60, long: ClientTraffic.usualRate))
 
             let missing = try await fixture.lodestone("upgrade", "orders", "--to", "3.5.99")
             #expect(missing.status == 1 && missing.errors.contains("installed versions: 3.4.23, 3.5.30"), "\(missing)")

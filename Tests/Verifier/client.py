@@ -3,8 +3,8 @@
     client.py SETTINGS
 
 SETTINGS is a JSON file with endpoints, ca, cert, key, user, password and writes, and maybe seconds, the deadline of
-calls and streams. It is read again before each request, as a program reads a mounted Secret. Each failed call is a line
-on the standard error. The lines of the output:
+calls and streams, and pause, the milliseconds between writes. It is read again before each request, as a program reads
+a mounted Secret. Each failed call is a line on the standard error. The lines of the output:
 
     write KEY REVISION   a write was acknowledged      event KEY REVISION   the watch delivered a change
     read REVISION        a linearizable read           from REVISION        the watch begins, or must after a compaction
@@ -229,7 +229,7 @@ class Client:
         say("lease", connection.call("Lease/LeaseKeepAlive", {1: self.lease}).get(3, [0])[0])
 
     def run(self) -> None:
-        for step, pause in (self.watch, 0), (self.write, 0.1), (self.renew, 1):
+        for step, pause in (self.watch, 0), (self.write, settings().get("pause", 100) / 1000), (self.renew, 1):
             threading.Thread(target=Connection().repeat, args=(step, pause), daemon=True).start()
         time.sleep(LIFETIME)
 

@@ -5,8 +5,19 @@ import Testing
 /// Features together, on real etcd, beside an independent client, and without a restart of the controller.
 @Suite(.enabled(if: Verifier.isInstalled && RealEtcd.isAvailable(.v3_5_30), "needs python3-h2 and etcd 3.5.30"))
 struct FeatureTests {
-    @Test(.timeLimit(.minutes(10)), arguments: FeatureCase.chosen)
-    func together(_ features: FeatureCase) async throws {
+    // Each test is a process, so these three can run side by side.
+    @Test(
+        .timeLimit(.minutes(10)), arguments: FeatureCase.chosen.filter { $0.route == .direct && $0.provider == .local })
+    func local(_ features: FeatureCase) async throws { try await Self.check(features) }
+
+    @Test(
+        .timeLimit(.minutes(10)), arguments: FeatureCase.chosen.filter { $0.route == .direct && $0.provider != .local })
+    func elsewhere(_ features: FeatureCase) async throws { try await Self.check(features) }
+
+    @Test(.timeLimit(.minutes(10)), arguments: FeatureCase.chosen.filter { $0.route == .gateway })
+    func throughGateway(_ features: FeatureCase) async throws { try await Self.check(features) }
+
+    private static func check(_ features: FeatureCase) async throws {
         let start = ContinuousClock.now
         try await FeatureCluster.run(features) { original in
             let controller = original.controller

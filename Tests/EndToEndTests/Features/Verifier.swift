@@ -100,7 +100,7 @@ final class Verifier: Sendable {
                 "endpoints": .array(access.endpoints.map { .string($0) }), "ca": .string(access.authority),
                 "cert": .string(access.certificate), "key": .string(access.key), "password": .string(access.password),
                 "user": access.password.isEmpty ? "" : "root", "writes": settings.writes ? true : false,
-                "seconds": isPatient ? 25 : 0,
+                "seconds": isPatient ? 25 : 0, "pause": isPatient || Soak.isLong ? 100 : 250,
             ]
             try writeTextFile(directory.file("settings.new"), document.json, mode: 0o600)
             rename(directory.file("settings.new"), directory.file("settings"))

@@ -8,7 +8,9 @@ import Testing
     .timeLimit(.minutes(10)),
     .enabled(if: !KubectlBinary.helm.isEmpty, "Helm is not there; run scripts/fetch-companions"))
 struct HelmTests {
-    @Test("Helm installs, upgrades, rolls back and uninstalls a cluster", arguments: KubectlBinary.helm)
+    @Test(
+        "Helm installs, upgrades, rolls back and uninstalls a cluster",
+        arguments: KubectlBinary.helm.suffix(Soak.rounds(1, long: .max)))
     func release(version: KubectlBinary) async throws {
         try await Kubectl.run(try #require(KubectlBinary.all.last)) { kubectl, fixture in
             let helm = kubectl.with(program: version.path)

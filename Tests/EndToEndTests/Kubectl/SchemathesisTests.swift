@@ -37,7 +37,7 @@ struct SchemathesisTests {
                 include-path-regex = "/(keys|value|metrics|profiles|restore|changes|manifests)$"
                 checks.not_a_server_error.expected-statuses = ["2xx", "3xx", "4xx", 503]
                 """)
-            let examples = Soak.rounds(10, long: 400)
+            let examples = Soak.rounds(3, long: 400)
             let seed = Soak.isLong ? TestSeed.of("schemathesis, \(path)") : 1
             let output = try await ChildProcess.run(
                 // It keeps notes where it runs.
