@@ -1,5 +1,6 @@
 import Crypto
 import Model
+import Synchronization
 import Transport
 
 /// The schemas of all kinds as OpenAPI documents; kubectl needs them for `explain` and before each `apply`.
@@ -10,16 +11,33 @@ struct SchemaDocuments: Sendable {
         let hash: String
     }
 
-    private let documents: [Document]
+    /// The documents are written at the first request, so that the start of a server does not wait for them.
+    private final class Cache: Sendable {
+        let kinds: KindIndex
+        let documents: Mutex<[Document]?> = Mutex(nil)
+
+        init(_ kinds: KindIndex) { self.kinds = kinds }
+    }
+
+    private let cache: Cache
     /// The same schemas in OpenAPI 2.
     let old: OldSchemas
 
     init(_ kinds: KindIndex) {
-        documents = kinds.versions.map { version in
-            let bytes = Self.document(of: kinds.kinds(in: version), in: version).jsonBytes
-            return Document(version: version, bytes: bytes, hash: Hex.encode(SHA256.hash(bytes).prefix(16)))
-        }
+        cache = Cache(kinds)
         old = OldSchemas { kinds.versions.map { Self.document(of: kinds.kinds(in: $0), in: $0) } }
+    }
+
+    private var documents: [Document] {
+        cache.documents.withLock { written in
+            if let written { return written }
+            let documents = cache.kinds.versions.map { version in
+                let bytes = Self.document(of: cache.kinds.kinds(in: version), in: version).jsonBytes
+                return Document(version: version, bytes: bytes, hash: Hex.encode(SHA256.hash(bytes).prefix(16)))
+            }
+            written = documents
+            return documents
+        }
     }
 
     /// The response to `/openapi/v3`, with the URL of each document; the hash in the URL lets clients cache a document
