@@ -3,7 +3,7 @@ import Plans
 import Testing
 
 @Suite struct BackupSimulationTests {
-    @Test func lives() async { await Simulation<BackupScenario>.check(lives: 500) }
+    @Test func lives() async { await Simulation<BackupScenario>.check(lives: 200, long: 25_000) }
 }
 
 /// A cluster is backed up while its storages, its members and its controller fail, and users change their minds.

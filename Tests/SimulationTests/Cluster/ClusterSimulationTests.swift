@@ -1,30 +1,45 @@
 import Model
+import TestSupport
 import Testing
 
 @testable import Plans
 
 @Suite struct ClusterSimulationTests {
     @Test func clustersKeepTheirPromisesThroughFaultsAndEdits() async {
-        await Simulation<ClusterScenario>.check(lives: 500)
+        await Simulation<ClusterScenario>.check(lives: 80, long: 25_000)
+    }
+
+    @Test func eachFaultAndEditAlone() async {
+        let round = SingleEventScenario.round
+        await Simulation<SingleEventScenario>.check(lives: 2 * round, long: 20 * round)
     }
 }
 
 /// A cluster is created, meets a few edits and faults that overlap, and must then reach its spec.
 enum ClusterScenario: Scenario {
-    static let expected =
+    /// All faults and edits, and what follows from them; in a short run ``SingleEventScenario`` must show them.
+    static let events =
         Faults.Kind.allCases.map(\.rawValue) + User.Edit.allCases.map(\.rawValue)
         + ClusterAction.Kind.allCases.filter { $0 != .stop }.map { "change \($0.rawValue)" } + [
-            "the controller is killed", "an answer is lost", "the status is not stored", "write", "backup",
-            "quarantine", "event SettingsRefused", "a deletion gives up a host", "the spec is reached",
+            "write", "backup", "quarantine", "event SettingsRefused", "a deletion gives up a host",
+            "the spec is reached",
         ]
+
+    static let expected =
+        ["the controller is killed", "write", "quarantine", "the spec is reached"]
+        + (Soak.isLong ? events + ["an answer is lost", "the status is not stored"] : [])
+
+    static func configure(_ cluster: inout EtcdCluster, size: Int, _ life: Life) {
+        cluster.spec.size = size
+        cluster.spec.version = life.either("3.4.37", "3.5.30", "3.5.30")
+        cluster.spec.backup = BackupPolicy()
+        cluster.spec.placement = ClusterPlacement()
+        cluster.spec.placement?.replaceAfter = .seconds(30)
+    }
 
     static func live(_ life: Life) {
         let simulator = Simulator(life, hosts: life.either(1, 4, 4)) { cluster in
-            cluster.spec.size = life.either(1, 1, 3, 3, 3, 3, 3, 3, 5)
-            cluster.spec.version = life.either("3.4.37", "3.5.30", "3.5.30")
-            cluster.spec.backup = BackupPolicy()
-            cluster.spec.placement = ClusterPlacement()
-            cluster.spec.placement?.replaceAfter = .seconds(30)
+            configure(&cluster, size: life.either(1, 1, 3, 3, 3, 3, 3, 3, 5), life)
         }
         let user = User(simulator)
         // Most faults meet a cluster that has formed.

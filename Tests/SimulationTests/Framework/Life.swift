@@ -19,6 +19,8 @@ final class Life {
     /// Whether the history is written, which is only done when a life has failed and is run again.
     let isNarrated: Bool
     private var random: SeededRandom
+    /// Its place among the lives of the run, from 0.
+    var index = 0
 
     init(seed: UInt64, isNarrated: Bool = false) {
         random = SeededRandom(seed: seed)

@@ -24,8 +24,6 @@ struct Simulation<Story: Scenario>: Sendable {
         var failures: [(life: Int, violation: Violation)] = []
     }
 
-    /// How many lives the long run has for each one of the short run.
-    static var soakFactor: Int { 50 }
     /// How many lines of its history a failure shows.
     static var shownLines: Int { 60 }
 
@@ -33,14 +31,15 @@ struct Simulation<Story: Scenario>: Sendable {
     let suite: String
 
     /// Runs the lives, and records an issue for each invariant that fails and for everything that never occurred.
-    static func check(lives: Int, file: String = #fileID, at place: SourceLocation = #_sourceLocation) async {
+    static func check(lives: Int, long: Int, file: String = #fileID, at place: SourceLocation = #_sourceLocation) async
+    {
         let simulation = Simulation(suite: String(file.split(separator: "/").last?.dropLast(".swift".count) ?? ""))
         if let number = setting("LODESTONE_LIFE") {
             let life = simulation.live(number, isNarrated: true)
             print(simulation.lines(of: life).joined(separator: "\n"))
             #expect(life.violation == nil, sourceLocation: place)
         } else {
-            let count = setting("LODESTONE_LIVES") ?? Soak.rounds(lives, long: lives * soakFactor)
+            let count = setting("LODESTONE_LIVES") ?? Soak.rounds(lives, long: long)
             let result = await simulation.run(lives: count)
             for text in simulation.problems(in: result) { Issue.record("\(text)", sourceLocation: place) }
             guard setting("LODESTONE_LIVES") != nil else { return }
@@ -103,6 +102,7 @@ struct Simulation<Story: Scenario>: Sendable {
 
     private func live(_ number: Int, isNarrated: Bool) -> Life {
         let life = Life(seed: TestSeed.of("life \(number) of \(Story.self)"), isNarrated: isNarrated)
+        life.index = number
         Story.live(life)
         return life
     }

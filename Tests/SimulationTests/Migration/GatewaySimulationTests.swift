@@ -20,5 +20,5 @@ import Testing
         }
     }
 
-    @Test func lives() async { await Simulation<GatewayScenario>.check(lives: 150) }
+    @Test func lives() async { await Simulation<GatewayScenario>.check(lives: 150, long: 7_500) }
 }

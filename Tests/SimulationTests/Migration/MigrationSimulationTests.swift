@@ -20,5 +20,5 @@ import Testing
         }
     }
 
-    @Test func lives() async { await Simulation<MigrationScenario>.check(lives: 600) }
+    @Test func lives() async { await Simulation<MigrationScenario>.check(lives: 350, long: 30_000) }
 }

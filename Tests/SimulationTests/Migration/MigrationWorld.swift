@@ -221,6 +221,10 @@ final class MigrationWorld {
         gateways?.disturb()
         let phase = world.migration?.status.phase
         if gateways != nil, phase == .completed, life.chance(6) { wish(.rolledBack) }
+        // Without this, so few lives with gateways fail over that a short run may have none.
+        if gateways != nil, !world.isSourceUp, method != .snapshot, phase?.isOver == false, life.chance(40) {
+            wish(.failedOver)
+        }
         // The phases around the freeze are short, and most can go wrong in them.
         // Gateways add faults of their own, and enough lives must still reach the cut-over.
         switch life.draw(0...(phase == .cutOver || phase == .opening ? 70 : 200) * (gateways == nil ? 1 : 3)) {

@@ -19,5 +19,5 @@ import Testing
         }
     }
 
-    @Test func lives() async { await Simulation<WayBackScenario>.check(lives: 300) }
+    @Test func lives() async { await Simulation<WayBackScenario>.check(lives: 300, long: 15_000) }
 }

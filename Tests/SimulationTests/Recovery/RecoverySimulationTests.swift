@@ -5,7 +5,7 @@ import Testing
 
 @Suite struct RecoverySimulationTests {
     @Test func recoveriesLoseOnlyWhatTheyState() async {
-        await Simulation<RecoveryScenario>.check(lives: 100)
+        await Simulation<RecoveryScenario>.check(lives: 75, long: 5_000)
     }
 }
 

@@ -5,7 +5,7 @@ import Testing
 
 @Suite struct TakeOverSimulationTests {
     @Test func newRecordsGetTheDataOfFormerOnes() async {
-        await Simulation<TakeOverScenario>.check(lives: 80)
+        await Simulation<TakeOverScenario>.check(lives: 80, long: 4_000)
     }
 }
 

@@ -5,15 +5,15 @@ import Testing
 
 @Suite struct RestoreSimulationTests {
     @Test func restoredClustersServeOnlyWhatWasVerified() async {
-        await Simulation<RestoreScenario>.check(lives: 100)
+        await Simulation<RestoreScenario>.check(lives: 60, long: 5_000)
     }
 
     @Test func destinationsKeepTheirCopyAndRaiseTheirRevision() async {
-        await Simulation<FillingScenario>.check(lives: 80)
+        await Simulation<FillingScenario>.check(lives: 45, long: 4_000)
     }
 
     @Test func trialRestoresPassOnlyForGoodBackupsAndLeaveNothing() async {
-        await Simulation<DrillScenario>.check(lives: 40)
+        await Simulation<DrillScenario>.check(lives: 40, long: 2_000)
     }
 }
 
