@@ -18,7 +18,7 @@ struct APIFixture {
     private let handler: APIHandler
 
     init(store: RecordStore? = nil, _ adjust: (inout APIServer.Options) -> Void = { _ in }) async throws {
-        let directory = try TemporaryDirectory("api")
+        let directory = try TemporaryDirectory("api", holdsMembers: false)
         self.directory = directory
         if let store {
             self.store = store

@@ -8,7 +8,7 @@ import Transport
 /// Invalid documents and requests: each gets a response, and none causes a server error.
 @Suite(.timeLimit(.minutes(15)))
 struct FuzzTests {
-    private static let rounds = Soak.isLong ? 40_000 : 5_000
+    private static let rounds = Soak.rounds(1_000, long: 40_000)
 
     private static let kinds: [(path: String, valid: Value)] = [
         (

@@ -130,7 +130,7 @@ struct JSONPatchTests {
         #expect(throws: JSONPatch.Failure.self) { try JSONPatch([["op": "remove", "path": .string(deep)]]) }
     }
 
-    @Test("Every random patch is either applied or rejected", arguments: 0..<20)
+    @Test("Every random patch is either applied or rejected", arguments: 0..<UInt64(Soak.rounds(5, long: 20)))
     func random(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
         let steps = ["a", "b", "0", "1", "-", "", "~0", "~1", "00", "x"]

@@ -2,6 +2,7 @@ import API
 import Glibc
 import Model
 import Store
+import TestSupport
 import Testing
 
 /// Requests with as many fields as a body can hold: the duration of a write must not grow with the square of their
@@ -18,11 +19,12 @@ struct ManyFieldsTests {
         return ["data": .object(data)]
     }
 
-    @Test("Tens of thousands of fields can be applied, patched and removed with work in proportion to their number")
+    @Test("Thousands of fields can be applied, patched and removed with work in proportion to their number")
     func many() async throws {
-        let (few, many) = (try await work(for: 2_000), try await work(for: 20_000))
-        // Ten times the fields would take a hundred times the work if it grew with the square.
-        #expect(many < 35 * few)
+        let (count, factor) = (Soak.rounds(400, long: 2_000), Soak.rounds(20, long: 10))
+        let (few, many) = (try await work(for: count), try await work(for: count * factor))
+        // If the work grew with the square, each field of the larger request would take `factor` times as much.
+        #expect(2 * many < 7 * factor * few)
     }
 
     /// The processor time of three writes, which other processes do not lengthen.

@@ -84,7 +84,7 @@ struct ProtobufTests {
         }
     }
 
-    @Test("Random bytes after a valid start are parsed or rejected", arguments: 0..<10)
+    @Test("Random bytes after a valid start are parsed or rejected", arguments: 0..<UInt64(Soak.rounds(3, long: 10)))
     func random(seed: UInt64) {
         var random = SeededRandom(seed: seed)
         for kind in ["Secret", "Namespace", "DeleteOptions", "SelfSubjectAccessReview"] {

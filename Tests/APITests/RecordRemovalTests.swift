@@ -127,7 +127,7 @@ struct RecordRemovalTests {
     func manyUnknownFields() async throws {
         let api = try await APIFixture()
         var spec: Value.Members = ["provider": "Local", "version": "3.4.23"]
-        for index in 0..<20_000 {
+        for index in 0..<Soak.rounds(5_000, long: 20_000) {
             spec.append("unknown\(index)", 1)
         }
         spec.append(String(repeating: "n", count: 500_000), 1)

@@ -65,8 +65,17 @@ struct WatchTests {
         }
 
         private func lines() throws -> [String] {
-            let text = readTextFile(directory.file("out")) ?? ""
-            return text.split(separator: "\n").filter { $0.hasPrefix("{") && $0.hasSuffix("}") }.map(String.init)
+            // `split` would need seconds for the megabytes of a slow reader.
+            let bytes = try readFile(directory.file("out"))
+            return bytes.withUnsafeBytes { all in
+                var (lines, rest): ([String], UnsafeRawBufferPointer) = ([], all)
+                while let start = rest.baseAddress, !rest.isEmpty {
+                    let length = memchr(start, 10, rest.count).map { UnsafeRawPointer($0) - start } ?? rest.count
+                    lines.append(String(decoding: UnsafeRawBufferPointer(start: start, count: length), as: UTF8.self))
+                    rest = UnsafeRawBufferPointer(rebasing: rest.dropFirst(length + 1))
+                }
+                return lines.filter { $0.hasPrefix("{") && $0.hasSuffix("}") }
+            }
         }
     }
 
@@ -206,7 +215,9 @@ struct WatchTests {
                 }
             }
             _ = try await api.call("POST", Sample.secrets, Sample.secret("last"))
-            let received = try await eventually("the other client received everything", timeout: .seconds(30)) {
+            let received = try await eventually(
+                "the other client received everything", timeout: .seconds(30), poll: .milliseconds(200)
+            ) {
                 let names = try quick.names()
                 return names.last == "last" ? names : nil
             }

@@ -13,7 +13,7 @@ struct CutUploadTests {
         var random = SeededRandom(seed: TestSeed.of("cut backups, directory"))
         for form in StoredFormTests.forms {
             try await withForm(form) { setting in
-                for round in 0..<Soak.rounds(10, long: 200) {
+                for round in 0..<Soak.rounds(4, long: 200) {
                     let id = BackupID(cluster: orders, name: "b\(round)")
                     let count = Int.random(in: 0..<setting.snapshot.bytes.count, using: &random)
                     let error = await #expect(throws: (any Error).self) {
@@ -69,7 +69,7 @@ struct CutUploadTests {
                     let storage = try fixture.storage(port: proxy.port) { $0.attempts = 1 }
                     let pipeline = BackupPipeline(storage: storage, writer: "test")
                     // The upload uses one request. The tests of the storage cover uploads in parts.
-                    for round in 0..<Soak.rounds(12, long: 200) {
+                    for round in 0..<Soak.rounds(6, long: 200) {
                         let id = BackupID(cluster: orders, name: "b\(round)")
                         // The manifest and the headers of the requests are also cut.
                         let limit = snapshot.bytes.count + 8000

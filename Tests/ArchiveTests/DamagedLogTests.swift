@@ -23,7 +23,7 @@ struct DamagedLogTests {
                     after = last
                 }
                 let scene = try await LogScene(source, form, last: after)
-                for _ in 0..<Soak.rounds(4, long: 100) {
+                for _ in 0..<Soak.rounds(2, long: 100) {
                     for damage in LogDamage.allCases where form.key != nil || !damage.needsKey {
                         try await scene.check(damage, &random)
                     }

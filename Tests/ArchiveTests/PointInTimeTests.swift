@@ -10,7 +10,7 @@ import Testing
 @Suite(.timeLimit(.minutes(30)))
 struct PointInTimeTests {
     @Test(
-        "20 random revisions between two snapshots of a random workload have the source's own HashKV and leases",
+        "Random revisions between two snapshots of a random workload have the source's own HashKV and leases",
         arguments: RealEtcd.availableVersions)
     func randomRevisions(version: RealEtcd.Version) async throws {
         let seed = TestSeed.of("point in time, \(version)")
@@ -21,9 +21,10 @@ struct PointInTimeTests {
                 try await source.etcd.etcdctl("snapshot", "save", "\(source.directory)/second.db")
                 let second = try DatabaseFile(path: "\(source.directory)/second.db").summary()
                 #expect(second.revision >= history.moments.last?.revision ?? .max)
-                let still = history.moments.filter(\.isStill).shuffled(using: &random).prefix(5)
-                let moments = still + history.moments.filter { !$0.isStill }.shuffled(using: &random).prefix(15)
-                #expect(moments.count == 20)
+                let count = Soak.rounds(2, long: 5)
+                let still = history.moments.filter(\.isStill).shuffled(using: &random).prefix(count)
+                let moments = still + history.moments.filter { !$0.isStill }.shuffled(using: &random).prefix(3 * count)
+                #expect(moments.count == 4 * count)
                 let base = try DatabaseFile(path: source.snapshot)
                 for moment in moments {
                     let path = "\(source.directory)/at-\(moment.revision).db"
@@ -33,7 +34,7 @@ struct PointInTimeTests {
                     try check(try DatabaseFile(path: path), moment, history)
                 }
                 print("point in time, \(version): \(Set(moments.map(\.hash.compactRevision)).count) compact revisions")
-                for moment in still.prefix(2) { try await start(source, moment) }
+                for moment in still.prefix(Soak.rounds(1, long: 2)) { try await start(source, moment) }
             }
         }
     }

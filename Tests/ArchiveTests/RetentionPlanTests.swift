@@ -138,7 +138,10 @@ struct RetentionPlanTests {
         ] as [([RetentionPeriod: Int], [String])])
     func calendar(periods: [RetentionPeriod: Int], kept: [String]) {
         let policy = RetentionPolicy(keepLast: 1, periods: periods)
-        let plan = RetentionPlan(of: TestSeed.shuffle(Self.hourly(24 * 800)), policy: policy)
+        // Before the last two months fewer backups do; 10,189 is a multiple of 23.
+        let backups =
+            Soak.isLong ? Self.hourly(24 * 800) : Self.hourly(23 * 66) + Self.hourly(24 * 800, every: 23).dropFirst(66)
+        let plan = RetentionPlan(of: TestSeed.shuffle(backups), policy: policy)
         #expect(plan.kept.map(\.backup.name) == kept)
     }
 

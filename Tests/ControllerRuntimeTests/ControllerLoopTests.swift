@@ -296,7 +296,7 @@ struct ControllerLoopTests {
             first = try await shop.gadget("first")
             first.spec.size = 2
             try await shop.store.update(first)
-            for batch in 0..<4 {
+            for batch in 0..<Soak.rounds(3, long: 4) {
                 try await withThrowingDiscardingTaskGroup { group in
                     for index in 0..<400 {
                         group.addTask { try await shop.store.create(Gadget("g\(batch)-\(index)")) }
@@ -315,11 +315,12 @@ struct ControllerLoopTests {
             })
     }
 
-    @Test("A thousand records are all processed, and again by a restarted loop")
+    @Test("Hundreds of records are all processed, and again by a restarted loop")
     func restart() async throws {
+        let count = Soak.rounds(200, long: 1_000)
         let shop = try await Workshop()
         try await withThrowingDiscardingTaskGroup { group in
-            for index in 0..<1000 { group.addTask { try await shop.store.create(Gadget("g\(index)")) } }
+            for index in 0..<count { group.addTask { try await shop.store.create(Gadget("g\(index)")) } }
         }
         for round in 1...2 {
             let loop = shop.loop(ContinuousClock(), { $0.startSpread = .milliseconds(200) }) { gadget in
@@ -328,10 +329,10 @@ struct ControllerLoopTests {
             }
             try await withRunning(loop.run) {
                 // All records have a timer before their first pass, and again after it.
-                try await eventually("all are processed", timeout: .seconds(30)) {
+                try await eventually("all are processed", timeout: .seconds(30), poll: .milliseconds(200)) {
                     try await shop.store.list(Gadget.self).allSatisfy { $0.status.passes >= round }
                 }
-                try await eventually("all wait for their next pass") { loop.counts == (0, 0, 1000) }
+                try await eventually("all wait for their next pass") { loop.counts == (0, 0, count) }
             }
             #expect(try await shop.store.list(Gadget.self).allSatisfy { $0.status.passes == round })
         }

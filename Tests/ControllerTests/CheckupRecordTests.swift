@@ -61,7 +61,10 @@ struct CheckupRecordTests {
                 }
                 try await withThrowingTaskGroup(of: Void.self) { group in
                     group.addTask {
-                        while !Task.isCancelled { _ = try await client.put("/registry/leases/default/a", "x") }
+                        while !Task.isCancelled {
+                            _ = try await client.put("/registry/leases/default/a", "x")
+                            try await Task.sleep(for: .milliseconds(50))
+                        }
                     }
                     _ = try await parts.check("a", "requests")
                     group.cancelAll()
@@ -112,7 +115,9 @@ struct CheckupRecordTests {
             try await ControllerParts.run(loops: ControllerLoops.Options()) { parts in
                 _ = try await parts.importCluster("a", at: etcd.endpoints)
                 let client = EtcdClient(engine: parts.services.engine, endpoint: try Endpoint(url: etcd.endpoints[0]))
-                for number in 0..<1500 { _ = try await client.put("key/\(1000 + number)", "") }
+                try await EtcdEndpoints(client).bulkWrite { writer in
+                    for number in 0..<1500 { try await writer.put(Array("key/\(1000 + number)".utf8), []) }
+                }
                 for (name, doomed, codes) in [("one", "key/20", []), ("two", "key/1", ["BackupShrank"])] {
                     if name == "one" { try await parts.backUp("a", as: "zero") }
                     _ = try await client.delete(.prefix(doomed))

@@ -80,7 +80,8 @@ struct MachineDataTests {
         migration.spec.destination = MigrationDestination()
         migration.spec.destination?.size = 3
         try await fleet.parts.store.create(migration)
-        try await eventually("the destination is equal to the source", timeout: .seconds(90)) {
+        try await eventually("the destination is equal to the source", timeout: .seconds(90), poll: .milliseconds(200))
+        {
             let found = try await fleet.parts.store.get(EtcdMigration.self, named: "move", in: "default")
             return found.status.phase == .ready
         }
@@ -104,7 +105,7 @@ struct MachineDataTests {
         try #require(rename(home, "\(emptied.path)/lost") == 0)
         gone.isSilent = true
         endMembers(under: emptied.path)
-        try await eventually("the quorum is lost", timeout: .seconds(60)) {
+        try await eventually("the quorum is lost", timeout: .seconds(60), poll: .milliseconds(200)) {
             try await store.get(EtcdCluster.self, named: "copy", in: "default").status.phase == .quorumLost
         }
         let refused = try await fleet.operate(.survey, on: "copy")

@@ -66,7 +66,7 @@ struct MachinesTests {
                 return await writer.stop()
             }
             // A member that is only planned has no data yet, which the deletion below could keep.
-            try await eventually("the new member has a vote", timeout: .seconds(60)) {
+            try await eventually("the new member has a vote", timeout: .seconds(60), poll: .milliseconds(200)) {
                 try await parts.store.get(EtcdCluster.self, named: "orders", in: "default").status.members
                     .allSatisfy(\.isVoter)
             }

@@ -36,7 +36,7 @@ struct TestFleet {
                 return false  // The controller has changed the record meanwhile.
             }
         }
-        return try await eventually("the operation ends", timeout: .seconds(90)) {
+        return try await eventually("the operation ends", timeout: .seconds(90), poll: .milliseconds(200)) {
             let found = try await parts.store.get(EtcdCluster.self, named: name, in: "default").status.operation
             return found?.id == operation.id && found?.state != .running ? found : nil
         }
@@ -100,7 +100,9 @@ struct TestFleet {
     func hosts(of name: String, _ isWanted: ([String]) -> Bool) async throws -> [String] {
         var status = EtcdClusterStatus()
         do {
-            return try await eventually("the members of \(name) are where they belong", timeout: .seconds(60)) {
+            return try await eventually(
+                "the members of \(name) are where they belong", timeout: .seconds(60), poll: .milliseconds(200)
+            ) {
                 status = try await parts.store.get(EtcdCluster.self, named: name, in: "default").status
                 let hosts = status.members.map(\.hostName).sorted()
                 return status.phase == .running && isWanted(hosts) ? hosts : nil

@@ -44,18 +44,19 @@ struct ReferenceTests {
 
     @Test("Every check is in the catalogue")
     func catalogue() async throws {
-        let files = try await ProjectFiles.sources().map(\.path).filter { $0.contains("/Inspectors/Checks/") }
+        let files = try await ProjectFiles.files(below: ["Sources/Inspectors/Checks"], endings: [".swift"]).map(\.path)
         let checks = CheckCatalogue.all.map { "Sources/Inspectors/Checks/\(type(of: $0)).swift" }
         #expect(Set(files) == Set(checks))
     }
 
     @Test("Released metrics are still in the code")
     func released() async throws {
-        let sources = try await ProjectFiles.sources().map(\.text).joined()
+        let names = try await ProjectFiles.matches(of: #""[a-z0-9_]+""#, below: ["Sources"])
         let released = try #require(readTextFile("\(ProjectFiles.root)/Tests/Released/metrics.txt"))
         for line in released.split(separator: "\n") {
             let name = line.prefix { $0 != "{" }.replacing(/_(bucket|sum|count)$/, with: "")
-            #expect(sources.contains("\"\(name)\""), "\(name)")
+            let isInCode = names.contains("\"\(name)\"")
+            #expect(isInCode, "\(name)")
         }
     }
 }

@@ -1,5 +1,6 @@
 import Manifests
 import Model
+import TestSupport
 import Testing
 
 struct ManifestReaderTests {
@@ -276,7 +277,8 @@ struct ManifestReaderTests {
                     """
                 }.joined()
         }
-        #expect(try read(list(20, 100_000)).count == 20)
+        let count = Soak.rounds(11, long: 20)
+        #expect(try read(list(count, 100_000)).count == count)
         #expect(problems(list(2, 1_100_000)).contains("longer than 1 MiB"))
     }
 

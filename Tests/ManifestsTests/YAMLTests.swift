@@ -1,3 +1,4 @@
+import Glibc
 import Manifests
 import Model
 import TestSupport
@@ -111,6 +112,8 @@ struct YAMLTests {
         case lists, objects, namedObjects, dashes, questions, longList, longText, longSequence, spaces, aliasLadder
         case deepDuplicates
 
+        private static let longItems = String(repeating: String(repeating: "a", count: 199) + ",", count: 10_000)
+
         var text: String {
             switch self {
             case .lists: String(repeating: "[", count: 1_000_000)
@@ -118,13 +121,14 @@ struct YAMLTests {
             case .namedObjects: String(repeating: "{a: ", count: 200_000)
             case .dashes: String(repeating: "- ", count: 500_000)
             case .questions: String(repeating: "? ", count: 500_000)
-            case .longList: "[" + String(repeating: "a,", count: 1_000_000) + "]"
+            case .longList: "[" + (Soak.isLong ? String(repeating: "a,", count: 1_000_000) : Self.longItems) + "]"
             case .longText: "a: " + String(repeating: "x", count: 2_000_000)
-            case .longSequence: String(repeating: "- \n", count: 500_000) + "["
+            case .longSequence: String(repeating: "- \n", count: Soak.rounds(20_000, long: 500_000)) + "["
             case .spaces: String(repeating: " ", count: 17 << 20)
             case .aliasLadder: "a: &a0 x\n" + (1...120).map { "b\($0): &a\($0) [*a\($0 - 1)]\n" }.joined()
             case .deepDuplicates:
-                String(repeating: "{a: ", count: 90) + "{" + String(repeating: "a,", count: 400_000) + "}"
+                String(repeating: "{a: ", count: 90) + "{"
+                    + String(repeating: "a,", count: Soak.rounds(5_000, long: 400_000)) + "}"
                     + String(repeating: "}", count: 90)
             }
         }
@@ -137,8 +141,18 @@ struct YAMLTests {
 
     @Test("The time to read an object grows linearly with its number of fields", .timeLimit(.minutes(5)))
     func manyFields() throws {
-        let text = (0..<80_000).map { "f\($0): 1\n" }.joined()
-        #expect(try value(text)?.members?.count == 80_000)
+        /// The processor time of this thread, which other work does not lengthen.
+        func work(for count: Int) throws -> Int {
+            let text = (0..<count).map { "f\($0): 1\n" }.joined()
+            var (start, end) = (timespec(), timespec())
+            clock_gettime(CLOCK_THREAD_CPUTIME_ID, &start)
+            #expect(try value(text)?.members?.count == count)
+            clock_gettime(CLOCK_THREAD_CPUTIME_ID, &end)
+            return (end.tv_sec - start.tv_sec) * 1_000_000_000 + end.tv_nsec - start.tv_nsec
+        }
+        let count = Soak.rounds(20_000, long: 80_000)
+        // Twenty times the fields would take 400 times the work if it grew with the square.
+        #expect(try work(for: count) < 100 * work(for: count / 20))
     }
 
     @Test(
@@ -168,7 +182,7 @@ struct YAMLTests {
         #expect(try self.value(expected) == value)
     }
 
-    @Test("Written values are read back unchanged", arguments: 0..<40 as Range<UInt64>)
+    @Test("Written values are read back unchanged", arguments: 0..<UInt64(Soak.rounds(8, long: 40)))
     func roundTrip(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
         for _ in 0..<50 {

@@ -138,7 +138,9 @@ struct ConsistencyObserverTests {
         }
     }
 
-    @Test("A changed byte in the database of one member accuses that member", arguments: 0..<3)
+    @Test(
+        "A changed byte in the database of one member accuses that member",
+        arguments: Soak.isLong ? [0, 1, 2] : [TestSeed.draw(0..<3)])
     func flippedByte(victim: Int) async throws {
         try await withRealEtcd(members: 3) { etcd in
             try await withObserver { observer, engine in

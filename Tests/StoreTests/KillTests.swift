@@ -15,11 +15,11 @@ struct KillTests {
     func kill() async throws {
         let directory = try scratch.path
         var total = 0
-        for round in 0..<32 {
+        for round in 0..<Soak.rounds(8, long: 32) {
             let name = "round\(round)"
             // Each new process would draw the same numbers.
             let delay = TestSeed.draw(0...30_000)
-            let records = round % 4 == 0 ? -1 : TestSeed.draw(0...10)
+            let records = round % 4 == 0 ? -1 : TestSeed.draw(Soak.rounds(5, long: 0)...10)
             await #expect(processExitsWith: .signal(SIGKILL)) {
                 [
                     directory = directory as String, name = name as String, delay = delay as Int,

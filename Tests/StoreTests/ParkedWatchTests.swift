@@ -105,11 +105,14 @@ struct ParkedWatchTests {
         #expect(reader.now.received.count == 4)
     }
 
-    @Test("Watches that sometimes refuse events still get each event exactly once", arguments: [100, 3_000, 12_000])
+    @Test(
+        "Watches that sometimes refuse events still get each event exactly once",
+        // The store drops changes from its memory when it has more than 1,024.
+        arguments: Soak.isLong ? [100, 3_000, 12_000] : [100, 1_200])
     func nothingLost(writes: Int) async throws {
         let store = try await scratch.open()
         let first = store.revision + 1
-        let readers = (0..<20).map { number in
+        let readers = (0..<(writes > 100 ? Soak.rounds(4, long: 20) : 20)).map { number in
             Reader(store.watch(.widgets, from: .after(store.revision))) { count in
                 number > 0 && (count &* 31 &+ number) % (7 * number) == 0 && TestSeed.draw(0...1) == 0
             }
@@ -138,7 +141,9 @@ struct ParkedWatchTests {
         }
         try await reader.catchUp()
         try await withThrowingDiscardingTaskGroup { group in
-            for index in 0..<1_500 { group.addTask { try await store.create(Namespace(name: "noise\(index)")) } }
+            for index in 0..<Soak.rounds(1_100, long: 1_500) {
+                group.addTask { try await store.create(Namespace(name: "noise\(index)")) }
+            }
         }
         try await store.create(Widget("a"))
         try await eventually("the reader received the change") { reader.now.received == ["added a"] }

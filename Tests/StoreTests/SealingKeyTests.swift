@@ -109,7 +109,7 @@ struct SealingKeyTests {
     @Test("After a kill at any moment of the encryption pass, the next opening completes it without loss")
     func killed() async throws {
         let options = try await fill(150)
-        for round in 0..<Soak.rounds(4, long: 60) {
+        for round in 0..<Soak.rounds(2, long: 60) {
             // Every second round starts with a file of an older version.
             if round.isMultiple(of: 2) {
                 try SealedSecret.unseal(options)

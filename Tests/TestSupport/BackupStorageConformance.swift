@@ -47,9 +47,9 @@ public struct BackupStorageConformance: Sendable {
     private func contentSurvives() async throws {
         for size in [0, 1, 4095, 4096, 3_000_001] {
             let key = try key("content", "size-\(size)")
-            let bytes = (0..<size).map { UInt8(truncatingIfNeeded: $0 &* 31 &+ $0 >> 8) }
+            let bytes = SampleBytes.make(size)
             try await write(bytes, to: key, pieces: 65_537)
-            try require(await read(key) == bytes, "the \(size) bytes written are the bytes read")
+            try require(SampleBytes.areEqual(await read(key), bytes), "the \(size) bytes written are the bytes read")
             let listed = try await storage.list(below: try self.key("content")).first { $0.key == key }
             try require(listed?.byteCount == size, "the listing has the size of \(size) bytes")
         }

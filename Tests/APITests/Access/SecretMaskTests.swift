@@ -174,7 +174,7 @@ struct SecretMaskTests {
             [["op": "copy", "from": "/data/k", "path": "/type"]],
             [["op": "test", "path": "/data/k", "value": "x"]],
         ]
-        for round in 0..<1_500 {
+        for round in 0..<Soak.rounds(600, long: 1_500) {
             let name = ["s0", "s1", "s2", ""].randomElement(using: &random) ?? ""
             let method =
                 ["GET", "GET", "PUT", "PATCH", "PATCH", "POST", "DELETE"].randomElement(using: &random) ?? "GET"

@@ -158,7 +158,9 @@ struct OwnershipTests {
         #expect(owners.last == "m15/Update: .labels.k15")
     }
 
-    @Test("The rules of ownership hold for random applies and updates of several managers", arguments: 0..<40)
+    @Test(
+        "The rules of ownership hold for random applies and updates of several managers",
+        arguments: 0..<UInt64(Soak.rounds(12, long: 40)))
     func promises(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
         var live = try Self.record(#"{"labels": {"unowned": "u"}, "backup": {"tags": {"unowned": "u"}}}"#)

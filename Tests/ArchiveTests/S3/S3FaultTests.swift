@@ -7,11 +7,11 @@ import Transport
 @testable import Archive
 
 /// A real server that freezes, dies, sends invalid answers or loses connections.
-@Suite(.serialized, .timeLimit(.minutes(15)), .enabled(if: RealS3.isInstalled, "Ceph is not installed"))
+@Suite(.serialized, SharedS3(), .timeLimit(.minutes(15)), .enabled(if: RealS3.isInstalled, "Ceph is not installed"))
 struct S3FaultTests {
     @Test("Requests to a frozen server fail in time, and the storage works again when the server continues")
     func hangs() async throws {
-        try await withRealS3 { server in
+        try await SharedS3.with { server in
             try await S3Fixture.with(server) { fixture in
                 let storage = try fixture.storage {
                     $0.attempts = 2
@@ -57,12 +57,12 @@ struct S3FaultTests {
         try await fixture.server.killGateway()
         try await fixture.server.startGateway()
         #expect(try await stored.byteCount == bytes.count)
-        #expect(try await storage.read(key).collect(upTo: 1 << 26, of: "") == bytes)
+        #expect(SampleBytes.areEqual(try await storage.read(key).collect(upTo: 1 << 26, of: ""), bytes))
     }
 
     @Test("Answers of 500 and 503 are retried a limited number of times, and other errors are reported immediately")
     func answers() async throws {
-        try await withRealS3 { server in
+        try await SharedS3.with { server in
             try await S3Fixture.with(server) { fixture in
                 try await FaultyProxy.with(to: server.port) { proxy in
                     let storage = try fixture.storage(port: proxy.port)
@@ -73,7 +73,7 @@ struct S3FaultTests {
                         proxy.set(.answer(Self.answer(status, "<Error><Code>Busy</Code></Error>"), times: 100))
                         let error = await #expect(throws: ArchiveError.self) { try await storage.delete(key) }
                         #expect(error?.code == .storageUnavailable)
-                        #expect(error?.description.contains("Busy") == true || index >= 0)
+                        #expect(error?.description.contains("Busy") == true)
                         proxy.set(.none)
                         #expect(try await storage.read(key).collect(upTo: 10, of: "") == [1])
                     }
@@ -114,7 +114,8 @@ struct S3FaultTests {
             }
             _ = try await storage.publish(file, as: key)
             #expect(storage.wantsMD5.isSet)
-            #expect(try await storage.read(key).collect(upTo: 1 << 26, of: "") == S3Fixture.bytes(size))
+            #expect(
+                SampleBytes.areEqual(try await storage.read(key).collect(upTo: 1 << 26, of: ""), S3Fixture.bytes(size)))
         }
         proxy.set(.none)
         var wrong = S3Request("PUT", "md5/wrong")
@@ -166,7 +167,7 @@ struct S3FaultTests {
         let plain = try fixture.storage()
         try await FaultyProxy.with(to: fixture.server.port) { proxy in
             let storage = try fixture.storage(port: proxy.port) { $0.attempts = 1 }
-            for round in 0..<12 {
+            for round in 0..<Soak.rounds(6, long: 12) {
                 let size = round.isMultiple(of: 2) ? 300_000 : S3Options.smallestPart + 300_000
                 let key = try ObjectKey(["cut", "\(round)"])
                 let file = try await storage.stage(key)

@@ -57,11 +57,6 @@ struct S3Fixture {
 
     /// Bytes without repetitions, so that all parts differ.
     static func bytes(_ count: Int, seed: UInt64 = 1) -> [UInt8] {
-        var state = seed
-        let words = (0..<(count + 7) / 8).map { _ in
-            state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
-            return state
-        }
-        return words.withUnsafeBytes { Array($0.prefix(count)) }
+        SampleBytes.make(count, seed: seed)
     }
 }

@@ -7,11 +7,11 @@ import Transport
 @testable import Archive
 
 /// The conformance tests of storages and the special cases of S3, on a real server.
-@Suite(.serialized, .timeLimit(.minutes(15)), .enabled(if: RealS3.isInstalled, "Ceph is not installed"))
+@Suite(.serialized, SharedS3(), .timeLimit(.minutes(15)), .enabled(if: RealS3.isInstalled, "Ceph is not installed"))
 struct S3StorageTests {
     @Test("A bucket passes the conformance tests of storages, at its root, below a prefix and with many pages")
     func conformance() async throws {
-        try await withRealS3 { server in
+        try await SharedS3.with { server in
             try await S3Fixture.with(server) { fixture in
                 for prefix in ["", "fleet/a", "ü +=:*()@,'!$;&?#%25~\"<>\\"] {
                     let storage = try fixture.storage(prefix: prefix) { $0.pageSize = 7 }
@@ -27,7 +27,7 @@ struct S3StorageTests {
 
     @Test("Files in several parts arrive unchanged, and the second of two writers of a key gets an error")
     func writers() async throws {
-        try await withRealS3 { server in
+        try await SharedS3.with { server in
             try await S3Fixture.with(server) { fixture in
                 try await parts(fixture)
                 try await racers(fixture)
@@ -37,7 +37,7 @@ struct S3StorageTests {
 
     @Test("An interrupted upload is resumed, and only leftovers of dead writers are deleted")
     func interrupted() async throws {
-        try await withRealS3 { server in
+        try await SharedS3.with { server in
             try await S3Fixture.with(server) { fixture in
                 try await resume(fixture)
                 try await leftovers(fixture)
@@ -47,7 +47,7 @@ struct S3StorageTests {
 
     @Test("Errors of the server contain a remedy, and objects with a lock are kept")
     func refused() async throws {
-        try await withRealS3 { server in
+        try await SharedS3.with { server in
             try await refusals(server)
             try await objectLock(server)
         }
@@ -79,7 +79,7 @@ struct S3StorageTests {
         let bytes = S3Fixture.bytes(2 * S3Options.smallestPart + 1)
         let key = try ObjectKey(["parts", "object"])
         try await fixture.write(bytes, to: key, in: storage)
-        #expect(try await storage.read(key).collect(upTo: 1 << 26, of: "") == bytes)
+        #expect(SampleBytes.areEqual(try await storage.read(key).collect(upTo: 1 << 26, of: ""), bytes))
         #expect(try await storage.list(below: ObjectKey(["parts"])).map(\.byteCount) == [bytes.count])
         #expect(try await S3Listing(client: storage.client).uploads(below: "").isEmpty)
     }
@@ -115,7 +115,7 @@ struct S3StorageTests {
                 files[index].discard()
             }
             let stored = try await storages[0].read(key).collect(upTo: 1 << 26, of: "")
-            #expect(winners.contains { stored == S3Fixture.bytes(size, seed: UInt64($0)) })
+            #expect(winners.contains { SampleBytes.areEqual(stored, S3Fixture.bytes(size, seed: UInt64($0))) })
             #expect(try await S3Listing(client: storages[0].client).uploads(below: "").isEmpty)
         }
     }
@@ -147,7 +147,7 @@ struct S3StorageTests {
             proxy.set(.none)
             _ = try await storage.publish(file, as: key)
             #expect(proxy.passed < S3Options.smallestPart * 5 / 2)
-            #expect(try await storage.read(key).collect(upTo: 1 << 26, of: "") == bytes)
+            #expect(SampleBytes.areEqual(try await storage.read(key).collect(upTo: 1 << 26, of: ""), bytes))
             #expect(try await S3Listing(client: fixture.storage().client).uploads(below: "").isEmpty)
         }
     }

@@ -7,11 +7,11 @@ import Testing
 /// Damaged databases: each must be refused with a clear sentence, and none may crash or block the reader.
 @Suite(.timeLimit(.minutes(10)))
 struct DamagedDatabaseTests {
-    @Test("Hundreds of damaged snapshots are all refused")
+    @Test("Damaged snapshots are all refused")
     func snapshots() async throws {
         try await withSnapshot { snapshot, path in
             var random = SeededRandom(seed: 11)
-            for number in 0..<300 {
+            for number in 0..<Soak.rounds(120, long: 300) {
                 var damaged = snapshot
                 let what = damage(&damaged, kind: number % 6, with: &random)
                 try writeFile(damaged, to: path)
@@ -48,8 +48,7 @@ struct DamagedDatabaseTests {
                 try writeFile(damaged, to: path)
                 do {
                     let summary = try DatabaseFile(path: path).summary()
-                    let isUsed = bare[start..<start + 4096].contains { $0 != 0 }
-                    #expect(summary == sound || isUsed)
+                    #expect(summary == sound || Self.isUsed(start / 4096, of: bare))
                 } catch let error as DatabaseError {
                     #expect(error.isDamage, "\(error)")
                     refused += 1
@@ -179,6 +178,10 @@ struct DamagedDatabaseTests {
         }
     }
 
+    private static func isUsed(_ page: Int, of bytes: [UInt8]) -> Bool {
+        !SampleBytes.areEqual(Array(bytes[page * 4096..<(page + 1) * 4096]), [UInt8](repeating: 0, count: 4096))
+    }
+
     /// Damages a snapshot in one of the ways that occur on disks, in networks or by mistakes of people.
     private func damage(_ bytes: inout [UInt8], kind: Int, with random: inout SeededRandom) -> String {
         let pages = bytes.count / 4096
@@ -193,7 +196,7 @@ struct DamagedDatabaseTests {
             bytes.removeLast(bytes.count - length)
             return "cut to \(length) bytes"
         case 3:
-            let used = (2..<pages).filter { bytes[$0 * 4096..<($0 + 1) * 4096].contains { $0 != 0 } }
+            let used = (2..<pages).filter { Self.isUsed($0, of: bytes) }
             let victim = used.randomElement(using: &random) ?? 0
             for offset in 0..<4096 { bytes[victim * 4096 + offset] = 0 }
             return "page \(victim) zeroed"
@@ -224,15 +227,23 @@ struct DamagedDatabaseTests {
     }
 }
 
-/// Runs `body` with a snapshot of a small cluster with some history: its bytes and the path of its file.
+/// A snapshot of a small cluster with some history.
+private let soundSnapshot = Task {
+    try await withRealEtcd { etcd in
+        var workload = Workload(etcd: etcd)
+        try await workload.run(rounds: 12)
+        let path = "\(etcd.scratchDirectory)/snapshot.db"
+        try await etcd.etcdctl("snapshot", "save", path)
+        return try readFile(path)
+    }
+}
+
+/// Runs `body` with a copy of the snapshot: its bytes and the path of its file.
 private func withSnapshot(_ body: ([UInt8], String) async throws -> Void) async throws {
+    let snapshot = try await soundSnapshot.value
     try await withTemporaryDirectory { directory in
         let path = "\(directory)/snapshot.db"
-        try await withRealEtcd { etcd in
-            var workload = Workload(etcd: etcd)
-            try await workload.run(rounds: 12)
-            try await etcd.etcdctl("snapshot", "save", path)
-        }
-        try await body(try readFile(path), path)
+        try writeFile(snapshot, to: path)
+        try await body(snapshot, path)
     }
 }

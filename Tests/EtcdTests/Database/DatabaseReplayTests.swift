@@ -16,7 +16,8 @@ struct DatabaseReplayTests {
             let source = try await Source.record(from: etcd, seed: 11)
             let base = try DatabaseFile(path: source.snapshot)
             var random = SeededRandom(seed: 4)
-            let revisions = (0..<20).map { _ in Int64.random(in: 2...source.last, using: &random) }
+            let revisions = (0..<Soak.rounds(6, long: 20)).map { _ in Int64.random(in: 2...source.last, using: &random)
+            }
             for revision in revisions + [source.base, source.base + 1, source.last] {
                 let path = "\(etcd.scratchDirectory)/at-\(revision)-\(random.next()).db"
                 var replay = try DatabaseReplay(of: base, at: revision, to: path)
@@ -128,7 +129,8 @@ struct DatabaseReplayTests {
             let buckets = try tree.buckets(in: .tree(file.meta.root))
             var read = 0
             try tree.walk(try #require(buckets["things"])) { (_, entry) throws(DatabaseError) in
-                #expect(entry.key.elementsEqual(entries[read].0) && entry.value.elementsEqual(entries[read].1))
+                let (key, value) = entries[read]
+                #expect(SampleBytes.areEqual(Array(entry.key), key) && SampleBytes.areEqual(Array(entry.value), value))
                 read += 1
             }
             #expect(read == count)
@@ -172,7 +174,9 @@ private struct Source {
         return Dictionary(grouping: lease.filter { $0.value != 0 }, by: \.value).mapValues { Set($0.map(\.key)) }
     }
 
-    static func record(from etcd: RealEtcd, seed: UInt64, rounds: Int = 120) async throws -> Source {
+    static func record(from etcd: RealEtcd, seed: UInt64, rounds: Int = Soak.rounds(60, long: 120)) async throws
+        -> Source
+    {
         let client = try etcd.client()
         return try await client.withWatchStream { stream in
             let watch = stream.watch(.all, from: 2)

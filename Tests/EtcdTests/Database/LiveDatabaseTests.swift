@@ -65,7 +65,7 @@ struct LiveDatabaseTests {
             try await etcd.etcdctl("user", "grant-role", "root", "root")
             let path = "\(etcd.scratchDirectory)/system.db"
             // The leader stores the version some seconds after the start.
-            try await eventually("the cluster's version is stored") {
+            try await eventually("the cluster's version is stored", timeout: .seconds(30), poll: .milliseconds(500)) {
                 try await etcd.etcdctl("snapshot", "save", path, endpoint: 1)
                 return try DatabaseFile(path: path).summary().clusterVersion?.hasPrefix(version.rawValue) ?? false
             }
@@ -116,7 +116,8 @@ struct LiveDatabaseTests {
     @Test("The file of a running member is refused, the file of a stopped member is read")
     func memberFile() async throws {
         try await withRealEtcd { etcd in
-            for number in 0..<20 { try await etcd.etcdctl("put", "key-\(number)", "value") }
+            let client = try etcd.client(timeout: .seconds(60))
+            for number in 0..<20 { try await client.put("key-\(number)", "value") }
             let path = "\(etcd.members[0].dataDirectory)/member/snap/db"
             let error = #expect(throws: DatabaseError.self) { try DatabaseFile(path: path) }
             #expect(error?.code == .inUse)
@@ -164,20 +165,11 @@ struct Server {
     private func hash(at revision: Int64) async throws -> (
         hash: UInt32, revision: Int64, compactRevision: Int64, keys: Int
     ) {
-        let current = try Value(json: await etcd.etcdctl("get", "", "--from-key", "--limit", "1", "-w", "json"))
-        let latest = try #require(current[path: "header", "revision"]?.integer)
-        let compact = try await compactRevision()
+        let client = try etcd.client(timeout: .seconds(60))
+        let keys = try await client.count(.all)
+        let latest = try await client.hashKV()
         // Up to 3.4.26 and 3.5.9, etcd refuses a request for the compact revision by its number.
-        let argument = revision <= compact ? 0 : revision
-        let text = try await etcd.etcdctl("endpoint", "hashkv", "--rev", "\(argument)", "-w", "json")
-        let answer = try #require(try Value(json: text).array?.first?["HashKV"])
-        return (
-            UInt32(try #require(answer["hash"]?.integer)), latest, compact, Int(current["count"]?.integer ?? 0)
-        )
-    }
-
-    private func compactRevision() async throws -> Int64 {
-        let text = try await etcd.etcdctl("endpoint", "hashkv", "-w", "json")
-        return try #require(try Value(json: text).array?.first?[path: "HashKV", "compact_revision"]?.integer)
+        let answer = revision <= latest.compactRevision ? latest : try await client.hashKV(revision: revision)
+        return (answer.hash, latest.header.revision, latest.compactRevision, Int(keys))
     }
 }

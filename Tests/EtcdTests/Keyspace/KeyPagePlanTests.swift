@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Etcd
@@ -43,19 +44,21 @@ struct KeyPagePlanTests {
 
     @Test("Pages have every key once and in order", arguments: SampleKeys.allCases)
     func exactness(_ shape: SampleKeys) {
-        let keys = shape.keys
+        let divisor = Soak.rounds(5, long: 1)
+        let keys = shape.keys(dividedBy: divisor)
         #expect(read(keys).keys == keys)
-        let fences = stride(from: 0, to: keys.count, by: 700).map { keys[$0] }
+        let fences = stride(from: 0, to: keys.count, by: 700 / divisor).map { keys[$0] }
         #expect(read(keys, fences: fences).keys == keys)
     }
 
     @Test("A page of a large keyspace needs few requests, and no range with a far end")
     func cost() {
-        let keys = (0..<50_000).map { bytes("user-\(String(1_000_000 + $0).dropFirst())") }
+        let pages = Soak.rounds(200, long: 500)
+        let keys = (0..<pages * 100).map { bytes("user-\(String(1_000_000 + $0).dropFirst())") }
         let (found, requests, largest) = read(keys)
         #expect(found == keys)
         #expect(largest <= 10_000, "\(largest) keys in one range")
-        #expect(requests <= 500 * 6, "\(requests) requests for 500 pages")
+        #expect(requests <= pages * 6, "\(requests) requests for \(pages) pages")
     }
 
     @Test("Fences keep the ranges of a first page short, and only the keys of the range are read")

@@ -68,7 +68,7 @@ struct KeyspacePlanTests {
         "Every key is read once and in order, with few requests that visit few other keys",
         arguments: SampleKeys.allCases)
     func exactness(_ shape: SampleKeys) {
-        let keys = shape.keys
+        let keys = shape.keys(dividedBy: Soak.rounds(3, long: 1))
         var options = KeyspaceReader.Options()
         options.maximumPageKeys = 500
         options.firstPageKeys = 100

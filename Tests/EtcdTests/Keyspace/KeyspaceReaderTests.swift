@@ -79,7 +79,7 @@ struct KeyspaceReaderTests {
     func failover() async throws {
         try await withRealEtcd(members: 3) { etcd in
             let clients = try (0..<3).map { try etcd.client($0) }
-            let keys = SampleKeys.decimal.keys
+            let keys = SampleKeys.decimal.keys(dividedBy: Soak.rounds(3, long: 1))
             let endpoints = EtcdEndpoints(clients[0], [clients[1], clients[2]])
             try await endpoints.bulkWrite { writer in
                 for key in keys { try await writer.put(key, bytes("v")) }

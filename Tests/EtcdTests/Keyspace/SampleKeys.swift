@@ -17,24 +17,34 @@ enum SampleKeys: CaseIterable {
     case twoIslands
 
     /// The keys in order, without duplicates.
-    var keys: [[UInt8]] {
-        Array(Set(unsorted)).sorted { $0.precedes($1) }
+    var keys: [[UInt8]] { keys(dividedBy: 1) }
+
+    /// The same shape with fewer keys; `kubernetes` and the small shapes keep their size.
+    func keys(dividedBy divisor: Int) -> [[UInt8]] {
+        Array(Set(unsorted(divisor))).sorted { $0.precedes($1) }
     }
 
-    private var unsorted: [[UInt8]] {
-        switch self {
+    private func unsorted(_ divisor: Int) -> [[UInt8]] {
+        var random = TestSeed.generator()
+        return switch self {
         case .none: []
         case .one: [bytes("a")]
-        case .decimal: (0..<20_000).map { Self.pod($0) }
-        case .unpadded: (0..<20_000).map { bytes("item-\($0)") }
-        case .hashes: (0..<12_000).map { bytes(String(UInt64($0) &* 0x9e37_79b9_7f4a_7c15, radix: 16)) }
-        case .numbers: (0..<12_000).map { Self.bigEndian(UInt32($0 * 77_777)) }
-        case .randomBytes: (0..<12_000).map { _ in (0..<12).map { _ in TestSeed.draw(0...255) } }
+        case .decimal: (0..<20_000 / divisor).map { Self.pod($0) }
+        case .unpadded: (0..<20_000 / divisor).map { bytes("item-\($0)") }
+        case .hashes: (0..<12_000 / divisor).map { bytes(String(UInt64($0) &* 0x9e37_79b9_7f4a_7c15, radix: 16)) }
+        case .numbers: (0..<12_000 / divisor).map { Self.bigEndian(UInt32($0 * 77_777)) }
+        case .randomBytes: (0..<12_000 / divisor).map { _ in SampleBytes.make(12, seed: random.next()) }
         case .kubernetes: Self.kubernetesKeys
-        case .nested: (0..<3_000).map { [UInt8](repeating: 0x61, count: $0 % 1_000 + 1) + bytes(String($0)) }
+        case .nested:
+            (0..<3_000 / divisor).map {
+                [UInt8](repeating: 0x61, count: $0 % (1_000 / divisor) + 1) + bytes(String($0))
+            }
         case .zeroBytes: (1..<400).map { [UInt8](repeating: 0, count: $0) }
         case .highBytes: (1..<400).map { [UInt8](repeating: 0xff, count: $0) }
-        case .twoIslands: (0..<8_000).map { bytes(($0 < 4_000 ? "a" : "zzz/deep/down/below/") + Self.padded($0, 6)) }
+        case .twoIslands:
+            (0..<8_000 / divisor).map {
+                bytes(($0 < 4_000 / divisor ? "a" : "zzz/deep/down/below/") + Self.padded($0, 6))
+            }
         }
     }
 

@@ -8,11 +8,13 @@ import Testing
 struct KeyspaceComparisonTests {
     @Test("Every planted difference is found, and no other difference is reported", arguments: CopyEnds.versions)
     func plantedDifferences(_ from: RealEtcd.Version, _ to: RealEtcd.Version) async throws {
+        // The largest page has 4,000 keys.
+        let count = Soak.rounds(4_600, long: 30_000)
         try await CopyEnds.with(from: from, to: to) { ends in
             let (source, target) = (try ends.from().preferred, try ends.to().preferred)
             for endpoints in [try ends.from(), try ends.to()] {
                 try await endpoints.bulkWrite { writer in
-                    for index in 0..<30_000 {
+                    for index in 0..<count {
                         try await writer.put(text("k/\(index)"), [UInt8](repeating: UInt8(index % 251), count: 100))
                     }
                 }
@@ -57,10 +59,10 @@ struct KeyspaceComparisonTests {
                 ])
             #expect(result.differenceCount == 11)
             #expect(result.counts == [.missing: 2, .unexpected: 2, .value: 5, .lease: 2])
-            #expect(result.sourceKeys == 30_004 && result.targetKeys == 30_004)
+            #expect(result.sourceKeys == count + 4 && result.targetKeys == count + 4)
             #expect(result.proof == nil)
-            #expect(reports.withLock { $0.last }?.keysCompared == 30_004)
-            #expect(reports.withLock { $0.last }?.keysTotal == 30_004)
+            #expect(reports.withLock { $0.last }?.keysCompared == count + 4)
+            #expect(reports.withLock { $0.last }?.keysTotal == count + 4)
             #expect(reports.withLock { $0.last }?.differences == 11)
         }
     }

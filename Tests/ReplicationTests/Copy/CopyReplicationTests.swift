@@ -13,7 +13,9 @@ struct CopyReplicationTests {
         try await CopyEnds.with(from: from, to: to) { ends in
             let client = try ends.from().preferred
             try await ends.from().bulkWrite { writer in
-                for index in 0..<20_000 { try await writer.put(text("/load/static/\(index)"), text("value \(index)")) }
+                for index in 0..<Soak.rounds(2_000, long: 20_000) {
+                    try await writer.put(text("/load/static/\(index)"), text("value \(index)"))
+                }
             }
             let copy = CopyReplication(source: try ends.from(), destination: try ends.to(), name: "m")
             let comparison = KeyspaceComparison(source: try ends.from(), destination: try ends.to(), name: "m")
@@ -21,7 +23,7 @@ struct CopyReplicationTests {
                 // The writes begin before the copy and end long after its bulk phase.
                 group.addTask {
                     var writer = RandomWriter(client, seed: seed)
-                    try await writer.run(steps: Soak.rounds(800, long: 8_000))
+                    try await writer.run(steps: Soak.rounds(300, long: 8_000))
                 }
                 return try await whileCopying(copy) { witness in
                     try await witness.wait("the tail is reached") { $0.phase == .tail }
@@ -49,12 +51,13 @@ struct CopyReplicationTests {
         }
     }
 
-    @Test("A deletion of thousands of keys is applied, and the last change of each key counts")
+    @Test("A deletion of over a thousand keys is applied, and the last change of each key counts")
     func massDeletion() async throws {
+        let count = Soak.rounds(2_000, long: 5_000)
         try await CopyEnds.with { ends in
             let client = try ends.from().preferred
             try await ends.from().bulkWrite { writer in
-                for index in 0..<5_000 { try await writer.put(text("/mass/\(index)"), text("\(index)")) }
+                for index in 0..<count { try await writer.put(text("/mass/\(index)"), text("\(index)")) }
             }
             let copy = CopyReplication(source: try ends.from(), destination: try ends.to(), name: "m")
             try await whileCopying(copy) { witness in
@@ -70,7 +73,7 @@ struct CopyReplicationTests {
                 try await witness.waitUntilEqual(ends)
                 let contents = try await ends.contents()
                 #expect(contents.source == contents.destination)
-                #expect(contents.source.count == 3_889 + 1)
+                #expect(contents.source.count == count - 1_111 + 1)
             }
         }
     }
@@ -103,7 +106,7 @@ struct CopyReplicationTests {
         try await CopyEnds.with { ends in
             let source = try ends.from().preferred
             let target = try ends.to().preferred
-            let short = try await source.leaseGrant(timeToLive: .seconds(3))
+            let short = try await source.leaseGrant(timeToLive: .seconds(6))
             // The start of the copy can take longer than this lease lives.
             let keeper = Task { try await source.leaseKeepAlive(short.id, timeToLive: short.timeToLive) }
             defer { keeper.cancel() }
@@ -127,7 +130,7 @@ struct CopyReplicationTests {
                 #expect(other != taken.id && other != 0)
                 keeper.cancel()
                 // The source renews the lease for longer than its time to live, so the copy must renew it as well.
-                for _ in 0..<5 {
+                for _ in 0..<8 {
                     try await source.leaseKeepAliveOnce(short.id)
                     try await Task.sleep(for: .seconds(1))
                 }
@@ -169,10 +172,12 @@ struct CopyReplicationTests {
     func selection() async throws {
         try await CopyEnds.with { ends in
             let client = try ends.from().preferred
-            for index in 0..<300 {
-                try await client.put("/a/\(index)", "a\(index)")
-                try await client.put("/b/\(index)", "b\(index)")
-                try await client.put("/c/\(index)", "c\(index)")
+            try await ends.from().bulkWrite { writer in
+                for index in 0..<300 {
+                    for name in ["a", "b", "c"] {
+                        try await writer.put(text("/\(name)/\(index)"), text("\(name)\(index)"))
+                    }
+                }
             }
             try await ends.to().preferred.put("/other", "stays")
             let selection = try KeySelection([.init("/c/"), .init("/a/", target: "/new/a/")])

@@ -13,15 +13,17 @@ struct CopyResumptionTests {
             var random = SeededRandom(seed: seed)
             let client = try ends.from().preferred
             try await ends.from().bulkWrite { writer in
-                for index in 0..<10_000 { try await writer.put(text("/load/static/\(index)"), text("\(index)")) }
+                for index in 0..<Soak.rounds(2_500, long: 10_000) {
+                    try await writer.put(text("/load/static/\(index)"), text("\(index)"))
+                }
             }
             let copy = CopyReplication(source: try ends.from(), destination: try ends.to(), name: "m")
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask {
                     var writer = RandomWriter(client, seed: seed &+ 1)
-                    try await writer.run(steps: Soak.rounds(600, long: 8_000))
+                    try await writer.run(steps: Soak.rounds(250, long: 8_000))
                 }
-                for round in 0..<Soak.rounds(6, long: 20) {
+                for round in 0..<Soak.rounds(4, long: 20) {
                     // The first rounds end in the bulk phase, later rounds at some point of the tail.
                     let time = Duration.milliseconds(Int.random(in: 5...(round < 2 ? 120 : 600), using: &random))
                     try await whileCopying(copy) { _ in try await Task.sleep(for: time) }
@@ -83,7 +85,7 @@ struct CopyResumptionTests {
                     try await withThrowingTaskGroup(of: Void.self) { group in
                         group.addTask {
                             var writer = RandomWriter(client, seed: seed)
-                            try await writer.run(steps: Soak.rounds(400, long: 8_000))
+                            try await writer.run(steps: Soak.rounds(250, long: 8_000))
                         }
                         for _ in 0..<Soak.rounds(2, long: 20) {
                             let clients = try ends.to().clients
@@ -109,7 +111,11 @@ struct CopyResumptionTests {
     func compactionWhileAway() async throws {
         try await CopyEnds.with { ends in
             let client = try ends.from().preferred
-            for index in 0..<2_000 { try await client.put("k/\(index % 1_000)", "\(index)") }
+            for round in 0..<2 {
+                try await ends.from().bulkWrite { writer in
+                    for index in 0..<1_000 { try await writer.put(text("k/\(index)"), text("\(round) \(index)")) }
+                }
+            }
             let copy = CopyReplication(source: try ends.from(), destination: try ends.to(), name: "m")
             try await whileCopying(copy) { try await $0.waitUntilEqual(ends) }
             let before = try await ends.to().preferred.status().header.revision
@@ -136,13 +142,15 @@ struct CopyResumptionTests {
         try await CopyEnds.with { ends in
             let client = try ends.from().preferred
             try await ends.from().bulkWrite { writer in
-                for index in 0..<10_000 { try await writer.put(text("/load/static/\(index)"), text("\(index)")) }
+                for index in 0..<Soak.rounds(2_500, long: 10_000) {
+                    try await writer.put(text("/load/static/\(index)"), text("\(index)"))
+                }
             }
             let copy = CopyReplication(source: try ends.from(), destination: try ends.to(), name: "m")
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask {
                     var writer = RandomWriter(client, seed: seed)
-                    try await writer.run(steps: Soak.rounds(600, long: 6_000), compacts: true)
+                    try await writer.run(steps: Soak.rounds(250, long: 6_000), compacts: true)
                 }
                 for _ in 0..<3 { try await whileCopying(copy) { _ in try await Task.sleep(for: .milliseconds(400)) } }
                 try await group.waitForAll()

@@ -105,9 +105,12 @@ final class CopyWitness: Sendable {
         _ what: String, timeout: Duration = .seconds(Soak.isLong ? 300 : 40),
         _ condition: @Sendable (CopyProgress) -> Bool
     ) async throws {
-        try await eventually(what, timeout: timeout, poll: .milliseconds(2)) {
-            if state.withLock({ $0.failure != nil }) || condition(progress) { return true }
-            throw TestSupportError("The last report is \(progress).")
+        do {
+            try await eventually(what, timeout: timeout, poll: .milliseconds(10)) {
+                state.withLock { $0.failure != nil } || condition(progress)
+            }
+        } catch let error as TestSupportError {
+            throw TestSupportError("\(error) The last report is \(progress).")
         }
         if let failure = state.withLock({ $0.failure }) { throw failure }
     }

@@ -36,7 +36,7 @@ struct RandomWriter {
         case 91..<93: try await many()
         case 93..<94: try await client.deleteRange(DeleteRangeRequest(.prefix("\(prefix)bulk/")))
         case 94..<95: try await client.deleteRange(DeleteRangeRequest(.prefix("\(prefix)k/1")))
-        case 95..<96 where compacts: try await compact()
+        case 95..<98 where compacts: try await compact()
         default: try await client.put(key(), [])
         }
     }
@@ -59,7 +59,7 @@ struct RandomWriter {
             operations.append(
                 isDeletion
                     ? .deleteRange(DeleteRangeRequest(.key(key)))
-                    : .put(PutRequest(key, value().prefix(300).map { $0 })))
+                    : .put(PutRequest(key, Array(value().prefix(300)))))
         }
         try await client.commit(Transaction(then: operations))
     }
@@ -82,9 +82,9 @@ struct RandomWriter {
         }
     }
 
-    /// Writes thousands of keys that one deletion removes.
+    /// Writes more keys than a transaction holds, which one deletion removes.
     private mutating func many() async throws {
-        for _ in 0..<10 {
+        for _ in 0..<Soak.rounds(3, long: 10) {
             bulk += 100
             let operations = (bulk..<bulk + 100).map { index in
                 Transaction.Operation.put(PutRequest("\(prefix)bulk/\(index)", "\(index)"))

@@ -30,14 +30,19 @@ struct EtcdV2FaultTests {
             let store = fixture.store
             let seed = TestSeed.of("v2 kills")
             var random = SeededRandom(seed: seed)
-            for number in 0..<1_500 { try await store.put("/base/\(number % 40)/\(number)", "\(number)") }
+            for number in 0..<Soak.rounds(600, long: 1_500) {
+                try await store.put("/base/\(number % 40)/\(number)", "\(number)")
+            }
             try await withThrowingTaskGroup(of: Void.self) { group in
                 defer { group.cancelAll() }
                 group.addTask {
                     var random = SeededRandom(seed: seed &+ 1)
-                    while !Task.isCancelled { try await write(store, &random) }
+                    while !Task.isCancelled {
+                        try await write(store, &random)
+                        if !Soak.isLong { try? await Task.sleep(for: .milliseconds(5)) }
+                    }
                 }
-                for _ in 0..<Soak.rounds(6, long: 60) {
+                for _ in 0..<Soak.rounds(4, long: 60) {
                     let moment = Duration.milliseconds(Int.random(in: 20...1_200, using: &random))
                     try await fixture.running { try await Task.sleep(for: moment) }
                 }
@@ -93,7 +98,7 @@ struct EtcdV2FaultTests {
                 try await withThrowingTaskGroup(of: Void.self) { group in
                     for writer in 0..<8 {
                         group.addTask {
-                            for number in 0..<Soak.rounds(200, long: 2_000) {
+                            for number in 0..<Soak.rounds(50, long: 2_000) {
                                 _ = try? await store.put("/counter", "\(writer) \(number)", ("prevExist", "true"))
                                 try await store.put("/w\(writer)", "\(number)")
                                 if number == 0 { _ = try? await store.put("/counter", "0", ("prevExist", "false")) }

@@ -95,7 +95,9 @@ struct EtcdV2ReplicationTests {
             }
             #expect(ends.count == 3)
             for (key, moment) in ends {
-                try await eventually("\(key) has ended", timeout: .seconds(30)) { try await client.get(key) == nil }
+                try await eventually("\(key) has ended", timeout: .seconds(30), poll: .milliseconds(50)) {
+                    try await client.get(key) == nil
+                }
                 let late = source.clock.now - moment
                 #expect(late > .milliseconds(-100), "\(key) has ended before its time: \(late)")
                 if Soak.isLong { #expect(late < .seconds(60), "\(key): \(late)") }
@@ -225,7 +227,8 @@ struct EtcdV2ReplicationTests {
     func comparison() async throws {
         try await EtcdV2Fixture.with { fixture in
             let store = fixture.store
-            for number in 0..<300 { try await store.put("/d\(number % 10)/k\(number)", "\(number)") }
+            let count = Soak.rounds(50, long: 300)
+            for number in 0..<count { try await store.put("/d\(number % 10)/k\(number)", "\(number)") }
             try await store.put("/timed", "1", ("ttl", "500"))
             try await fixture.running { try await fixture.caughtUp() }
             let client = fixture.destination.preferred
@@ -246,7 +249,7 @@ struct EtcdV2ReplicationTests {
             #expect(!result.isProof)
             // The next run of the replication corrects the differences.
             try await fixture.running { try await fixture.caughtUp() }
-            try await fixture.expectEqual(keys: 301)
+            try await fixture.expectEqual(keys: count + 1)
         }
     }
 

@@ -30,6 +30,7 @@ struct ExactPair: Sendable {
         options.idleCheckInterval = .milliseconds(200)
         options.silence = .seconds(8)
         options.window = window
+        options.massDeletion = ExactWorkload.massDeletion
         let spool = try RevisionSpool(directory: spoolDirectory)
         try await ExactReplication(source: from, destination: to, spool: spool, options: options).run {
             report.take($0)
@@ -63,7 +64,7 @@ struct ExactPair: Sendable {
         let freeze = SourceFreeze(from)
         if freezes { try await freeze.activate() }
         let revision = try await ClusterHead.read(from).revision
-        try await eventually("revision \(revision) is applied", timeout: .seconds(60), poll: .milliseconds(5)) {
+        try await eventually("revision \(revision) is applied", timeout: .seconds(60), poll: .milliseconds(25)) {
             guard report.now.applied >= revision else { throw TestSupportError("\(report.now)") }
             return true
         }

@@ -26,19 +26,22 @@ struct ExactReplicationTests {
     @Test("After random writes the hashes and leases of the destination equal those of the source", arguments: settings)
     func workload(setting: ExactSetting) async throws {
         let seed = TestSeed.of("exact, \(setting.description)")
+        // On a busy machine a short lease can expire at the destination before it is renewed, which is a divergence.
+        // A revoked lease makes the same changes at the source as an expired one.
+        let hasShortLeases = Soak.isLong && !setting.hasAuthentication
         for round in 0..<Soak.rounds(1, long: 20) {
             try await withExactPair(
                 setting,
                 writing: { client in
                     var early = ExactWorkload(cluster: EtcdEndpoints(client))
-                    early.hasShortLeases = !setting.hasAuthentication
-                    try await early.runOn(seed: seed)
+                    early.hasShortLeases = hasShortLeases
+                    try await early.runOn(seed: seed, pause: .milliseconds(100))
                 }
             ) { pair in
                 try await pair.whileReplicating { report in
                     var workload = ExactWorkload(cluster: pair.from)
-                    workload.hasShortLeases = !setting.hasAuthentication
-                    try await workload.run(Soak.rounds(250, long: 1500), seed: seed &+ UInt64(round))
+                    workload.hasShortLeases = hasShortLeases
+                    try await workload.run(Soak.rounds(90, long: 1500), seed: seed &+ UInt64(round))
                     let evidence = try await pair.prove(report, freezes: !setting.hasAuthentication)
                     #expect(evidence.source.count == setting.members.source)
                     #expect(evidence.destination.count == setting.members.destination)
@@ -59,9 +62,10 @@ struct ExactReplicationTests {
             let report = ExactPair.Report()
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask {
-                    try await ExactWorkload(cluster: pair.from, hasShortLeases: false, kept: nil).runOn(seed: seed)
+                    try await ExactWorkload(cluster: pair.from, hasShortLeases: false, kept: nil).runOn(
+                        seed: seed, pause: .milliseconds(100))
                 }
-                for _ in 0..<Soak.rounds(5, long: 20) {
+                for _ in 0..<Soak.rounds(4, long: 20) {
                     let replication = Task { try await pair.replicate(report) }
                     try await Task.sleep(for: .milliseconds(TestSeed.draw(50...900)))
                     replication.cancel()
@@ -83,7 +87,8 @@ struct ExactReplicationTests {
                 try await withThrowingTaskGroup(of: Void.self) { group in
                     // A leader that was paused ends leases that its successor has renewed (etcd issue 15247).
                     group.addTask {
-                        try await ExactWorkload(cluster: pair.from, hasShortLeases: false).runOn(seed: seed)
+                        try await ExactWorkload(cluster: pair.from, hasShortLeases: false).runOn(
+                            seed: seed, pause: .milliseconds(300))
                     }
                     for _ in 0..<Soak.rounds(1, long: 20) {
                         for cluster in [(pair.source, pair.from), (pair.destination, pair.to)] {

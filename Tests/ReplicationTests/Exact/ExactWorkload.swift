@@ -1,4 +1,5 @@
 import Etcd
+import Replication
 import Synchronization
 import TestSupport
 
@@ -10,13 +11,16 @@ struct ExactWorkload: Sendable {
     /// Such leases also expire after the last write, unless the source is frozen. Tests set this to false if the
     /// destination has no replication or no leader for longer than the leases live: the leases would expire there too.
     var hasShortLeases = true
-    /// The number of keys in a range that is deleted at once.
-    var mass = 1500
+    /// The number of keys in a range that is deleted at once; more than ``massDeletion``.
+    var mass = Soak.rounds(300, long: 1500)
 
     /// The number of revisions that a compaction keeps; nil means no compactions.
     ///
     /// A compaction of unrecorded changes ends a replication, which is correct.
     var kept: Int64? = 300
+
+    /// From how many keys the replications of these tests treat a deletion as that of a range.
+    static let massDeletion = Soak.isLong ? ExactReplication.Options().massDeletion : 200
 
     /// Writes with several writers until `actions` are done.
     func run(_ actions: Int, writers: Int = 3, seed: UInt64) async throws {
@@ -40,11 +44,12 @@ struct ExactWorkload: Sendable {
         }
     }
 
-    /// Writes until the task is cancelled.
-    func runOn(seed: UInt64) async throws {
+    /// Writes until the task is cancelled, in bursts with a pause between them.
+    func runOn(seed: UInt64, pause: Duration = .zero) async throws {
         while true {
             try Task.checkCancellation()
             try await run(30, seed: seed &+ TestSeed.draw(0...1000))
+            if !Soak.isLong { try await Task.sleep(for: pause) }
         }
     }
 

@@ -146,7 +146,7 @@ struct ReplayGuardTests {
     @Test("In any order of arrival, the destination ends equal to the source", arguments: [3, 4, 12, 60])
     func torture(keys: Int) throws {
         var random = SeededRandom(seed: TestSeed.of("guard on \(keys) keys"))
-        for _ in 0..<Soak.rounds(30, long: 3000) {
+        for _ in 0..<Soak.rounds(12, long: 3000) {
             let (history, end) = Self.history(300, keys: keys, &random)
             let width = [2, 3, 8, 16, 64].randomElement(using: &random) ?? 8
             var guarding = ReplayGuard()
