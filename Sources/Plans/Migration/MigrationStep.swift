@@ -442,7 +442,8 @@ package struct MigrationStep {
     }
 
     private mutating func adoptFreeze() -> Outcome {
-        forget([.checkFreeze])
+        // A thaw that began before this freeze was stored has not lifted it.
+        forget(facts.thaw == .none ? [.checkFreeze] : [.checkFreeze, .thaw])
         noteFreeze()
         step.warning(
             "LeftoverFreeze",
