@@ -73,7 +73,8 @@ struct S3FaultTests {
                         proxy.set(.answer(Self.answer(status, "<Error><Code>Busy</Code></Error>"), times: 100))
                         let error = await #expect(throws: ArchiveError.self) { try await storage.delete(key) }
                         #expect(error?.code == .storageUnavailable)
-                        #expect(error?.description.contains("Busy") == true)
+                        // A deletion begins with a HEAD, whose answer has no body.
+                        #expect(error?.description.contains(status.prefix(3)) == true, "\(String(describing: error))")
                         proxy.set(.none)
                         #expect(try await storage.read(key).collect(upTo: 10, of: "") == [1])
                     }
