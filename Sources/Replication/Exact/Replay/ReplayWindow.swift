@@ -47,10 +47,12 @@ struct ReplayWindow {
     private(set) var underWay: [Item] = []
     private var isDraining = false
     private var isDoubtful = false
+    private var pace: ReplayPace
 
     init(width: Int, acknowledged: Int64) {
         self.width = width
         self.acknowledged = acknowledged
+        pace = ReplayPace(width: width)
     }
 
     /// How many more transactions should be prepared.
@@ -78,6 +80,7 @@ struct ReplayWindow {
     /// `firstNumber` is the number of the first one.
     mutating func take(firstNumber: Int) -> [[UInt8]] {
         guard !isDraining, !isDoubtful else { return [] }
+        let width = min(width, pace.width)
         let free = width - underWay.count
         // If many transactions wait, small groups would cost the server more than they save.
         if ready.count > free, free < width / 4 { return [] }
@@ -114,6 +117,7 @@ struct ReplayWindow {
             count += 1
         }
         underWay.removeFirst(count)
+        pace.applied(count)
         guard underWay.allSatisfy({ $0.outcome != nil }) else { return nil }
         return settle()
     }
@@ -130,6 +134,7 @@ struct ReplayWindow {
             }
         }
         repeats += underWay.count
+        pace.rejected(limit: width)
         ready =
             underWay.map { item in
                 var item = item
