@@ -55,22 +55,15 @@ struct GatewayBenchmark {
                 _ = try await Self.read(count: 256, connections: 8, depth: 8).run(
                     at: proxy.url, in: etcd.scratchDirectory)
                 var figures: [Double] = []
-                do {
-                    for load in loads {
-                        let before = try ProcessFigures(of: proxy.process.pid).processor
-                        _ = try await load.run(at: proxy.url, in: etcd.scratchDirectory)
-                        let used = try ProcessFigures(of: proxy.process.pid).processor - before
-                        figures.append(used.seconds * 1e6 / Double(load.count))
-                    }
-                    let direct = try await single.run(at: etcd.endpoints[0], in: etcd.scratchDirectory)
-                    figures.append(try await single.run(at: proxy.url, in: etcd.scratchDirectory) - direct)
-                    figures.append(Double(try ProcessFigures(of: proxy.process.pid).peakMemory))
-                } catch  where kind == .grpcProxy {
-                    // With TLS, that of 3.5.30 drops all connections during many calls.
-                    options.say(
-                        "\(kind.rawValue) has failed; its further figures are missing: \("\(error)".prefix(60))")
-                    figures += repeatElement(.nan, count: rows.count - figures.count)
+                for load in loads {
+                    let before = try ProcessFigures(of: proxy.process.pid).processor
+                    _ = try await load.run(at: proxy.url, in: etcd.scratchDirectory)
+                    let used = try ProcessFigures(of: proxy.process.pid).processor - before
+                    figures.append(used.seconds * 1e6 / Double(load.count))
                 }
+                let direct = try await single.run(at: etcd.endpoints[0], in: etcd.scratchDirectory)
+                figures.append(try await single.run(at: proxy.url, in: etcd.scratchDirectory) - direct)
+                figures.append(Double(try ProcessFigures(of: proxy.process.pid).peakMemory))
                 for (index, figure) in figures.enumerated() { rows[index].figures[kind, default: []].append(figure) }
                 try await proxy.process.end()
             }

@@ -28,74 +28,102 @@ struct MigrateBenchmark {
         }
         let ports = try FreePort.range(of: 20)
         let arguments = ["--member-ports", "\(ports.lowerBound)-\(ports.upperBound)"]
-        let rounds = try await Controller.with(in: data, options, arguments: arguments) { controller in
+        let routes = try await Controller.with(in: data, options, arguments: arguments) { controller in
             try await controller.importSource([database.endpoint])
-            var rounds: [Round] = []
-            for round in 1...options.rounds { rounds.append(try await migrate(round, controller)) }
-            return rounds
+            var routes: [[Round]] = [[], []]
+            for round in 1...options.rounds {
+                routes[0].append(try await migrate("direct\(round)", writingTo: database.endpoint, controller))
+                routes[1].append(try await migrateBehindGateway("gateway\(round)", controller))
+            }
+            return routes
         }
-        var table = Table("", "median (range)")
+        var table = Table("", "client at the member", "client at a gateway")
         func add(_ name: String, _ value: (Round) -> Double, _ format: (Double) -> String = Text.seconds) {
-            table.add(name, Spread(rounds.map(value)).text(format))
+            table.add([name] + routes.map { Spread($0.map(value)).text(format) })
         }
         add("from the command until the destination serves", \.total)
         add("cut-over: nobody could write, by the record", \.pause)
-        add("writes acknowledged meanwhile", { Double($0.writes) }, { Text.fixed($0, 0) })
+        add("longest time between two writes, in the whole migration", \.writer.longestGap)
+        add("writes acknowledged meanwhile", { Double($0.writer.writes) }, { Text.fixed($0, 0) })
+        add("writes that failed", { Double($0.writer.failures) }, { Text.fixed($0, 0) })
         add("peak memory of the controller", \.memory, Text.mebibytes)
         return
             "Method Exact, one member each, \(Text.grouped(options.keys)) keys of \(options.valueSize) bytes, one client that "
             + "writes \(Self.writesPerSecond) times a second.\n\n\(table.text)"
     }
 
-    /// The figures of one migration.
-    private struct Round {
-        var total = 0.0
-        var pause = 0.0
-        var writes = 0
-        var memory = 0.0
+    /// What the client saw.
+    private struct Writer {
+        var writes: Int = 0
+        var failures: Int = 0
+        var longestGap: Double = 0
     }
 
-    private func migrate(_ number: Int, _ controller: Controller) async throws -> Round {
-        let (copy, name) = ("copy\(number)", "move\(number)")
-        var round = Round()
-        let writer = Task { try await Self.write(to: database.endpoint) }
+    /// The figures of one migration.
+    private struct Round {
+        let total: Double
+        let pause: Double
+        let writer: Writer
+        let memory: Double
+    }
+
+    private func migrateBehindGateway(_ name: String, _ controller: Controller) async throws -> Round {
+        let port = try FreePort.next()
+        try await controller.client(["expose", "source", "--name", name, "--port", "\(port)"])
+        return try await migrate(name, writingTo: "http://127.0.0.1:\(port)", controller) {
+            try await controller.client(["delete", "eg", name])
+        }
+    }
+
+    /// Migrates to a cluster of that name, and deletes it again after `beforeDeletion`.
+    private func migrate(
+        _ name: String, writingTo url: String, _ controller: Controller,
+        beforeDeletion: () async throws -> Void = {}
+    ) async throws -> Round {
+        options.say("migration \(name)")
+        let writing = Task { try await Self.write(to: url) }
+        defer { writing.cancel() }
         let start = ContinuousClock.now
         try await controller.client([
-            "migrate", "source", copy, "--name", name, "--automatic", "--release-source", "--size", "1",
-            "--etcd-version", "3.4.23",
+            "migrate", "source", name, "--name", name, "--automatic", "--release-source", "--size", "1",
         ])
-        round.total = (ContinuousClock.now - start).seconds
-        writer.cancel()
-        round.writes = try await writer.value
+        let total = (ContinuousClock.now - start).seconds
+        writing.cancel()
         let records = try await controller.records("em")
         guard let record = records.first(where: { $0[path: "metadata", "name"]?.string == name }),
-            let migration = try? EtcdMigration(document: record), migration.status.phase == .completed
+            case let status = try EtcdMigration(document: record).status, status.phase == .completed,
+            let pause = status.pause
         else { throw BenchError("the migration is not completed") }
-        round.pause = migration.status.pause?.seconds ?? 0
-        round.memory = Double(try controller.figures().peakMemory)
+        let round = Round(
+            total: total, pause: pause.seconds, writer: try await writing.value,
+            memory: Double(try controller.figures().peakMemory))
         try await controller.client(["delete", "em", name])
-        try await controller.client(["delete", "ec", copy, "--unprotect"])
+        try await beforeDeletion()
+        try await controller.client(["delete", "ec", name, "--unprotect"])
         return round
     }
 
-    /// Writes until it is cancelled; returns how many writes were acknowledged.
-    private static func write(to url: String) async throws -> Int {
+    /// Writes until it is cancelled.
+    private static func write(to url: String) async throws -> Writer {
         try await Work.withClient(url) { client in
-            var writes = 0
-            var due = ContinuousClock.now
+            var seen = Writer()
+            var (due, last) = (ContinuousClock.now, ContinuousClock.now)
             while !Task.isCancelled {
                 do {
-                    _ = try await client.put("/writer/\(writes % 1000)", "value \(writes)", timeout: .seconds(5))
-                    writes += 1
+                    _ = try await client.put(
+                        "/writer/\(seen.writes % 1000)", "value \(seen.writes)", timeout: .seconds(30))
                 } catch {
                     // Frozen: what counts is when it takes writes again.
+                    if !Task.isCancelled { seen.failures += 1 }
                     try? await Task.sleep(for: .milliseconds(2))
                     continue
                 }
+                seen.writes += 1
+                (seen.longestGap, last) = (max(seen.longestGap, (.now - last).seconds), .now)
                 due += .microseconds(1_000_000 / writesPerSecond)
                 try? await Task.sleep(until: due)
             }
-            return writes
+            return seen
         }
     }
 }

@@ -98,7 +98,10 @@ struct Proxy {
                 "--cert=\($0.client?.certificate ?? "")", "--key=\($0.client?.key ?? "")",
             ]
         }
+        // It calls its own port, and ends after five seconds if it does not trust it. The option for that authority
+        // would also ask clients for certificates.
         return [
+            "/usr/bin/env", "SSL_CERT_FILE=\(etcd.tls?.authority ?? "")",
             "\(etcd.version.directory ?? "")/etcd", "grpc-proxy", "start", "--endpoints=\(etcd.endpoints[0])",
             "--listen-addr=127.0.0.1:\(port)", "--advertise-client-url=127.0.0.1:\(port)", "--data-dir=\(directory)",
         ] + (tls ?? [])
