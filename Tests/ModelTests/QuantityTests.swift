@@ -107,7 +107,17 @@ struct QuantityTests {
         #expect(Base64.decode(Base64.encode(bytes)) == bytes)
     }
 
-    @Test("Invalid base64 is rejected", arguments: ["a", "ab=", "a===", "a b=", "ab=c", "!!!!", "===="])
+    @Test(
+        "Base64 is that of RFC 4648, also with line breaks",
+        arguments: [("f", "Zg=="), ("fo", "Zm8="), ("foo", "Zm9v"), ("foobar", "Zm9vYmFy"), ("~~~???", "fn5+Pz8/")])
+    func knownBase64(text: String, encoded: String) {
+        #expect(Base64.encode(Array(text.utf8)) == encoded)
+        #expect(Base64.decode("\(encoded.dropLast())\r\n\(encoded.suffix(1))\n") == Array(text.utf8))
+    }
+
+    @Test(
+        "Invalid base64 is rejected",
+        arguments: ["a", "ab", "abc", "ab=", "a===", "a b=", "ab=c", "!!!!", "====", "abcd==", "Zg==Zg=="])
     func noBase64(text: String) {
         #expect(Base64.decode(text) == nil)
     }

@@ -12,42 +12,46 @@ public enum Base64 {
 
     /// Encodes bytes as text.
     public static func encode(_ bytes: [UInt8]) -> String {
-        var text: [UInt8] = []
-        text.reserveCapacity((bytes.count + 2) / 3 * 4)
-        for start in stride(from: 0, to: bytes.count, by: 3) {
-            let count = min(3, bytes.count - start)
-            var group = UInt32(bytes[start]) << 16
-            if count > 1 { group |= UInt32(bytes[start + 1]) << 8 }
-            if count > 2 { group |= UInt32(bytes[start + 2]) }
-            for index in 0..<4 {
-                text.append(index <= count ? alphabet[Int(group >> (18 - 6 * UInt32(index)) & 63)] : UInt8(ascii: "="))
+        let (alphabet, count, padding) = (alphabet, bytes.count, UInt8(ascii: "="))
+        return String(unsafeUninitializedCapacity: (count + 2) / 3 * 4) { text in
+            var (start, length) = (0, 0)
+            while start < count {
+                let (hasSecond, hasThird) = (start + 1 < count, start + 2 < count)
+                let group =
+                    Int(bytes[start]) << 16 | (hasSecond ? Int(bytes[start + 1]) << 8 : 0)
+                    | (hasThird ? Int(bytes[start + 2]) : 0)
+                text[length] = alphabet[group >> 18]
+                text[length + 1] = alphabet[group >> 12 & 63]
+                text[length + 2] = hasSecond ? alphabet[group >> 6 & 63] : padding
+                text[length + 3] = hasThird ? alphabet[group & 63] : padding
+                (start, length) = (start + 3, length + 4)
             }
+            return length
         }
-        return String(decoding: text, as: UTF8.self)
     }
 
     /// Decodes text, which may contain line breaks; nil if it is not base64.
     public static func decode(_ text: String) -> [UInt8]? {
-        let digits = text.utf8.filter { $0 != UInt8(ascii: "\n") && $0 != UInt8(ascii: "\r") }
-        guard digits.count % 4 == 0 else { return nil }
-        let padding = digits.suffix(2).count { $0 == UInt8(ascii: "=") }
+        let (values, digits) = (values, Array(text.utf8))
         var bytes: [UInt8] = []
         bytes.reserveCapacity(digits.count / 4 * 3)
-        var group: UInt32 = 0
-        for (index, digit) in digits.dropLast(padding).enumerated() {
+        var (position, group, bits, padding) = (0, 0, 0, 0)
+        while position < digits.count {
+            let digit = digits[position]
             let value = values[Int(digit)]
-            guard value != 0xFF else { return nil }
-            group = group << 6 | UInt32(value)
-            if index % 4 == 3 {
-                bytes.append(contentsOf: [UInt8(group >> 16 & 255), UInt8(group >> 8 & 255), UInt8(group & 255)])
-                group = 0
+            position += 1
+            if value != 0xFF, padding == 0 {
+                (group, bits) = ((group & 0xFF) << 6 | Int(value), bits + 6)
+                guard bits >= 8 else { continue }
+                bits -= 8
+                bytes.append(UInt8(group >> bits & 0xFF))
+            } else if digit == UInt8(ascii: "=") {
+                padding += 1
+            } else if digit != UInt8(ascii: "\n"), digit != UInt8(ascii: "\r") {
+                return nil
             }
         }
-        switch padding {
-        case 1: bytes.append(contentsOf: [UInt8(group >> 10 & 255), UInt8(group >> 2 & 255)])
-        case 2: bytes.append(UInt8(group >> 4 & 255))
-        default: break
-        }
-        return bytes
+        // Each sign of padding stands for two bits that are left over.
+        return padding <= 2 && bits == 2 * padding ? bytes : nil
     }
 }

@@ -36,6 +36,19 @@ struct JSONParser {
         return value
     }
 
+    /// The position of the next quotation mark, backslash or control character; without one, that of the end.
+    static func endOfPlainText(in bytes: UnsafeBufferPointer<UInt8>, from start: Int) -> Int {
+        guard let base = bytes.baseAddress else { return start }
+        let (count, quote, backslash) = (bytes.count, UInt8(ascii: "\""), UInt8(ascii: "\\"))
+        var position = start
+        while position < count {
+            let byte = base[position]
+            if byte < 0x20 || byte == quote || byte == backslash { break }
+            position += 1
+        }
+        return position
+    }
+
     private func error(_ reason: String) -> JSONError {
         var line = 1
         var lineStart = 0
@@ -184,9 +197,7 @@ struct JSONParser {
         position += 1
         let start = position
         // The fast path: most strings have no escape sequences and are decoded in one step.
-        while let byte = current, byte != UInt8(ascii: "\""), byte != UInt8(ascii: "\\"), byte >= 0x20 {
-            position += 1
-        }
+        position = Self.endOfPlainText(in: bytes, from: position)
         if current == UInt8(ascii: "\"") {
             let text = try decodeText(bytes[start..<position])
             position += 1
@@ -211,7 +222,9 @@ struct JSONParser {
     }
 
     private func decodeText(_ slice: Slice<UnsafeBufferPointer<UInt8>>) throws(JSONError) -> String {
-        guard let text = String(validating: slice, as: UTF8.self) else { throw error("a string is not valid UTF-8") }
+        guard let text = String(validating: UnsafeBufferPointer(rebasing: slice), as: UTF8.self) else {
+            throw error("a string is not valid UTF-8")
+        }
         return text
     }
 

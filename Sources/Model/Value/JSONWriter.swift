@@ -63,7 +63,7 @@ struct JSONWriter {
         // The fast path: most strings need no escape sequences and are copied in one step.
         var text = text
         text.withUTF8 { utf8 in
-            if utf8.allSatisfy({ $0 >= 0x20 && $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }) {
+            if JSONParser.endOfPlainText(in: utf8, from: 0) == utf8.count {
                 bytes.append(contentsOf: utf8)
             } else {
                 escape(utf8)
