@@ -17,10 +17,10 @@ let strict: [SwiftSetting] = [
 
 /// For modules that wait for others most of the time.
 ///
-/// Without Swift's own performance passes (LLVM's stay) a release build of a module takes half the time. Modules that
-/// parse, hash or copy data keep them, and so does Inspectors, which judges every probe of a fleet.
+/// They are not optimised, which would more than double the time of their build. Modules that parse, hash or copy data
+/// are, and so is Inspectors, which judges every probe of a fleet.
 let quick: [SwiftSetting] =
-    strict + [.unsafeFlags(["-Xfrontend", "-disable-sil-perf-optzns"], .when(configuration: .release))]
+    strict + [.unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"], .when(configuration: .release))]
 
 /// For the modules on the path of each call through a gateway.
 ///
