@@ -5,7 +5,7 @@ public func runningMembers(under path: String) -> [Int32] {
     directoryEntries("/proc").compactMap { Int32($0) }.filter { isMember($0, under: path) }
 }
 
-/// The name of a process's program and a line feed; to read all command lines again and again costs more than the tests.
+/// The name of a process's program and a line feed; to read all command lines would cost more than the tests.
 private func program(of pid: Int32) -> String {
     let descriptor = open("/proc/\(pid)/comm", O_RDONLY | O_CLOEXEC)
     guard descriptor >= 0 else { return "" }
