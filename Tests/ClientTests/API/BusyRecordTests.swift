@@ -6,7 +6,7 @@ import Testing
 /// Changes of a record whose status the controller writes all the time.
 @Suite(.timeLimit(.minutes(10)))
 struct BusyRecordTests {
-    /// A command tries once by itself, and then 19 times with 8 attempts of the server. Each write defeats at most one.
+    /// Each write defeats at most one attempt, and a command has one of its own and 19 times 8 of the server.
     private static let statusWrites = 19 * 8
 
     @Test("The spec of a record can be changed while its status is written without a pause")
