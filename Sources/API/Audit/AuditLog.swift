@@ -137,7 +137,8 @@ public final class AuditLog: Sendable {
 
     /// Writes the remaining lines and closes the file.
     public func close() async {
-        await drain()
+        // A second writer would find no lines, and close the file before those of the first one are in it.
+        while state.withLock({ $0.isWriting }) { try? await Task.sleep(for: .milliseconds(1)) }
         await file.close()
     }
 
