@@ -114,7 +114,8 @@ struct ServerDocumentsTests {
                 (
                     "/apis",
                     [
-                        "etcdhosts", "etcdclusters", "etcdinspections", "etcdbackups", "etcdmigrations",
+                        "etcdhosts", "etcddisruptionbudgets",
+                        "etcdclusters", "etcdinspections", "etcdbackups", "etcdmigrations",
                         "etcdgateways", "etcdtrafficpolicies", "etcdnotifiers", "roles",
                         "rolebindings", "accesstokens",
                     ]

@@ -24,6 +24,7 @@ struct StructuralSchemaTests {
                 "EtcdHost", "EtcdCluster", "EtcdInspection", "EtcdBackup", "EtcdMigration", "EtcdNotifier", "Role",
                 "RoleBinding", "EtcdGateway", "EtcdTrafficPolicy",
                 "AccessToken",
+                "EtcdDisruptionBudget",
             ])
     }
 

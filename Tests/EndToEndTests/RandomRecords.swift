@@ -41,6 +41,7 @@ struct RandomRecords {
             document[field.name] = value(field.schema, field.name, depth: 0)
         }
         if registered.kind == EtcdNotifier.kind { chooseReceiver(of: &document) }
+        if registered.kind == EtcdDisruptionBudget.kind { document["metadata"] = ["name": "default"] }
         for _ in 0..<12 {
             do {
                 return try registered.normalised(document)

@@ -158,6 +158,8 @@ public struct FindingCode: OpenName {
 
     /// A machine that runs members does not answer.
     public static let hostSilent: FindingCode = "HostSilent"
+    /// The work on one member has used the budget of disruption for too long, and other clusters wait for it.
+    public static let disruptionStuck: FindingCode = "DisruptionStuck"
     /// One of several controllers does not run, or cannot reach the records.
     public static let controllerMissing: FindingCode = "ControllerMissing"
     /// One of several controllers runs, but cannot work as the leader.

@@ -62,6 +62,8 @@ public struct EtcdClusterStatus: Structure {
     public var drill: ClusterDrillStatus?
     /// The change to the members that the controller makes now or next.
     public var action: ClusterAction?
+    /// The member that planned work disrupts now, or that waits for the budget of disruption.
+    public var disruption: ClusterDisruption?
     /// The last operation that a user requested.
     public var operation: ClusterOperation?
     /// The compaction and the defragmentation of the databases.
@@ -113,6 +115,9 @@ public struct EtcdClusterStatus: Structure {
         Field("source", \.source, "What protected the cluster whose data this cluster received."),
         Field("drill", \.drill, "The trial restores of the cluster's backups."),
         Field("action", \.action, "The change to the members that the controller makes now or next."),
+        Field(
+            "disruption", \.disruption,
+            "The member that planned work disrupts now, or that waits for the budget of disruption."),
         Field("operation", \.operation, "The last operation that a user requested."),
         Field("maintenance", \.maintenance, "The compaction and the defragmentation of the databases."),
         Field("tls", \.tls, "The certificates of a Local cluster with TLS."),
