@@ -17,7 +17,10 @@ struct ReachFieldsTests {
         spec.tls: automatic secretRef.name serverName insecureSkipVerify
         spec.auth: secretRef.name enabled users[].name users[].secretRef.name users[].roles[] roles[].name
         spec.auth: roles[].permissions[].access roles[].permissions[].key roles[].permissions[].prefix
-        spec.storage: quota
+        spec.storage: quota medium acceptDataLoss
+        spec.resources: cpu memory
+        spec.tuning: batchInterval batchLimit compactionBatchLimit compactionPause freelist heartbeatInterval
+        spec.tuning: electionTimeout
         spec.placement: hostSelector replaceAfter
         spec.restore: migrationRef.name backupRef.name snapshot.name snapshot.size snapshot.sha256 storage.type
         spec.restore: cluster.name cluster.incarnation backup latest revision time revisionBump inherit without[]

@@ -6,7 +6,7 @@ package import Model
 package enum ReachFields {
     /// What the values of a field name.
     enum Meaning: Sendable {
-        case namespaceOfBackups, directory, flags, address, port, annotations, owner
+        case namespaceOfBackups, directory, logDirectory, flags, address, port, annotations, owner
     }
 
     /// The fields of the metadata, which every kind has.
@@ -20,7 +20,7 @@ package enum ReachFields {
     static let byKind: [Kind: [String: Meaning]] = [
         EtcdCluster.kind: [
             "spec.endpoints[]": .address, "spec.endpointMap[].reachable": .address, "spec.metricsURLs[]": .address,
-            "spec.args": .flags,
+            "spec.args": .flags, "spec.storage.walPath": .logDirectory,
             "spec.backup.storage.path": .directory, "spec.backup.storage.s3.endpoint": .address,
             "spec.backup.storage.s3.proxy": .address,
             "spec.restore.storage.path": .directory, "spec.restore.storage.s3.endpoint": .address,
@@ -79,6 +79,8 @@ package enum ReachFields {
         switch meaning {
         case .namespaceOfBackups: return one { .backups(namespace: $0) }
         case .directory: return one { .directory($0) }
+        // The directory is on the members' machines, and gives no right to store backups there.
+        case .logDirectory: return one { .flag("wal-dir=\($0)") }
         case .address: return one { .address($0) }
         case .port: return value.integer.map { [Claim(field: field, subject: .port($0))] } ?? []
         case .flags:

@@ -71,7 +71,8 @@ public struct ClusterRestore: Structure {
             "inherit", \.inherit,
             "Whether the controller fills the fields that the spec leaves open with the settings of the source, "
                 + "from its record or from the backup. Commands and the dashboard set it. It covers tls, auth, "
-                + "storage, args, placement, backup, inspections, repair, maintenance, deletionProtection and the "
+                + "storage.quota, resources, tuning, args, placement, backup, inspections, repair, maintenance, "
+                + "deletionProtection and the "
                 + "labels. An Imported source passes on TLS, and the quota and flags that its members show; without a "
                 + "known quota, a database above 1.6 GiB gets twice its size."),
         Field(

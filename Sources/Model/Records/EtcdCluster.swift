@@ -123,8 +123,12 @@ public struct EtcdClusterSpec: Structure {
     public var tls: ClusterTLS?
     /// The etcd user for requests and, for Local clusters, all users and roles.
     public var auth: ClusterAuth?
-    /// The storage limit of the members; Local only.
+    /// How much data the members keep, and where; Local only.
     public var storage = ClusterStorage()
+    /// The processor time and the memory of each member; Local only.
+    public var resources: ClusterResources?
+    /// Settings of etcd that have the same name for every version; Local only.
+    public var tuning: ClusterTuning?
     /// On which machines the members run; Local only.
     public var placement: ClusterPlacement?
     /// Additional etcd flags by name, without the leading dashes; Local only.
@@ -174,7 +178,16 @@ public struct EtcdClusterSpec: Structure {
         Field("tls", \.tls, "How connections to the members are encrypted."),
         Field(
             "auth", \.auth, "The etcd user for requests, and the users and roles of a Local cluster."),
-        Field("storage", \.storage, "The storage limit of the members. Local only."),
+        Field("storage", \.storage, "How much data the members keep, and where. Local only."),
+        Field(
+            "resources", \.resources,
+            "The processor time and the memory of each member. Local only. Machines reserve these amounts, and enforce "
+                + "them where systemd delegates cgroups to the service (condition ResourcesEnforced). After a change, "
+                + "the members restart one after the other. After a kill for memory, a higher limit applies at once."),
+        Field(
+            "tuning", \.tuning,
+            "Settings of etcd that have the same name for every version. Local only. After a change, the members "
+                + "restart one after the other."),
         Field("placement", \.placement, "On which machines the members run. Local only."),
         Field(
             "args", \.args,
@@ -251,6 +264,8 @@ public struct EtcdClusterSpec: Structure {
             refuse(size != nil, "size")
             refuse(!args.isEmpty, "args")
             refuse(storage != ClusterStorage(), "storage")
+            refuse(resources != nil, "resources")
+            refuse(tuning != nil, "tuning")
             refuse(tls?.automatic ?? false, "tls.automatic")
             refuse(auth?.enabled ?? false, "auth.enabled")
             refuse(!(auth?.users ?? []).isEmpty, "auth.users")
@@ -283,6 +298,9 @@ public struct EtcdClusterSpec: Structure {
         if Set(endpoints).count < endpoints.count {
             problem("endpoints", .duplicate, "contains an endpoint twice; remove one")
         }
+        problems += storage.validate(at: path.appending("storage"), backup: backup)
+        problems += resources?.validate(at: path.appending("resources")) ?? []
+        problems += ClusterTuning.problems(of: self, at: path)
         problems += auth?.validate(at: path.appending("auth")) ?? []
         problems += backup?.validate(at: path.appending("backup")) ?? []
         problems += restore?.validate(at: path.appending("restore")) ?? []

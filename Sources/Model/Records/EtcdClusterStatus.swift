@@ -50,6 +50,8 @@ public struct EtcdClusterStatus: Structure {
     public var clientPorts: [String] = []
     /// The active alarms.
     public var alarms: [ClusterAlarm] = []
+    /// How often the kernel has killed members for lack of memory, also former ones.
+    public var memoryKills: MemoryKills?
     /// When the members were last observed.
     public var observedTime: Timestamp?
     /// The state of backups.
@@ -107,6 +109,7 @@ public struct EtcdClusterStatus: Structure {
             "The client ports that members have had, as MACHINE:PORT. A member that returns to a machine gets one again."
         ),
         Field("alarms", \.alarms, "The active alarms."),
+        Field("memoryKills", \.memoryKills, "How often the kernel has killed members for lack of memory."),
         Field("observedTime", \.observedTime, "When the members were last observed."),
         Field("backup", \.backup, "The state of backups."),
         Field(

@@ -108,6 +108,12 @@ public struct EtcdHostStatus: Structure {
     public var fileSystem: String?
     /// The memory.
     public var memory: HostCapacity?
+    /// The processor cores; agents of earlier versions do not report them.
+    public var cpu: CPUCount?
+    /// `Enforced`, or why the machine does not enforce `spec.resources`; agents of earlier versions report nothing.
+    public var limits: String?
+    /// The sum of the limits of its members.
+    public var reserved: ClusterResources?
     /// The mode of transparent huge pages.
     public var transparentHugePages: String?
     /// How long the disk takes to store a small write.
@@ -136,6 +142,9 @@ public struct EtcdHostStatus: Structure {
         Field("disk", \.disk, "The file system with the members' data."),
         Field("fileSystem", \.fileSystem, "The type of the file system with the members' data, such as ext4."),
         Field("memory", \.memory, "The memory of the machine."),
+        Field("cpu", \.cpu, "The processor cores of the machine."),
+        Field("limits", \.limits, "Enforced, or why the machine does not enforce spec.resources of clusters."),
+        Field("reserved", \.reserved, "The sum of spec.resources of the members on the machine."),
         Field(
             "transparentHugePages", \.transparentHugePages,
             "The mode of transparent huge pages: always, madvise or never."),

@@ -19,6 +19,14 @@ public struct MemberSettings: Structure {
     public var quota: ByteCount?
     /// Additional flags by name.
     public var args: [String: String] = [:]
+    /// The limits of processor time and memory.
+    public var resources: ClusterResources?
+    /// The settings of etcd that have the same name for every version.
+    public var tuning: ClusterTuning?
+    /// The directory below which the write-ahead log is; nil for the data directory.
+    public var walPath: String?
+    /// Where the data is; nil for the disk.
+    public var medium: StorageMedium?
     /// Which connections the member accepts.
     public var tls = MemberTLS.off
     /// The fingerprint of the authorities that the member trusts; empty without TLS.
@@ -30,7 +38,8 @@ public struct MemberSettings: Structure {
     ///
     /// With a `snapshot-count` of 1, a member that serves has applied at most its own announcement since the snapshot.
     public var flags: [String: String] {
-        forcesRaftSnapshot == true ? args.merging(["snapshot-count": "1"]) { $1 } : args
+        let flags = tuning.map { args.merging($0.flags(for: version)) { $1 } } ?? args
+        return forcesRaftSnapshot == true ? flags.merging(["snapshot-count": "1"]) { $1 } : flags
     }
 
     /// Creates empty settings.
@@ -41,6 +50,10 @@ public struct MemberSettings: Structure {
         Field("version", \.version, "The etcd version."),
         Field("quota", \.quota, "The database size at which the member rejects writes."),
         Field("args", \.args, "Additional etcd flags."),
+        Field("resources", \.resources, "The limits of processor time and memory."),
+        Field("tuning", \.tuning, "The settings of etcd that have the same name for every version."),
+        Field("walPath", \.walPath, "The directory below which the write-ahead log is."),
+        Field("medium", \.medium, "Where the data is; Disk if not given."),
         Field("tls", \.tls, "Which connections the member accepts: Off, Optional or Required (TLS)."),
         Field("trust", \.trust, "The fingerprint of the authorities that the member trusts."),
         Field(

@@ -74,6 +74,10 @@ public struct MemberStatus: Structure {
     public var raftAppliedIndex: Int64?
     /// How many times its process was restarted after it ended unexpectedly.
     public var restarts: Int64 = 0
+    /// How often the kernel has killed its process for lack of memory.
+    public var memoryKills: MemoryKills?
+    /// What its machine confirms about its limits; nil if it has none, or does not run.
+    public var resources: MemberResourceStatus?
     /// When its process was last started, if Lodestone runs the member.
     public var startTime: Timestamp?
     /// When its present process was first seen serving.
@@ -118,6 +122,8 @@ public struct MemberStatus: Structure {
         Field("raftIndex", \.raftIndex, "The member's committed raft index when last observed."),
         Field("raftAppliedIndex", \.raftAppliedIndex, "The member's applied raft index when last observed."),
         Field("restarts", \.restarts, "How many times the process was restarted after it ended unexpectedly."),
+        Field("memoryKills", \.memoryKills, "How often the kernel has killed the process for lack of memory."),
+        Field("resources", \.resources, "What the machine confirms about the limits of the running process."),
         Field("startTime", \.startTime, "When the process was last started, if Lodestone runs the member."),
         Field("servingTime", \.servingTime, "When the present process was first seen serving."),
         Field("unhealthyTime", \.unhealthyTime, "Since when the process runs but does not serve."),

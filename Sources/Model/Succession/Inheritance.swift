@@ -22,9 +22,12 @@ public enum Inheritance {
         ("metricsURLs", .own),
         ("tls", .inherited { $0.tls = $0.tls ?? $1.tls }),
         ("auth", .inherited { $0.auth = $0.auth ?? $1.auth }),
+        // A directory belongs to the machines of the source, and a copy in memory could be lost.
         ("storage", .inherited { $0.storage.quota = $0.storage.quota ?? $1.storage.quota }),
         ("placement", .inherited { $0.placement = $0.placement ?? $1.placement }),
-        ("args", .inherited { $0.args.merge($1.args) { own, _ in own } }),
+        ("resources", .inherited { $0.resources = $0.resources ?? $1.resources }),
+        ("args", .inherited(takeFlags)),
+        ("tuning", .inherited(takeTuning)),
         ("restore", .own),
         ("backup", .inherited { $0.backup = $0.backup ?? $1.backup }),
         ("inspections", .inherited { if $0.inspections == InspectionSwitches() { $0.inspections = $1.inspections } }),
@@ -39,6 +42,19 @@ public enum Inheritance {
             .inherited { if $1.deletionProtection == true { $0.deletionProtection = $0.deletionProtection ?? true } }
         ),
     ]
+
+    /// Takes the flags that the copy does not set, in `args` or in `tuning`.
+    private static func takeFlags(_ copy: inout EtcdClusterSpec, from source: EtcdClusterSpec) {
+        let open = source.args.filter { copy.tuning?.field(setting: $0.key) == nil }
+        copy.args.merge(open) { own, _ in own }
+    }
+
+    /// Takes the tuning, unless it contradicts the flags or the version of the copy.
+    private static func takeTuning(_ copy: inout EtcdClusterSpec, from source: EtcdClusterSpec) {
+        guard copy.tuning == nil else { return }
+        copy.tuning = source.tuning
+        if !ClusterTuning.problems(of: copy, at: "spec").isEmpty { copy.tuning = nil }
+    }
 
     /// The names of the inherited fields.
     public static let fields: [String] = table.compactMap { row in
