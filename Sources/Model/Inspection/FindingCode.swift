@@ -141,6 +141,15 @@ public struct FindingCode: OpenName {
     /// The last successful trial restore is too old.
     public static let drillOverdue: FindingCode = "DrillOverdue"
 
+    // MARK: Rollouts over many clusters
+
+    /// An EtcdRollout has stopped by itself because of this cluster.
+    public static let fleetRolloutStopped: FindingCode = "FleetRolloutStopped"
+    /// An EtcdRollout has waited for this cluster for an hour.
+    public static let fleetRolloutStalled: FindingCode = "FleetRolloutStalled"
+    /// An EtcdRollout waits for the approval of the wave that begins with this cluster.
+    public static let fleetRolloutNeedsApproval: FindingCode = "FleetRolloutNeedsApproval"
+
     // MARK: Gateways
 
     /// No instance of a gateway serves.

@@ -67,7 +67,7 @@ public struct RegisteredKind: Sendable {
         RegisteredKind(EtcdDisruptionBudget.self),
         RegisteredKind(EtcdCluster.self),
         RegisteredKind(EtcdInspection.self), RegisteredKind(EtcdBackup.self), RegisteredKind(EtcdMigration.self),
-        RegisteredKind(EtcdGateway.self), RegisteredKind(EtcdTrafficPolicy.self),
+        RegisteredKind(EtcdGateway.self), RegisteredKind(EtcdTrafficPolicy.self), RegisteredKind(EtcdRollout.self),
         RegisteredKind(EtcdNotifier.self), RegisteredKind(Role.self), RegisteredKind(RoleBinding.self),
         RegisteredKind(AccessToken.self),
         RegisteredKind(Event.self),
