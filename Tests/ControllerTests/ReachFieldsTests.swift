@@ -22,6 +22,7 @@ struct ReachFieldsTests {
         spec.tuning: batchInterval batchLimit compactionBatchLimit compactionPause freelist heartbeatInterval
         spec.tuning: electionTimeout
         spec.placement: hostSelector replaceAfter
+        spec.learners: count hostSelector maxLag backups
         spec.restore: migrationRef.name backupRef.name snapshot.name snapshot.size snapshot.sha256 storage.type
         spec.restore: cluster.name cluster.incarnation backup latest revision time revisionBump inherit without[]
         spec.restore: encryption.secretRef.name

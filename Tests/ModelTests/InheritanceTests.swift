@@ -8,7 +8,7 @@ struct InheritanceTests {
          "auth": {"enabled": true, "secretRef": {"name": "root"},
                   "users": [{"name": "app", "secretRef": {"name": "app"}}, {"name": "kube"}]},
          "storage": {"quota": "8Gi"}, "placement": {"hostSelector": {"zone": "a"}},
-         "args": {"max-request-bytes": "8000000", "max-txn-ops": "500"},
+         "args": {"max-request-bytes": "8000000", "max-txn-ops": "500"}, "learners": {"backups": true},
          "backup": {"interval": "1h", "encryption": {"secretRef": {"name": "keys"}}},
          "inspections": {"health": {"interval": "3s"}}, "repair": "Manual", "maintenance": {"compaction": {"keep": "2h"}},
          "paused": true, "hibernated": true, "deletionPolicy": "Delete", "deletionProtection": true}

@@ -87,6 +87,8 @@ public struct ComparisonRound: Sendable, Equatable {
     public var keys: [Evidence<Int64>]
     /// The hashes, in the order of `ConsistencyObservation.members`.
     public var hashes: [Evidence<HashAnswer>]
+    /// The numbers of live keys of the members of `spec.learners` that answered, by name.
+    public var learnerKeys: [String: Int64] = [:]
 
     /// Creates a round.
     public init(revision: Int64, keys: [Evidence<Int64>], hashes: [Evidence<HashAnswer>]) {

@@ -36,6 +36,17 @@ public struct FindingCode: OpenName {
     /// A Local cluster has voting members that the controller does not run.
     public static let unplannedMembers: FindingCode = "UnplannedMembers"
 
+    // MARK: Learners
+
+    /// A cluster has fewer learners with its data than `spec.learners` requires.
+    public static let learnerMissing: FindingCode = "LearnerMissing"
+    /// A learner does not answer, so its lag is unknown.
+    public static let learnerUnreachable: FindingCode = "LearnerUnreachable"
+    /// The data of a learner is older than `spec.learners.maxLag`.
+    public static let learnerLagging: FindingCode = "LearnerLagging"
+    /// A learner has another number of keys than the voting members at one revision.
+    public static let learnerDiffers: FindingCode = "LearnerDiffers"
+
     // MARK: Health of the cluster
 
     /// The cluster has no quorum, as its members report.

@@ -4,6 +4,8 @@ public struct HealthObservation: Sendable, Equatable {
     public var takenAt: Timestamp
     /// The members, each with its own probes.
     public var members: [MemberHealth]
+    /// The members of `spec.learners` in the member list, probed after the others; `members` does not contain them.
+    public var learners: [MemberHealth] = []
     /// The reason why the list of members may be incomplete; nil if it is complete.
     public var membershipProblem: EvidenceFailure?
     /// The database size at which etcd rejects writes; nil if it is unknown.

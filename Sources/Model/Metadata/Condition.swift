@@ -33,6 +33,8 @@ public struct ConditionType: OpenName {
     public static let sourceFrozen: ConditionType = "SourceFrozen"
     /// Each member of a cluster runs on a machine of its own that may run it.
     public static let placed: ConditionType = "Placed"
+    /// All members of `spec.learners` follow the leader within `maxLag`.
+    public static let learnersReady: ConditionType = "LearnersReady"
     /// The controller makes no changes, because `spec.paused` is set.
     public static let paused: ConditionType = "Paused"
 }

@@ -66,6 +66,8 @@ public struct RecoveryChoice: Structure {
     public var name = ""
     /// Whether the data is a backup and not a member's directory.
     public var isBackup = false
+    /// Whether the member is one of `spec.learners`; nil if it is not.
+    public var isLearner: Bool?
     /// The newest revision in the data.
     public var revision: Int64?
     /// The last raft index in the member's log.
@@ -109,6 +111,7 @@ public struct RecoveryChoice: Structure {
     public static let fields: [Field<RecoveryChoice>] = [
         Field("name", \.name, "The name of the member or of the backup."),
         Field("isBackup", \.isBackup, "Whether the data is a backup."),
+        Field("isLearner", \.isLearner, "Whether the data is that of a member of spec.learners."),
         Field("revision", \.revision, "The newest revision in the data."),
         Field("raftIndex", \.raftIndex, "The last raft index in the member's log."),
         Field("raftTerm", \.raftTerm, "The raft term of that index."),

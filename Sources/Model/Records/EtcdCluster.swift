@@ -131,6 +131,8 @@ public struct EtcdClusterSpec: Structure {
     public var tuning: ClusterTuning?
     /// On which machines the members run; Local only.
     public var placement: ClusterPlacement?
+    /// The members that stay learners; Local only.
+    public var learners: ClusterLearners?
     /// Additional etcd flags by name, without the leading dashes; Local only.
     public var args: [String: String] = [:]
     /// When backups are made, where they are stored and how many are kept.
@@ -189,6 +191,10 @@ public struct EtcdClusterSpec: Structure {
             "Settings of etcd that have the same name for every version. Local only. After a change, the members "
                 + "restart one after the other."),
         Field("placement", \.placement, "On which machines the members run. Local only."),
+        Field(
+            "learners", \.learners,
+            "Members that copy all data, with users and leases, but never vote and serve no clients: a copy in "
+                + "another city, from which `lodestone recover` creates the cluster again. Local only."),
         Field(
             "args", \.args,
             "Additional etcd flags by name, without the leading dashes. Local only. Flags that the etcd version "
@@ -301,6 +307,7 @@ public struct EtcdClusterSpec: Structure {
         problems += storage.validate(at: path.appending("storage"), backup: backup)
         problems += resources?.validate(at: path.appending("resources")) ?? []
         problems += ClusterTuning.problems(of: self, at: path)
+        problems += learners?.validate(in: self, at: path.appending("learners")) ?? []
         problems += auth?.validate(at: path.appending("auth")) ?? []
         problems += backup?.validate(at: path.appending("backup")) ?? []
         problems += restore?.validate(at: path.appending("restore")) ?? []

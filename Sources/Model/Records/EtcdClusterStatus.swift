@@ -46,6 +46,8 @@ public struct EtcdClusterStatus: Structure {
     public var readyMembers = 0
     /// The members, by name.
     public var members: [MemberStatus] = []
+    /// The members that stay learners, by name; `members` does not contain them.
+    public var learners: [MemberStatus] = []
     /// The client ports that members have had, as `MACHINE:PORT` in the order of their first use.
     public var clientPorts: [String] = []
     /// The active alarms.
@@ -104,6 +106,7 @@ public struct EtcdClusterStatus: Structure {
         Field("history", \.history, "The highest revision seen, and whether the cluster has gone back since."),
         Field("readyMembers", \.readyMembers, "The number of voting members that serve linearizable reads."),
         Field("members", \.members, "The members, by name."),
+        Field("learners", \.learners, "The members of spec.learners, by name. Clients must not use their endpoints."),
         Field(
             "clientPorts", \.clientPorts,
             "The client ports that members have had, as MACHINE:PORT. A member that returns to a machine gets one again."

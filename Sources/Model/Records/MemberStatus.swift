@@ -72,6 +72,8 @@ public struct MemberStatus: Structure {
     public var raftIndex: Int64?
     /// Its applied raft index when last observed.
     public var raftAppliedIndex: Int64?
+    /// How far it is behind, if it stays a learner.
+    public var lag: LearnerLag?
     /// How many times its process was restarted after it ended unexpectedly.
     public var restarts: Int64 = 0
     /// How often the kernel has killed its process for lack of memory.
@@ -121,6 +123,7 @@ public struct MemberStatus: Structure {
         Field("raftTerm", \.raftTerm, "The member's raft term when last observed."),
         Field("raftIndex", \.raftIndex, "The member's committed raft index when last observed."),
         Field("raftAppliedIndex", \.raftAppliedIndex, "The member's applied raft index when last observed."),
+        Field("lag", \.lag, "How far a member of spec.learners is behind the voting members."),
         Field("restarts", \.restarts, "How many times the process was restarted after it ended unexpectedly."),
         Field("memoryKills", \.memoryKills, "How often the kernel has killed the process for lack of memory."),
         Field("resources", \.resources, "What the machine confirms about the limits of the running process."),

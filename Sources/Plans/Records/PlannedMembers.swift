@@ -4,6 +4,9 @@ extension EtcdCluster {
     /// The members that Lodestone planned and runs; the status may contain others that a person added.
     package var plannedMembers: [MemberStatus] { status.members.filter { !$0.peerURL.isEmpty } }
 
+    /// All members that have a home on a host: the planned ones and the learners.
+    package var hostedMembers: [MemberStatus] { plannedMembers + status.learners }
+
     /// Whether the member's data is being moved away, so that its process must not be started.
     package func isRetiring(_ member: MemberStatus) -> Bool {
         status.action?.type == .retire && status.action?.member == member.name
