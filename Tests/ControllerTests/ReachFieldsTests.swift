@@ -38,6 +38,7 @@ struct ReachFieldsTests {
         spec.inspections: consistency.interval consistency.timeout consistency.thresholds.slowProbe
         spec.inspections: consistency.thresholds.lag consistency.thresholds.quotaPercent checkup.enabled
         spec.inspections: checkup.interval checkup.timeout checkup.checks[].enabled checkup.checks[].limits
+        spec.autopilot: mode maxQuota minMemory maxMemory minCPU maxCPU coolDown
         spec.maintenance: windows[].schedule windows[].duration defragmentation.freePercent
         spec.maintenance: defragmentation.freeSize compaction.keep compaction.emergencyPercent
         """,

@@ -145,6 +145,8 @@ public struct EtcdClusterSpec: Structure {
     public var repair = RepairPolicy.automatic
     /// When and how the databases of the members are compacted and defragmented.
     public var maintenance: ClusterMaintenance?
+    /// Whether the controller advises on the size of the members, or sizes them within bounds.
+    public var autopilot: ClusterAutopilot?
     /// Whether the members are stopped, with a verified backup, until this is false again; Local only.
     public var hibernated = false
     /// Whether the controller makes no changes to the cluster; its status is still updated.
@@ -215,6 +217,11 @@ public struct EtcdClusterSpec: Structure {
             "maintenance", \.maintenance,
             "When and how the databases of the members are compacted and defragmented. The work stops until the "
                 + "next window if a member is slow, lags or does not serve, or if the leader changes."),
+        Field(
+            "autopilot", \.autopilot,
+            "Whether the controller advises on quota, memory and CPU, or changes them within bounds. Its values are in "
+                + "status.autopilot.settings; the spec stays as you wrote it. An edit of a value in the spec wins. "
+                + "Without this field, the members get the values of the spec again."),
         Field(
             "hibernated", \.hibernated,
             "Whether the members are stopped, after a verified backup, until this is false again. Local only. "
@@ -311,6 +318,7 @@ public struct EtcdClusterSpec: Structure {
         problems += auth?.validate(at: path.appending("auth")) ?? []
         problems += backup?.validate(at: path.appending("backup")) ?? []
         problems += restore?.validate(at: path.appending("restore")) ?? []
+        problems += autopilot?.validate(in: self, at: path.appending("autopilot")) ?? []
         problems += maintenance?.validate(at: path.appending("maintenance")) ?? []
         return problems
     }

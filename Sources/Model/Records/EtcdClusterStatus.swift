@@ -72,6 +72,8 @@ public struct EtcdClusterStatus: Structure {
     public var operation: ClusterOperation?
     /// The compaction and the defragmentation of the databases.
     public var maintenance: ClusterMaintenanceStatus?
+    /// What the autopilot has decided and advises.
+    public var autopilot: ClusterAutopilotStatus?
     /// The certificates of a Local cluster with TLS.
     public var tls: ClusterTLSStatus?
     /// The last change of all members to other settings, such as an upgrade.
@@ -126,6 +128,7 @@ public struct EtcdClusterStatus: Structure {
             "The member that planned work disrupts now, or that waits for the budget of disruption."),
         Field("operation", \.operation, "The last operation that a user requested."),
         Field("maintenance", \.maintenance, "The compaction and the defragmentation of the databases."),
+        Field("autopilot", \.autopilot, "What the autopilot has decided and advises."),
         Field("tls", \.tls, "The certificates of a Local cluster with TLS."),
         Field("rollout", \.rollout, "The last change of all members to other settings, such as an upgrade."),
         Field("recovery", \.recovery, "The last recovery from the loss of the quorum."),

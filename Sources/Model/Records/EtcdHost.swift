@@ -106,6 +106,10 @@ public struct EtcdHostStatus: Structure {
     public var disk: HostCapacity?
     /// The type of the file system with the members' data.
     public var fileSystem: String?
+    /// The mount options of that file system, without those that contain paths.
+    public var mountOptions: [String] = []
+    /// How much the disk of that file system works.
+    public var diskLoad: HostDiskLoad?
     /// The memory.
     public var memory: HostCapacity?
     /// The processor cores; agents of earlier versions do not report them.
@@ -141,6 +145,8 @@ public struct EtcdHostStatus: Structure {
         Field("members", \.members, "The number of members on the machine."),
         Field("disk", \.disk, "The file system with the members' data."),
         Field("fileSystem", \.fileSystem, "The type of the file system with the members' data, such as ext4."),
+        Field("mountOptions", \.mountOptions, "The mount options of the file system with the members' data."),
+        Field("diskLoad", \.diskLoad, "How much the disk with the members' data works, for all programs."),
         Field("memory", \.memory, "The memory of the machine."),
         Field("cpu", \.cpu, "The processor cores of the machine."),
         Field("limits", \.limits, "Enforced, or why the machine does not enforce spec.resources of clusters."),

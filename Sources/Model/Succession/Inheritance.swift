@@ -35,6 +35,12 @@ public enum Inheritance {
         ("inspections", .inherited { if $0.inspections == InspectionSwitches() { $0.inspections = $1.inspections } }),
         ("repair", .inherited { if $0.repair == .automatic { $0.repair = $1.repair } }),
         ("maintenance", .inherited { $0.maintenance = $0.maintenance ?? $1.maintenance }),
+        (
+            "autopilot",
+            .inherited { copy, source in
+                copy.autopilot = copy.autopilot ?? source.autopilot?.limited(to: copy.resources)
+            }
+        ),
         ("hibernated", .own),
         ("paused", .own),
         // The default keeps the data, and Delete is a decision about one cluster.
