@@ -2,6 +2,8 @@
 public struct HealthObservation: Sendable, Equatable {
     /// When the probing ended.
     public var takenAt: Timestamp
+    /// When the probing began; nil if that is `takenAt`.
+    public var startedAt: Timestamp?
     /// The members, each with its own probes.
     public var members: [MemberHealth]
     /// The members of `spec.learners` in the member list, probed after the others; `members` does not contain them.

@@ -29,7 +29,6 @@ public enum Inheritance {
         ("args", .inherited(takeFlags)),
         ("tuning", .inherited(takeTuning)),
         ("learners", .inherited { $0.learners = $0.learners ?? $1.learners }),
-        ("args", .inherited { $0.args.merge($1.args) { own, _ in own } }),
         ("restore", .own),
         ("backup", .inherited { $0.backup = $0.backup ?? $1.backup }),
         ("inspections", .inherited { if $0.inspections == InspectionSwitches() { $0.inspections = $1.inspections } }),
