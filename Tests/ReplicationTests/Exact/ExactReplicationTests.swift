@@ -180,6 +180,32 @@ struct ExactReplicationTests {
         }
     }
 
+    @Test(
+        "A foreign write is found in the place of a revision that deletes what it wrote", arguments: [false, true],
+        [false, true])
+    func strangerWithoutTrace(isForeign: Bool, isCompacted: Bool) async throws {
+        try await withExactPair { pair in
+            let (source, destination) = (pair.from.clients[0], pair.to.clients[0])
+            try await pair.whileReplicating { _ in }
+            let once = Transaction(then: [
+                .transaction(Transaction(then: [.put(PutRequest("once", "x"))])),
+                .transaction(Transaction(then: [.deleteRange(DeleteRangeRequest(.key("once")))])),
+            ])
+            let revision = try await source.commit(once).header.revision
+            if isForeign { try await destination.put("stranger", "x") } else { try await destination.commit(once) }
+            for client in [source, destination] where isCompacted { try await client.compact(at: revision - 1) }
+            if isForeign {
+                let error = await #expect(throws: ReplicationError.self) { try await pair.whileReplicating { _ in } }
+                #expect(error?.description.contains("revision \(revision) changed other keys") == true)
+            } else {
+                try await pair.whileReplicating { report in
+                    let evidence = try await pair.prove(report)
+                    #expect(evidence.isEqual)
+                }
+            }
+        }
+    }
+
     @Test("A source that has compacted unrecorded changes is reported with its own code")
     func compacted() async throws {
         try await withExactPair { pair in

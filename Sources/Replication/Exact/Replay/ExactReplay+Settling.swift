@@ -58,12 +58,15 @@ extension ExactReplay {
     /// Checks that the last revisions of the destination match the source: written keys exist, and deleted keys do not.
     ///
     /// A check of only one revision is not sufficient: a write of another client moves all later revisions by one, and
-    /// a deletion leaves no trace.
+    /// a deletion leaves no trace. If the content cannot show the last revision, the histories are compared.
     func verifyEvent(at revision: Int64) async throws {
         guard revision > spool.base, revision <= spool.last else { return }
-        let reader = try spool.reader(after: max(revision - 32, spool.base))
+        let start = max(revision - 32, spool.base)
+        let reader = try spool.reader(after: start)
         var net: [[UInt8]: WatchEvent] = [:]
+        var showsInContent = true
         while let changes = try reader.read(), changes.revision <= revision {
+            if changes.revision == revision { showsInContent = RevisionTrail.showsInContent(changes.events) }
             for event in changes.events.suffix(16) { net[event.keyValue.key] = event }
             // Only the last changes of a revision are checked. The others may have been reverted unnoticed.
             for event in changes.events.dropLast(16) { net[event.keyValue.key] = nil }
@@ -74,6 +77,20 @@ extension ExactReplay {
             guard found == (event.kind == .put ? pair : nil) else {
                 throw diverged("its revision \(revision) differs from the source at key \(pair.keyText)")
             }
+        }
+        if !showsInContent { try await verifyHistory((start + 1)...revision) }
+    }
+
+    /// Checks that each of the revisions changed the same keys at the destination as at the source.
+    private func verifyHistory(_ revisions: ClosedRange<Int64>) async throws {
+        let reader = try spool.reader(after: revisions.lowerBound - 1)
+        var recorded = RevisionTrail()
+        while let changes = try reader.read(), revisions.contains(changes.revision) {
+            for event in changes.events { recorded.add(event.keyValue.key, at: changes.revision) }
+        }
+        let found = try await RevisionTrail.read(revisions, of: destination, timeout: options.silence)
+        if let revision = recorded.firstDifference(from: found) {
+            throw diverged("its revision \(revision) changed other keys than that of the source")
         }
     }
 

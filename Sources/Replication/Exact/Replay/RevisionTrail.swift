@@ -1,0 +1,59 @@
+import Etcd
+
+/// The keys that some revisions changed, to compare the history of two clusters where their content cannot show it.
+struct RevisionTrail: Equatable {
+    private(set) var keys: [Int64: Set<[UInt8]>] = [:]
+
+    mutating func add(_ key: [UInt8], at revision: Int64) { keys[revision, default: []].insert(key) }
+
+    /// The first revision of `other` that changed different keys here.
+    func firstDifference(from other: RevisionTrail) -> Int64? {
+        other.keys.filter { keys[$0.key] != $0.value }.keys.min()
+    }
+
+    /// Whether reading a key proves that a revision was applied.
+    ///
+    /// A revision that deletes what it has written leaves the state that it found.
+    static func showsInContent(_ events: [WatchEvent]) -> Bool {
+        guard events.count > 1 else { return true }
+        let written = Set(events.lazy.filter { $0.kind == .put }.map(\.keyValue.key))
+        let deleted = Set(events.lazy.filter { $0.kind == .delete }.map(\.keyValue.key))
+        return written.isDisjoint(with: deleted)
+    }
+
+    /// Reads those of the revisions that are not compacted; the cluster must have reached the last.
+    static func read(
+        _ revisions: ClosedRange<Int64>, of cluster: EtcdEndpoints, timeout: Duration
+    ) async throws -> RevisionTrail {
+        try await withThrowingTaskGroup(of: RevisionTrail?.self) { group in
+            defer { group.cancelAll() }
+            group.addTask { try await cluster.withWatchStream { try await read(revisions, from: $0) } }
+            group.addTask {
+                try await Task.sleep(for: timeout)
+                return nil
+            }
+            guard let trail = try await group.next() ?? nil else {
+                throw EtcdError(.timeout, "its last revisions were not sent", endpoint: ClusterHead.name(cluster))
+            }
+            return trail
+        }
+    }
+
+    private static func read(_ revisions: ClosedRange<Int64>, from stream: WatchStream) async throws -> RevisionTrail {
+        var trail = RevisionTrail()
+        do throws(EtcdError) {
+            // etcd accepts a watch from the revision of a compaction, but omits its deletions.
+            let watch = stream.watch(.all, from: max(revisions.lowerBound - 1, 1))
+            while trail.keys[revisions.upperBound] == nil {
+                for pair in try await watch.next().events.map(\.keyValue) where revisions.contains(pair.modRevision) {
+                    trail.add(pair.key, at: pair.modRevision)
+                }
+            }
+            return trail
+        } catch {
+            guard error.code == .compacted else { throw error }
+            guard let compacted = error.compactRevision, revisions.dropLast().contains(compacted) else { return trail }
+            return try await read((compacted + 1)...revisions.upperBound, from: stream)
+        }
+    }
+}
