@@ -32,6 +32,7 @@ extension ControllerService {
         options.programCommit = Version.commit
         options.findings = { (watch?.findings ?? []) + current.findings + (audit?.findings ?? []) }
         options.recordsAge = { store.standing.map(\.age) ?? .zero }
+        options.eventsWritten = { await current.services.events.waitUntilWritten() }
         options.controllers = ControllerList(
             watch?.roster, name: (try? command.records.controllerName()) ?? LocalHost.localName
         ) { basis.ownURL.text }

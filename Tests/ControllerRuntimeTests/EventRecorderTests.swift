@@ -26,6 +26,22 @@ struct EventRecorderTests {
         #expect(event.firstTimestamp == event.lastTimestamp && event.firstTimestamp != nil)
     }
 
+    @Test("A reader can wait for the events that were recorded before")
+    func waiting() async throws {
+        let shop = try await Workshop()
+        let gadget = try await shop.store.create(Gadget("a"))
+        let recorder = recorder(shop)
+        try await withRunning(recorder.run) {
+            recorder.normal(gadget, "Started", "The recorder runs.")
+            try await eventually("it runs") { try await events(shop).count == 1 }
+            for count in 2...6 {
+                recorder.normal(gadget, "Step\(count)", "It goes on.")
+                await recorder.waitUntilWritten(limit: .seconds(120))
+                #expect(try await events(shop).count == count)
+            }
+        }
+    }
+
     @Test("A repeated occurrence is counted, also by a restarted recorder")
     func counting() async throws {
         let shop = try await Workshop()

@@ -20,6 +20,7 @@ package struct APIHandler: Sendable {
     let shared = SharedForms()
     private let readiness: [ReadinessCheck]
     private let findings: @Sendable () async -> [Finding]
+    private let eventsWritten: @Sendable () async -> Void
     private let reports: FleetReports
     private let etcdVersions: @Sendable () async -> [String]
     private let deletedClusters: @Sendable (String?) async -> [DeletedCluster]
@@ -51,6 +52,7 @@ package struct APIHandler: Sendable {
         now = options.now
         readiness = options.readiness
         findings = options.findings
+        eventsWritten = options.eventsWritten
         reports = FleetReports(store: store, findings: options.findings, now: options.now)
         etcdVersions = options.etcdVersions
         deletedClusters = options.deletedClusters
@@ -183,6 +185,7 @@ package struct APIHandler: Sendable {
         _ request: HTTPServerRequest, _ target: RecordTarget, of requester: Requester
     ) async throws(APIStatus) -> HTTPServerResponse {
         guard case .holders(let action) = Route.records(target).audience(of: request) else { throw .unknownPath }
+        if target.kind.kind == Event.kind, request.method == "GET" { await eventsWritten() }
         let records = RecordEndpoint(
             store: access.gate(for: requester), admission: admission, rules: access.rules(for: requester), now: now,
             watches: watches, shared: shared)

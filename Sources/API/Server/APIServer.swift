@@ -57,6 +57,8 @@ public final class APIServer: Sendable {
         public var controllers: ControllerList = .nothing
         /// Returns the time since records that other controllers can change were confirmed; nil if they never were.
         public var recordsAge: @Sendable () -> Duration? = { .zero }
+        /// Returns when the events that were recorded so far can be read.
+        public var eventsWritten: @Sendable () async -> Void = {}
         /// The version of the program, for `/version`.
         public var programVersion = "0.0.0"
         /// The commit the program was built from, for `/version`.

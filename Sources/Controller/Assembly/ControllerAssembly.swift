@@ -47,7 +47,8 @@ public struct ControllerAssembly: Sendable {
     let trafficPolicies: TrafficPolicyKeeper
     let trafficBoard: TrafficBoard
     let engine: HTTPEngine
-    let events: EventRecorder
+    /// Records the events of all loops.
+    package let events: EventRecorder
     let wakeups: Wakeups
     let drillTurns: Limiter
     let profiles: ProfileShelf

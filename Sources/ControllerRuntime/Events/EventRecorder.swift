@@ -36,6 +36,9 @@ public actor EventRecorder: Component {
     private var book = EventBook()
     /// The occurrences since the last write.
     private nonisolated let said = Mutex<[EventBook.Occurrence]>([])
+    /// The numbers of the writes that have begun and not ended, and the number of the last one.
+    private var flushes: (open: Set<Int>, last: Int) = ([], 0)
+    private var isRunning: Bool = false
     private let signals: AsyncStream<Void>
     private let signal: AsyncStream<Void>.Continuation
 
@@ -105,6 +108,8 @@ public actor EventRecorder: Component {
 
     /// Writes events until the task is cancelled, and then the remaining ones.
     public func run() async {
+        isRunning = true
+        defer { isRunning = false }
         await withDiscardingTaskGroup { group in
             group.addTask { await self.prune() }
             for await _ in signals {
@@ -115,8 +120,23 @@ public actor EventRecorder: Component {
         await flush()
     }
 
+    /// Waits until the events that were recorded so far are written, or for `limit`.
+    ///
+    /// Whoever has seen a status then also finds the events that led to it.
+    package func waitUntilWritten(limit: Duration = .seconds(5)) async {
+        let awaited = flushes.last + (said.withLock(\.isEmpty) ? 0 : 1)
+        let deadline = ContinuousClock.now + limit
+        while isRunning, flushes.last < awaited || flushes.open.contains(where: { $0 <= awaited }) {
+            guard ContinuousClock.now < deadline, (try? await Task.sleep(for: .milliseconds(10))) != nil else { return }
+        }
+    }
+
     /// Writes the waiting events now; a controller that does not lead has no task that writes them.
     package func flush() async {
+        flushes.last += 1
+        let number = flushes.last
+        flushes.open.insert(number)
+        defer { flushes.open.remove(number) }
         let occurrences = said.withLock { said in
             defer { said = [] }
             return said
