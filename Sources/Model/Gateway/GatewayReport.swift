@@ -37,6 +37,13 @@ public struct GatewayReport: Structure {
     /// The last drain.
     public var drain: GatewayPause?
 
+    /// Whether calls reach the leader.
+    ///
+    /// Without a valid login, an instance cannot ask which member leads, but members that serve pass its calls on.
+    public var reachesLeader: Bool {
+        !leader.isEmpty || !reachable.isEmpty && reachable.allSatisfy { problems[$0] == nil }
+    }
+
     /// Creates an empty report.
     public init() {}
 

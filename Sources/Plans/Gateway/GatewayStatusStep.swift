@@ -81,13 +81,11 @@ package enum GatewayStatusStep {
             (new.connections, new.watches) = (report.connections, report.watches)
             if let front, report.refusal.isEmpty { new.endpoint = old.url(hasTLS: front.hasTLS) }
             let problems = report.problems.sorted { $0.key < $1.key }.map { "member \($0.key): \($0.value)" }
-            // Without a valid login, an instance cannot ask which member leads, but members pass its calls on.
-            let isForwarded = !report.reachable.isEmpty && report.reachable.allSatisfy { report.problems[$0] == nil }
             if !report.refusal.isEmpty {
                 (new.phase, new.message) = (.failed, "it has rejected its configuration: \(report.refusal)")
             } else if let route, report.epoch != route.epoch {
                 (new.phase, new.message) = (.failed, "it uses cluster \(report.cluster) as of another switch")
-            } else if report.leader.isEmpty, !isForwarded {
+            } else if !report.reachesLeader {
                 (new.phase, new.message) = (.noLeader, (["it reaches no leader"] + problems).joined(separator: "; "))
             } else {
                 (new.phase, new.message) = (.serving, problems.joined(separator: "; "))

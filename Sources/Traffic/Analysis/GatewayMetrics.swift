@@ -46,9 +46,7 @@ public struct GatewayMetrics: Sendable {
         }
         return [
             gauge("lodestone_gateway_has_leader", "Whether an instance of a gateway reaches the leader.") {
-                // Members that serve pass calls on, also if the instance may not ask which of them leads.
-                !$0.leader.isEmpty || !$0.reachable.isEmpty && Set($0.reachable).isDisjoint(with: $0.problems.keys)
-                    ? 1 : 0
+                $0.reachesLeader ? 1 : 0
             },
             gauge("lodestone_gateway_connections", "Open connections of clients to an instance.") { $0.connections },
             gauge("lodestone_gateway_watches", "Open watches at an instance.") { $0.watches },
