@@ -100,6 +100,8 @@ let package = Package(
             ],
             hot),
         library("ControllerRuntime", ["Model", "Store", "Telemetry"]),
+        library(
+            "Trends", ["Model", "System", "Threads", "Telemetry", "Store", "Etcd", "Inspectors", "ControllerRuntime"]),
         library("Past", ["Model", "System", "Threads", "Etcd", "Archive"]),
         library("Plans", ["Model", "Inspectors"], quick),
 
@@ -123,7 +125,7 @@ let package = Package(
             [
                 "Model", "System", "Threads", "Telemetry", "Transport", "Crypto", "Store", "Etcd", "Archive",
                 "Replication", "Nodes", "Inspectors", "Observers", "Report", "ControllerRuntime", "Plans", "Members",
-                "Admission", "Services", "Past", "Traffic",
+                "Admission", "Services", "Past", "Traffic", "Trends",
             ], quick),
         library(
             "API",
@@ -147,7 +149,7 @@ let package = Package(
             dependencies: [
                 "Model", "Telemetry", "Transport", "Crypto", "Manifests", "Store", "Etcd", "EtcdStore", "Archive",
                 "Nodes", "Inspectors", "ControllerRuntime", "Members", "Admission", "Services", "Controller", "API",
-                "Client", "Build", "CPlatform", "KeyRestore", "Gateway", "System", "Threads",
+                "Client", "Build", "CPlatform", "KeyRestore", "Gateway", "System", "Threads", "Trends",
             ], swiftSettings: quick),
 
         // Programs that compare with stock tools; scripts/bench runs them.
@@ -183,6 +185,7 @@ let package = Package(
         tests(of: "EtcdStore", ["TestSupport", "Transport", "Model", "Store", "Etcd", "Crypto"]),
         tests(of: "Etcd", ["TestSupport", "Transport", "Model", "Crypto"]),
         tests(of: "Archive", ["TestSupport", "Model", "Etcd", "Crypto", "Transport"]),
+        tests(of: "Trends", ["TestSupport", "Model", "System", "Telemetry", "Store", "Inspectors"]),
         tests(of: "Past", ["TestSupport", "Model", "Etcd", "Archive", "Crypto", "Transport"]),
         tests(of: "Replication", ["TestSupport", "Model", "Etcd", "Crypto", "Transport"]),
         tests(of: "Nodes", ["TestSupport", "Model", "System", "Crypto", "Transport", "Etcd", "Archive"]),

@@ -12,6 +12,7 @@ import Store
 import Synchronization
 import Telemetry
 import Transport
+import Trends
 
 extension ControllerService {
     /// Creates the API server, which serves at once.
@@ -53,6 +54,7 @@ extension ControllerService {
         options.logs = MemberLogs { await current.logs.answer($0) }
         options.pages = MemberPages { await current.services.pages.answer($0) }
         options.traffic = TrafficSource { try await current.services.traffic.traffic(of: $0, in: $1) }
+        options.trends = TrendSource { await current.services.trends.read($0, $1, isOwn: $2) }
         options.keys = ClusterKeys { query throws(KeyReadingError) in
             try await current.keys.page(query)
         } value: { query throws(KeyReadingError) in

@@ -14,6 +14,7 @@ import Services
 import Store
 import Telemetry
 import Transport
+import Trends
 
 /// Creates all parts of the controller and runs them.
 struct ControllerService {
@@ -129,14 +130,17 @@ struct ControllerService {
             }
             ?? loops(services, metrics, server.findings) + [machines]
         try await Manager(
-            parts + [services.profileSweeper(logger: logger), APIComponent(server: server)], logger: logger
+            parts + [
+                services.profileSweeper(logger: logger), TrendSweeper(services.trends, store: store, logger: logger),
+                APIComponent(server: server),
+            ], logger: logger
         ).run()
         await audit?.close()
     }
 
     /// Creates the services of the reconcilers.
     func services(_ basis: Basis, _ store: RecordStore) throws -> ControllerAssembly {
-        let data = basis.data
+        let (data, others) = (basis.data, basis.formerLeaders.map(OtherTrends.init))
         var services = ControllerAssembly(
             store: store, engine: basis.engine,
             local: LocalProvider(basis.host, connector: basis.hosts, isShared: basis.election != nil),
@@ -145,7 +149,9 @@ struct ControllerService {
                 scratchDirectory: data + "/scratch", writer: "lodestone \(Version.current)", engine: basis.engine,
                 lentBuckets: command.buckets, directories: basis.directories),
             spools: MigrationSpools(in: basis.spoolDirectory) { await basis.formerLeaders?.all() ?? [] },
-            profileDirectory: data + "/profiles", backupsAtOnce: command.backupsAtOnce,
+            profileDirectory: data + "/profiles",
+            trendDirectory: data + "/trends", otherTrends: { await others?.trends(of: $0, $1) ?? [] },
+            backupsAtOnce: command.backupsAtOnce,
             upgradeWatch: command.upgradeWatch, storeEndpoints: command.records.members.endpoints,
             events: EventRecorder(store: store, logger: logger, metrics: basis.metrics), wakeups: Wakeups(),
             logger: logger)

@@ -53,6 +53,7 @@ struct ControllerParts {
                 defaultDirectory: directory.file("backups"), scratchDirectory: directory.file("scratch"),
                 writer: "test", engine: engine),
             spools: MigrationSpools(in: directory.file("spools")), profileDirectory: directory.file("profiles"),
+            trendDirectory: directory.file("trends"),
             events: EventRecorder(store: store, logger: .silent, metrics: metrics), wakeups: wakeups, logger: .silent)
         let parts: [any Component] =
             loops.map { ControllerLoops.components(services, options: $0, logger: .silent, metrics: metrics) }

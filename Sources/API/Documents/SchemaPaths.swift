@@ -72,7 +72,7 @@ struct SchemaPaths {
                 ("\(collection)/{name}/value", value), ("\(collection)/{name}/changes", changes),
                 ("\(collection)/{name}/metrics", metrics), ("\(collection)/{name}/profiles", profiles),
                 ("\(collection)/{name}/restore", restore), ("\(collection)/{name}/manifests", manifests),
-                ("\(collection)/{name}/traffic", traffic),
+                ("\(collection)/{name}/traffic", traffic), ("\(collection)/{name}/trends", trends),
             ]
         }
         if Scale.isOffered(by: kind) {
@@ -107,6 +107,20 @@ struct SchemaPaths {
         let read = operation(
             "get", "Reads who does what at the gateways. The names of keys need the right to get etcdclusters/keys.",
             of: "traffic", answer: SchemaWriter.openAPI(ClusterTraffic.schema))
+        return ["get": read, "parameters": .array(itemScope)]
+    }
+
+    private var trends: Value {
+        let metrics = TrendMetric.allCases.map(\.rawValue).joined(separator: ", ")
+        let read = operation(
+            "get",
+            "Reads the figures of the cluster over time, in bytes, seconds, processors, or as a rate per second.",
+            of: "trends",
+            parameters: [
+                Self.inQuery("range", "The time up to now, between 1m and 720h. The default is 24h."),
+                Self.inQuery("step", "The time of one value: whole minutes, or whole hours for a range above 24h."),
+                Self.inQuery("metrics", "Some of these, separated by commas: \(metrics). The default is all."),
+            ], answer: SchemaWriter.openAPI(ClusterTrends.schema))
         return ["get": read, "parameters": .array(itemScope)]
     }
 

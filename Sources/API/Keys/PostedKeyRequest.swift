@@ -2,6 +2,8 @@ import Model
 import Transport
 
 /// A read of keys whose parameters are in the body of a POST, because a long key does not fit into a URL.
+///
+/// The names of many clusters whose trends are read do not fit either.
 enum PostedKeyRequest {
     /// The largest body, in bytes; it is read before the user is known.
     private static let limit: Int = 256 << 10
@@ -12,7 +14,7 @@ enum PostedKeyRequest {
     static func resolving(_ request: HTTPServerRequest, kinds: KindIndex) -> HTTPServerRequest {
         guard request.method == "POST", request.body.count <= limit else { return request }
         switch try? Route(path: request.path, kinds: kinds) {
-        case .keys?, .value?, .changes?: break
+        case .keys?, .value?, .changes?, .fleetTrends?: break
         default: return request
         }
         guard let members = (try? Value(json: request.body))?.members else { return request }

@@ -64,6 +64,9 @@ extension Route {
                 of: AccessAttributes(
                     .get, EtcdCluster.kind, namespace: namespace, name: name, subresource: topic.rawValue))
         case .traffic(let name, let namespace): .holders(of: TrafficSource.action(on: name, in: namespace))
+        case .trends(let name, let namespace): .holders(of: TrendEndpoint.action(on: name, in: namespace))
+        // The answer has only the clusters whose trends the user may read.
+        case .fleetTrends: .users
         case .keys(let name, let namespace): .holders(of: KeyEndpoint.listing(name, in: namespace))
         case .changes(let name, let namespace): .holders(of: ChangeEndpoint.action(of: request, name, in: namespace))
         case .restore(let name, let namespace): .holders(of: KeyRestoreEndpoint.restoring(name, in: namespace))

@@ -60,6 +60,10 @@ enum Route {
     case page(MemberPages.Topic, cluster: String, namespace: String)
     /// Who does what at the gateways of a cluster (`.../etcdclusters/NAME/traffic`).
     case traffic(cluster: String, namespace: String)
+    /// The figures of a cluster over time (`.../etcdclusters/NAME/trends`).
+    case trends(cluster: String, namespace: String)
+    /// The figures of several clusters over time (`/trends?clusters=NAMESPACE/NAME,...`).
+    case fleetTrends
     /// The keys of a cluster (`.../etcdclusters/NAME/keys`).
     case keys(cluster: String, namespace: String)
     /// The keys of a cluster that changed between two states (`.../etcdclusters/NAME/changes`).
@@ -87,6 +91,7 @@ enum Route {
         case ("session", nil): self = .session
         case ("session", "code") where rest.count == 1: self = .sessionCode
         case ("report", nil): self = .report
+        case ("trends", nil): self = .fleetTrends
         case ("findings", nil): self = .findings
         case ("controllers", let name) where rest.count <= 1: self = .controllers(name: name)
         case ("version", nil): self = .version
@@ -179,6 +184,7 @@ enum Route {
             case "restore": return .restore(cluster: name, namespace: namespace)
             case "manifests": return .manifests(cluster: name, namespace: namespace)
             case "traffic": return .traffic(cluster: name, namespace: namespace)
+            case "trends": return .trends(cluster: name, namespace: namespace)
             case "keys": return .keys(cluster: name, namespace: namespace)
             case "changes": return .changes(cluster: name, namespace: namespace)
             case "value": return .value(cluster: name, namespace: namespace)

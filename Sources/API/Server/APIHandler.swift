@@ -30,6 +30,7 @@ package struct APIHandler: Sendable {
     private let logs: MemberLogs
     private let pages: MemberPages
     private let traffic: TrafficSource
+    private let trends: TrendEndpoint
     private let keys: ClusterKeys
     private let restores: KeyRestores
     private let hosts: HostAdmission
@@ -62,6 +63,7 @@ package struct APIHandler: Sendable {
         logs = options.logs
         pages = options.pages
         traffic = options.traffic
+        trends = TrendEndpoint(access: access, store: store, source: options.trends)
         keys = options.keys
         restores = options.restores
         hosts = options.hosts
@@ -223,6 +225,10 @@ package struct APIHandler: Sendable {
             guard let requester else { throw .unknownPath }
             let showsKeys = access.refusal(of: KeyEndpoint.listing(name, in: namespace), to: requester) == nil
             return try await traffic.respond(request, name, in: namespace, showsKeys: showsKeys)
+        case .trends(let name, let namespace): return try await trends.respond(request, name, in: namespace)
+        case .fleetTrends:
+            guard let requester else { throw .unknownPath }
+            return try await trends.respond(request, of: requester)
         case .keys(let name, let namespace):
             return try await KeyEndpoint(access: access, keys: keys).keys(request, name, in: namespace)
         case .changes(let name, let namespace):
@@ -262,7 +268,7 @@ package struct APIHandler: Sendable {
         case .records, .review, .snapshot, .recordedChanges, .log, .keys, .value, .hosts, .controllers, .dashboard,
             .session, .sessionCode, .changes, .page, .report, .restore, .manifests:
             throw .methodNotAllowed
-        case .state, .traffic: throw .methodNotAllowed
+        case .state, .traffic, .trends, .fleetTrends: throw .methodNotAllowed
         case .liveness: return .text("ok")
         case .readiness: return await readinessAnswer(isDetailed: requester != nil)
         case .metrics:

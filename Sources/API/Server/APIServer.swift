@@ -47,6 +47,8 @@ public final class APIServer: Sendable {
         public var pages: MemberPages = .nothing
         /// The traffic at the gateways of clusters.
         public var traffic: TrafficSource = .nothing
+        /// The figures of clusters over time.
+        public var trends: TrendSource = .nothing
         /// Reads the keys of clusters.
         public var keys = ClusterKeys.nothing
         /// Restores keys of clusters.

@@ -8,7 +8,10 @@ struct DescribeCommand: Command {
 
     static let name = "describe"
     static let summary = "Show the details of records: status, members, conditions, findings, spec and events"
-    static let discussion = "For a Secret, the command shows the size of each value, not the value."
+    static let discussion = """
+        For a cluster, sparklines show the last 24 hours, each on a scale from 0 to its highest value. For a Secret, the \
+        command shows the size of each value, not the value.
+        """
     static let operands: [Operand<DescribeCommand>] = [
         Operand(
             "KIND[/NAME] [NAME]", \.targets, required: true, completing: .targets,
@@ -18,7 +21,8 @@ struct DescribeCommand: Command {
         SelectionOptions.options.map { $0.within(\.selection) }
         + ConnectionOptions.options.map { $0.within(\.connection) }
     static let examples = [
-        CommandExample("lodestone describe ec orders", "Show a cluster with its members, checks, backups and events."),
+        CommandExample(
+            "lodestone describe ec orders", "Show a cluster with its members, trends, checks, backups and events."),
         CommandExample("lodestone describe eb", "Show all backups of the namespace."),
     ]
     static let exitCodes = [ExitCode.unreachable]
@@ -66,6 +70,8 @@ struct DescribeCommand: Command {
         if kind.kind == EtcdCluster.kind {
             description.inspections = try await client.records(RecordQuery(EtcdInspection.kind, namespace: namespace))
             description.backups = try await client.records(RecordQuery(EtcdBackup.kind, namespace: namespace))
+            description.trends = try await TrendText.read(
+                EtcdCluster(answer: document).metadata, with: client, at: session.now())
         }
         return description
     }

@@ -9,6 +9,7 @@ struct RecordDescription {
     var events: [Event] = []
     var inspections: [EtcdInspection] = []
     var backups: [EtcdBackup] = []
+    var trends: ClusterTrends?
 
     /// The description of one record of `kind`, as lines.
     ///

@@ -11,6 +11,7 @@ public import Store
 import System
 public import Telemetry
 public import Transport
+package import Trends
 
 /// Creates the parts of a controller and connects them.
 ///
@@ -53,6 +54,8 @@ public struct ControllerAssembly: Sendable {
     let drillTurns: Limiter
     let profiles: ProfileShelf
     let leaks: LeakProfiler
+    /// The recorder and reader of the figures of clusters over time.
+    package let trends: TrendRecorder
     /// The reader of the metrics and profiles of members.
     package let pages: MemberPageReader
     /// The rule that a namespace reaches only its own data.
@@ -69,6 +72,8 @@ public struct ControllerAssembly: Sendable {
     ///   - archives: The archives of backups.
     ///   - spools: The recorded changes of migrations.
     ///   - profileDirectory: The directory for the profiles of members with a leak.
+    ///   - trendDirectory: The directory for the figures of clusters over time.
+    ///   - otherTrends: Asks the other controllers for the trends that they recorded while they led.
     ///   - backupsAtOnce: How many backups run at once.
     ///   - upgradeWatch: How long the first member with a new etcd version is watched before the next one gets it.
     ///   - storeEndpoints: The URLs of the etcd with the records, if several controllers share them.
@@ -77,7 +82,9 @@ public struct ControllerAssembly: Sendable {
     ///   - logger: The logger of the jobs.
     public init(
         store: RecordStore, engine: HTTPEngine, local: LocalProvider, archives: BackupArchives,
-        spools: MigrationSpools, profileDirectory: String, backupsAtOnce: Int = 2,
+        spools: MigrationSpools, profileDirectory: String, trendDirectory: String,
+        otherTrends: @escaping @Sendable ([String], TrendQuery) async -> [ClusterTrends] = { _, _ in [] },
+        backupsAtOnce: Int = 2,
         upgradeWatch: Duration = .seconds(30),
         storeEndpoints: [String] = [], events: EventRecorder,
         wakeups: Wakeups, logger: Logger
@@ -116,6 +123,7 @@ public struct ControllerAssembly: Sendable {
             try await access.target(for: $0)
         }
         leaks = LeakProfiler(store: store, pages: pages, shelf: profiles, events: events)
+        trends = TrendRecorder(in: trendDirectory, logger: logger, others: otherTrends)
         self.upgradeWatch = upgradeWatch
         self.events = events
         self.wakeups = wakeups
@@ -303,7 +311,7 @@ public struct ControllerAssembly: Sendable {
     var observing: ClusterObserver {
         ClusterObserver(
             board: observations, background: observer, health: health, consistency: consistency, checkup: checkup,
-            connections: ConnectionCounter(hosts: local.hosts), store: store, wakeups: wakeups,
+            connections: ConnectionCounter(hosts: local.hosts), trends: trends, store: store, wakeups: wakeups,
             noteFreeze: { [migrationBoard] in migrationBoard.noteFreeze($0) })
     }
 

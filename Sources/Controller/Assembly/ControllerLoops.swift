@@ -5,6 +5,7 @@ import Nodes
 import Plans
 import Store
 public import Telemetry
+import Trends
 
 /// Creates the loops and other components of the controller.
 public enum ControllerLoops {
@@ -80,7 +81,7 @@ public enum ControllerLoops {
                 logger: logger, metrics: metrics),
             parts.observer, parts.jobs, parts.presence, parts.chores, parts.logs, parts.restores,
             parts.migrations, parts.changes, parts.readings, parts.watches,
-            parts.events, parts.leaks,
+            parts.events, parts.leaks, parts.trends,
             parts.memberWatch, parts.gatewayOrphans,
             parts.deletionWatch(logger: logger),
             OrphanWatch(store: parts.store, hosts: parts.local.hosts, orphans: parts.orphans, logger: logger),

@@ -2,6 +2,7 @@ public import ControllerRuntime
 import Members
 public import Model
 import Plans
+import Trends
 
 /// Brings one etcd cluster to its spec.
 ///
@@ -24,6 +25,7 @@ public struct ClusterReconciler: Reconciler {
 
     /// Takes the cluster one step towards its spec and writes the observed state into the status.
     public func reconcile(_ cluster: inout EtcdCluster) async throws -> Outcome {
+        reader.observer.trends.note(cluster, at: .now)
         var pass = ClusterPass(over: &cluster, at: .now)
         defer { pass.end(&cluster) }
         while let stage = pass.next(for: cluster) {

@@ -5,6 +5,7 @@ import Model
 import Observers
 import Plans
 import Store
+import Trends
 
 /// Observes the members of clusters outside the loops, and puts the results on the board.
 ///
@@ -16,6 +17,7 @@ struct ClusterObserver: Sendable {
     let consistency: ConsistencyObserver
     let checkup: CheckupObserver
     let connections: ConnectionCounter
+    let trends: TrendRecorder
     let store: RecordStore
     let wakeups: Wakeups
     /// Notes that a freeze was seen; returns the migration that made it, if it is known.
@@ -41,6 +43,7 @@ struct ClusterObserver: Sendable {
             if !freezes.isEmpty { seen.knownFreezes = await knownFreezes() }
             // An observation that was cancelled because the controller stops is incomplete and is discarded.
             guard !Task.isCancelled else { return }
+            trends.record(seen, of: key, begunAt: start.time)
             let (lastReturn, doubt) = (board.lastReturn(of: key), board.doubt(about: key))
             let hasOtherVersions = board.put(seen, from: start, at: key)
             if hasOtherVersions, let record = Self.inspection(.checkup, of: key) { wakeups.wake(record) }
@@ -113,6 +116,7 @@ struct ClusterObserver: Sendable {
             seen.connections = await counted
             guard !Task.isCancelled else { return }
             board.put(seen, from: start, at: key)
+            trends.record(seen, of: key, begunAt: start.time)
         }
     }
 

@@ -4,8 +4,9 @@ import Model
 import Observers
 import Store
 import Telemetry
+import Trends
 
-/// Frees the memory of deleted clusters: observations, connections and unused ports.
+/// Frees the memory of deleted clusters: observations, trends, connections and unused ports.
 ///
 /// An imported cluster has no finalizer, and a record may be deleted between two passes, so no reconciler sees every
 /// deletion.
@@ -41,6 +42,7 @@ struct DeletionWatch: Component {
             // Ports that cannot be released now stay reserved until the next start.
             try? await planner.forgetPlan(ofClusterWith: uid)
             await endWork(uid)
+            await observing.trends.forget(record.id.name, in: record.id.namespace, uid: uid)
         }
         let key = "\(record.id.namespace)/\(record.id.name)"
         observing.forget(key)

@@ -23,7 +23,7 @@ public enum CheckCatalogue {
 
     /// The series of `/metrics` that the checks need.
     public static let selection = MetricSelection(
-        [.processStart] + all.flatMap(\.series) + [ReadJudge.ranges, ReadJudge.watches])
+        [.processStart] + all.flatMap(\.series) + [ReadJudge.ranges, ReadJudge.watches] + TrendSampler.series)
 
     /// The findings of all checks that declared work on a cluster can cause.
     public static let causedByWork = Set(all.flatMap(\.causedByWork))

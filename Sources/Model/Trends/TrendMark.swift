@@ -4,7 +4,7 @@ public struct TrendMark: Structure {
     public var time: Timestamp = Timestamp(secondsSinceEpoch: 0)
     /// When the controller last worked on the change.
     public var end: Timestamp = Timestamp(secondsSinceEpoch: 0)
-    /// What the change was made for: a cause of ``ClusterAction``, `Spec`, `Restore` or `Recovery`.
+    /// What the change was made for: a cause of ``ClusterAction``, `Restore` or `Recovery`.
     public var cause: String = ""
     /// What was changed first.
     public var message: String = ""
@@ -21,7 +21,7 @@ public struct TrendMark: Structure {
     public static let fields: [Field<TrendMark>] = [
         Field("time", \.time, "When the change began."),
         Field("end", \.end, "When the controller last worked on the change."),
-        Field("cause", \.cause, "What the change was made for, such as Version, Size, Repair, Restore or Spec."),
+        Field("cause", \.cause, "What the change was made for, such as Version, Size, Repair or Restore."),
         Field("message", \.message, "What was changed first."),
     ]
 }

@@ -24,4 +24,9 @@ public struct TrendQuery: Sendable, Equatable {
         self.step = unit * Int((min(max(step ?? unit, unit), self.range) / unit).rounded(.up))
         self.metrics = metrics
     }
+
+    /// The parameters of a request to the API.
+    public var parameters: [(String, String)] {
+        [("range", range.goText), ("step", step.goText), ("metrics", metrics.map(\.rawValue).joined(separator: ","))]
+    }
 }

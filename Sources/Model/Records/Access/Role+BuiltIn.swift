@@ -7,7 +7,10 @@ extension Role {
             RoleRule(
                 reading,
                 on: RegisteredKind.all.map(\.kind).filter { !$0.categories.contains("access") }.flatMap(names(of:))
-                    + ["services", "*/scale", "etcdclusters/log", "etcdclusters/metrics", "etcdclusters/traffic"]),
+                    + [
+                        "services", "*/scale", "etcdclusters/log", "etcdclusters/metrics", "etcdclusters/traffic",
+                        "etcdclusters/trends",
+                    ]),
             RoleRule([.get], at: ["/metrics", "/findings"]),
         ])
 

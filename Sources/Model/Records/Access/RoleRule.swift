@@ -117,7 +117,9 @@ public struct RoleRule: Structure, Hashable, CustomStringConvertible {
             return "\"\(plural)\" is not the plural of a kind"
                 + (guess ?? "; use one of " + plurals.joined(separator: ", "))
         }
-        let subresources = ["status", "scale", "log", "keys", "values", "metrics", "profiles", "restore", "traffic"]
+        let subresources = [
+            "status", "scale", "log", "keys", "values", "metrics", "profiles", "restore", "traffic", "trends",
+        ]
         guard parts.count == 2, !subresources.contains(String(parts[1])) else { return nil }
         return "\"\(parts[1])\" is not a subresource; use one of " + subresources.joined(separator: ", ")
     }
