@@ -13,6 +13,7 @@ extension StatusSample {
             // The field `leader` already shows a missing leader, and alarms are listed separately.
             errors: status.errors.filter { RaisedAlarm(statusError: $0) == nil && !$0.contains("no leader") })
         quota = status.databaseQuota
+        (storageVersion, downgradeTarget) = (status.storageVersion, status.downgradeTarget)
     }
 }
 

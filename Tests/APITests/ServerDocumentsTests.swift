@@ -115,7 +115,7 @@ struct ServerDocumentsTests {
                     "/apis",
                     [
                         "etcdhosts", "etcddisruptionbudgets",
-                        "etcdclusters", "etcdinspections", "etcdbackups", "etcdmigrations",
+                        "etcdreleases", "etcdclusters", "etcdinspections", "etcdbackups", "etcdmigrations",
                         "etcdgateways", "etcdtrafficpolicies", "etcdnotifiers", "roles",
                         "rolebindings", "accesstokens",
                     ]

@@ -23,7 +23,7 @@ struct StructuralSchemaTests {
             Set(kinds) == [
                 "EtcdHost", "EtcdCluster", "EtcdInspection", "EtcdBackup", "EtcdMigration", "EtcdNotifier", "Role",
                 "RoleBinding", "EtcdGateway", "EtcdTrafficPolicy",
-                "AccessToken",
+                "AccessToken", "EtcdRelease",
                 "EtcdDisruptionBudget",
             ])
     }

@@ -41,6 +41,7 @@ struct ChangeCallsTests {
                 case .remove(let id): "remove \(id)"
                 case .update(let id, _): "update \(id)"
                 case .moveLeader(_, let id): "lead \(id)"
+                case .downgrade(let version, _): "downgrade \(version ?? "ends")"
                 case .member(.restart(let member, _)): "restart \(member.name)"
                 case .member(.retire(let member, _, _)): "retire \(member.name)"
                 case .member(let effect): "\(effect)"

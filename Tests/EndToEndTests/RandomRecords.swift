@@ -42,6 +42,12 @@ struct RandomRecords {
         }
         if registered.kind == EtcdNotifier.kind { chooseReceiver(of: &document) }
         if registered.kind == EtcdDisruptionBudget.kind { document["metadata"] = ["name": "default"] }
+        if registered.kind == EtcdRelease.kind {
+            let checksum = String(repeating: "0", count: 64)
+            let spec = EtcdReleaseSpec(
+                version: "3.1.\(number)", architecture: "s390x", sha256: checksum, size: ByteCount(1))
+            document = EtcdRelease(spec).document
+        }
         for _ in 0..<12 {
             do {
                 return try registered.normalised(document)

@@ -36,6 +36,7 @@ struct EtcdMethod: Sendable {
     static let defragment = EtcdMethod("Maintenance/Defragment")
     static let hashKV = EtcdMethod("Maintenance/HashKV", isIdempotent: true)
     static let snapshot = EtcdMethod("Maintenance/Snapshot", isIdempotent: true)
+    static let downgrade = EtcdMethod("Maintenance/Downgrade")
     static let moveLeader = EtcdMethod("Maintenance/MoveLeader")
 
     static let authenticate = EtcdMethod("Auth/Authenticate", isIdempotent: true)

@@ -46,6 +46,7 @@ package struct ClusterActuator: Job {
         switch action.type {
         case .moveLeader where action.cause == .operation: try await moveLeaderOnRequest(drain)
         case .join, .promote, .moveLeader, .remove, .retire, .restart, .changePeerURL: try await changeMembers(drain)
+        case .enableDowngrade, .cancelDowngrade: try await changeMembers(drain)
         case .disarm: try await disarm()
         case .compact: try await compact()
         case .defragment: try await defragment(drain)
@@ -88,6 +89,11 @@ package struct ClusterActuator: Job {
         case .update(let id, let url): try await membership.client.memberUpdate(id, peerURLs: [url])
         case .moveLeader(let id, let next):
             try await moveLeader(from: id, at: membership.leader, to: next, drain)
+        case .downgrade(let version, let id):
+            guard let client = membership.clients[id] else {
+                throw ChangeRefusal(reason: "MemberMissing", description: "a member does not answer")
+            }
+            if let version { try await client.enableDowngrade(to: version) } else { try await client.cancelDowngrade() }
         case .member: break
         }
         return nil

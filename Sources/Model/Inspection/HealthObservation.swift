@@ -155,6 +155,10 @@ public struct StatusSample: Sendable, Equatable {
     public var errors: [String]
     /// The quota of its database in bytes; nil before etcd 3.6.6.
     public var quota: Int64?
+    /// The version of the format of its data, such as `3.6.0`; nil before etcd 3.6.
+    public var storageVersion: String?
+    /// The version to which the cluster is being downgraded; nil without a downgrade, and before etcd 3.6.
+    public var downgradeTarget: String?
 
     /// Creates a sample.
     public init(

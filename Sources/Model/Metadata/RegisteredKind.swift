@@ -65,7 +65,7 @@ public struct RegisteredKind: Sendable {
     public static let all: [RegisteredKind] = [
         RegisteredKind(Namespace.self), RegisteredKind(Secret.self), RegisteredKind(EtcdHost.self),
         RegisteredKind(EtcdDisruptionBudget.self),
-        RegisteredKind(EtcdCluster.self),
+        RegisteredKind(EtcdRelease.self), RegisteredKind(EtcdCluster.self),
         RegisteredKind(EtcdInspection.self), RegisteredKind(EtcdBackup.self), RegisteredKind(EtcdMigration.self),
         RegisteredKind(EtcdGateway.self), RegisteredKind(EtcdTrafficPolicy.self), RegisteredKind(EtcdRollout.self),
         RegisteredKind(EtcdNotifier.self), RegisteredKind(Role.self), RegisteredKind(RoleBinding.self),

@@ -25,6 +25,10 @@ public struct ClusterAction: Structure {
         case compact = "Compact"
         /// Defragment the database of a member.
         case defragment = "Defragment"
+        /// Make etcd convert its data to the former minor version.
+        case enableDowngrade = "EnableDowngrade"
+        /// End that conversion.
+        case cancelDowngrade = "CancelDowngrade"
         /// Stop all members.
         case stop = "Stop"
     }

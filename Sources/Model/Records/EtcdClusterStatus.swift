@@ -78,6 +78,8 @@ public struct EtcdClusterStatus: Structure {
     public var tls: ClusterTLSStatus?
     /// The last change of all members to other settings, such as an upgrade.
     public var rollout: ClusterRolloutStatus?
+    /// The minor version of a downgrade that may be enabled in etcd; nil if there is none.
+    public var downgradingTo: String?
     /// The last recovery from the loss of the quorum.
     public var recovery: ClusterRecoveryStatus?
     /// What was stored before the members were stopped for hibernation.
@@ -131,6 +133,7 @@ public struct EtcdClusterStatus: Structure {
         Field("autopilot", \.autopilot, "What the autopilot has decided and advises."),
         Field("tls", \.tls, "The certificates of a Local cluster with TLS."),
         Field("rollout", \.rollout, "The last change of all members to other settings, such as an upgrade."),
+        Field("downgradingTo", \.downgradingTo, "The minor version of a downgrade that may be enabled in etcd."),
         Field("recovery", \.recovery, "The last recovery from the loss of the quorum."),
         Field("hibernation", \.hibernation, "What was stored before the members were stopped for hibernation."),
         Field("inspections", \.inspections, "The last verdict of each inspection.", .keyed(by: "type")),

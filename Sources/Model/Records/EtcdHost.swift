@@ -100,6 +100,12 @@ public struct EtcdHostStatus: Structure {
     public var version = ""
     /// The installed etcd versions.
     public var etcdVersions: [String] = []
+    /// The architecture of the machine's processors; empty if its agent is too old to fetch releases.
+    public var architecture: String = ""
+    /// The versions of the added releases for that architecture.
+    public var fetchableVersions: [String] = []
+    /// The SHA-256 of each release that the machine has fetched, by version.
+    public var fetchedReleases: [String: String] = [:]
     /// The number of members.
     public var members: Int64 = 0
     /// The file system with the members' data.
@@ -136,12 +142,18 @@ public struct EtcdHostStatus: Structure {
     /// Creates an empty status.
     public init() {}
 
+    /// The etcd versions that the machine has or can fetch.
+    public var usableVersions: [String] { etcdVersions + fetchableVersions.filter { !etcdVersions.contains($0) } }
+
     /// The fields.
     public static let fields: [Field<EtcdHostStatus>] = [
         Field("address", \.address, "The address at which the members listen."),
         Field("sourceAddresses", \.sourceAddresses, "The addresses from which the machine's connections can come."),
         Field("version", \.version, "The version of `lodestone` on the machine."),
         Field("etcdVersions", \.etcdVersions, "The installed etcd versions."),
+        Field("architecture", \.architecture, "The architecture of its processors, such as amd64."),
+        Field("fetchableVersions", \.fetchableVersions, "The etcd versions that it can fetch from the controller."),
+        Field("fetchedReleases", \.fetchedReleases, "The SHA-256 of each release that it has fetched, by version."),
         Field("members", \.members, "The number of members on the machine."),
         Field("disk", \.disk, "The file system with the members' data."),
         Field("fileSystem", \.fileSystem, "The type of the file system with the members' data, such as ext4."),

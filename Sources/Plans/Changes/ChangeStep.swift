@@ -258,6 +258,8 @@ extension ClusterAction.Kind {
         case .disarm: "Disarmed"
         case .compact: "Compacted"
         case .defragment: "Defragmented"
+        case .enableDowngrade: "DowngradeEnabled"
+        case .cancelDowngrade: "DowngradeCancelled"
         case .stop: "Stopped"
         }
     }

@@ -15,6 +15,8 @@ package struct ChangeCalls: Equatable, Sendable {
         case remove(UInt64)
         case update(UInt64, peerURL: String)
         case moveLeader(from: UInt64, to: UInt64)
+        /// Enables a downgrade to a minor version, or cancels it for nil, at a member that serves.
+        case downgrade(to: String?, at: UInt64)
         /// The outcome of a retirement is the message of the result.
         case member(MemberEffect)
     }
@@ -90,6 +92,15 @@ package struct ChangeCalls: Equatable, Sendable {
             }
             if member.peerURLs != [url] { calls = [.update(member.id, peerURL: url)] }
             result.message = "the members reach \(action.member) at \(url)"
+        case .enableDowngrade:
+            guard let line = cluster.status.downgradingTo else {
+                throw ChangeRefusal(reason: "NotReady", description: "the change names no version")
+            }
+            calls = [.downgrade(to: line, at: id ?? 0)]
+            result.message = "etcd converts its data to \(line)"
+        case .cancelDowngrade:
+            calls = [.downgrade(to: nil, at: id ?? 0)]
+            result.message = "cancelled the downgrade: \(action.reason)"
         case .stop, .disarm, .compact, .defragment:
             throw ChangeRefusal(reason: "NotSupported", description: "\(action.type.rawValue) is not supported")
         }

@@ -14,7 +14,8 @@ package struct DrainNeed: Equatable, Sendable {
         case .remove: (members, outlastsChange) = ([action.member], true)
         // A leader with wrong data hands over before a member joins.
         case .moveLeader, .join: break
-        case .promote, .retire, .changePeerURL, .disarm, .compact, .stop: return nil
+        case .promote, .retire, .changePeerURL, .disarm, .compact, .stop, .enableDowngrade, .cancelDowngrade:
+            return nil
         }
     }
 

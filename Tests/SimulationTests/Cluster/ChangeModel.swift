@@ -135,6 +135,7 @@ struct ChangeModel {
                 try raft.remove(id, now: life.now)
             case .update(let id, let url): raft.update(id) { $0.peerURL = url }
             case .moveLeader(_, let id): (raft.leader, raft.term) = (id, raft.term + 1)
+            case .downgrade(let version, _): raft.commit { $0.downgrade = version.flatMap { EtcdVersion("\($0).0") } }
             case .member: break
             }
         } catch is Raft.NotYet {

@@ -20,7 +20,8 @@ enum ClusterScenario: Scenario {
     /// All faults and edits, and what follows from them; in a short run ``SingleEventScenario`` must show them.
     static let events =
         Faults.Kind.allCases.map(\.rawValue) + User.Edit.allCases.map(\.rawValue)
-        + ClusterAction.Kind.allCases.filter { $0 != .stop }.map { "change \($0.rawValue)" } + [
+        + ClusterAction.Kind.allCases.filter { ![.stop, .enableDowngrade, .cancelDowngrade].contains($0) }
+        .map { "change \($0.rawValue)" } + [
             "write", "backup", "quarantine", "event SettingsRefused", "a deletion gives up a host",
             "the spec is reached",
         ]

@@ -46,6 +46,8 @@ final class Raft {
         var alarms: [RaisedAlarm] = []
         /// The bytes of the database that are in use.
         var inUse: Int64 = 1 << 20
+        /// The release line of a downgrade that is enabled.
+        var downgrade: EtcdVersion?
     }
 
     /// Why etcd rejects a change of the member list for a moment.
