@@ -17,11 +17,13 @@ public enum FleetMetrics {
             let migrations = (try? await store.readable(EtcdMigration.self).objects) ?? []
             let notifiers = (try? await store.readable(EtcdNotifier.self).objects) ?? []
             let gateways = (try? await store.readable(EtcdGateway.self).objects) ?? []
+            let budget = try? await store.readable(EtcdDisruptionBudget.self).objects.first
             let shown = clusters.filter { !$0.isDrill }
             let reports = await findings.reports(shown, inspections)
             return families(clusters: shown, inspections: inspections, reports: reports, at: .now)
                 + MigrationMetrics.families(migrations) + NotifierMetrics.families(notifiers)
                 + TrafficBoard.families(gateways, at: .now)
+                + DisruptionMetrics.families(clusters, budget?.spec, at: .now)
         }
     }
 

@@ -31,6 +31,7 @@ public struct Program: Sendable {
         AdvisoriesCommand.self, DiagnoseCommand.self,
         LoadCommand.self, HostInviteCommand.self, HostRemoveCommand.self,
         HostListCommand.self, HostCordonCommand.self, HostUncordonCommand.self, HostDrainCommand.self,
+        BudgetCommand.self, BudgetSetCommand.self,
         ControllerListCommand.self, ControllerRemoveCommand.self,
         NotifierTestCommand.self, NotifierSilenceCommand.self, NotifierUnsilenceCommand.self,
         TokenCreateCommand.self, TokenListCommand.self, TokenRevokeCommand.self, KubeconfigCommand.self,

@@ -22,6 +22,7 @@ extension RecordDescription {
             ("Cluster ID", status.clusterID), ("Incarnation", status.incarnation),
             ("Alarms", status.alarms.map { "\($0.type) \($0.member)" }.joined(separator: ", ")),
             ("Operation", status.operation.map(text(of:))), ("Maintenance", status.maintenance.flatMap(text(of:))),
+            ("Waiting", status.disruption?.message),
             ("Observed", status.observedTime.map { moment($0) }),
         ]
         rows += optional.compactMap { name, value in value.flatMap { $0.isEmpty ? nil : (name, $0) } }

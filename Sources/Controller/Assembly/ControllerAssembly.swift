@@ -52,6 +52,7 @@ public struct ControllerAssembly: Sendable {
     package let events: EventRecorder
     let wakeups: Wakeups
     let drillTurns: Limiter
+    let budget: DisruptionKeeper
     let profiles: ProfileShelf
     let leaks: LeakProfiler
     /// The recorder and reader of the figures of clusters over time.
@@ -118,6 +119,7 @@ public struct ControllerAssembly: Sendable {
         trafficBoard = TrafficBoard(instances: gatewayInstances)
         self.engine = engine
         drillTurns = Limiter(limit: 1)
+        budget = DisruptionKeeper(store: store, wakeups: wakeups, logger: logger)
         profiles = ProfileShelf(in: profileDirectory)
         pages = MemberPageReader(store: store, finder: members, shelf: profiles) { [access] in
             try await access.target(for: $0)
@@ -130,7 +132,9 @@ public struct ControllerAssembly: Sendable {
     }
 
     /// Findings that belong to no cluster's record: members without one, and silent machines.
-    public var findings: [Finding] { orphans.findings + gatewayOrphans.findings + local.hosts.findings() }
+    public var findings: [Finding] {
+        orphans.findings + gatewayOrphans.findings + local.hosts.findings() + budget.findings
+    }
 
     /// Returns the findings of the report that belong to no record, also those of the API; nil for ``findings`` alone.
     public var reportFindings: (@Sendable () async -> [Finding])?
@@ -157,7 +161,7 @@ public struct ControllerAssembly: Sendable {
         ClusterReader(
             store: store, access: access, finder: members, observer: observing, hosts: local.hosts,
             processes: local.processes, planner: local.planner, installed: installedEtcd, oldClients: oldClients,
-            restores: restores, changes: changes, users: users)
+            restores: restores, changes: changes, users: users, budget: budget)
     }
 
     private var clusterExecutor: ClusterExecutor {

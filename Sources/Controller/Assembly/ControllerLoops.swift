@@ -52,7 +52,7 @@ public enum ControllerLoops {
                 related: [
                     .owned(EtcdInspection.kind, by: EtcdCluster.kind, when: verdicts), backups,
                     .owned(EtcdCluster.kind, by: EtcdCluster.kind, when: drills),
-                    migrations, gateways, secrets(parts, of: EtcdCluster.kind),
+                    migrations, gateways, secrets(parts, of: EtcdCluster.kind), parts.budget.changes,
                 ], clock: ContinuousClock(), logger: logger, metrics: metrics),
             ControllerLoop(
                 parts.inspectionReconciler, store: parts.store, wakeups: parts.wakeups,
@@ -81,7 +81,7 @@ public enum ControllerLoops {
                 logger: logger, metrics: metrics),
             parts.observer, parts.jobs, parts.presence, parts.chores, parts.logs, parts.restores,
             parts.migrations, parts.changes, parts.readings, parts.watches,
-            parts.events, parts.leaks, parts.trends,
+            parts.events, parts.leaks, parts.trends, parts.budget,
             parts.memberWatch, parts.gatewayOrphans,
             parts.deletionWatch(logger: logger),
             OrphanWatch(store: parts.store, hosts: parts.local.hosts, orphans: parts.orphans, logger: logger),

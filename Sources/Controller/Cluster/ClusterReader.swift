@@ -20,6 +20,7 @@ struct ClusterReader: Sendable {
     let restores: JobBoard<RestoreProgress, RestoreResult>
     let changes: JobBoard<Never, ChangeResult>
     let users: UserKeeper
+    let budget: DisruptionKeeper
 
     func facts(for stage: ClusterStage, of cluster: EtcdCluster, in pass: ClusterPass) async throws -> ClusterFacts {
         switch stage {
@@ -52,6 +53,9 @@ struct ClusterReader: Sendable {
                     installed: await installed.versions(for: cluster), upgrade: try await upgradeEvidence(of: cluster),
                     oldClients: oldClients.verdict(on: cluster, at: pass.now),
                     placement: hosts.placement(for: cluster, at: pass.now)))
+        case .budget:
+            guard let request = pass.request else { return .none }
+            return .budget(await budget.ask(request, for: cluster))
         case .change: return .change(try await facts(for: pass.decision, of: cluster))
         case .hibernation:
             guard let name = cluster.status.hibernation?.backup, !name.isEmpty else { return .hibernation(backup: nil) }

@@ -26,6 +26,8 @@ public struct ClusterReconciler: Reconciler {
     /// Takes the cluster one step towards its spec and writes the observed state into the status.
     public func reconcile(_ cluster: inout EtcdCluster) async throws -> Outcome {
         reader.observer.trends.note(cluster, at: .now)
+        reader.budget.begin(cluster)
+        defer { reader.budget.end(cluster) }
         var pass = ClusterPass(over: &cluster, at: .now)
         defer { pass.end(&cluster) }
         while let stage = pass.next(for: cluster) {

@@ -31,9 +31,11 @@ struct ChangeStep {
             return false
         }
         guard cluster.spec.provider == .local || cluster.isCaredFor, !cluster.status.clusterID.isEmpty else {
+            cluster.status.disruption = nil
             return false
         }
         guard cluster.spec.paused else { return true }
+        cluster.status.disruption = nil
         MaintenanceProgress.end("Paused", "spec.paused is true", &step, at: now)
         cluster.status.observedGeneration = cluster.metadata.generation
         return false
@@ -100,7 +102,7 @@ struct ChangeStep {
 
     // MARK: Decisions
 
-    mutating func decide(_ facts: DecisionFacts, _ observed: ClusterStatusBuilder) -> ClusterPlan.Decision {
+    mutating func decide(_ facts: DecisionFacts, _ observed: ClusterStatusBuilder) -> DisruptionPlan {
         let suspicion = Suspicion(of: observed.inspections.filter { $0.spec.type == .consistency })
         // An accusation from before the last start may be about data that was replaced.
         let compared = observed.inspections.first { $0.spec.type == .consistency }?.status.lastRunTime
@@ -121,7 +123,16 @@ struct ChangeStep {
         situation.upgrade.backups.removeAll { !RolloutProgress.counts($0, for: cluster) }
         cluster.status.maintenance?.sizeAtAlarm = situation.sizeAtAlarm
         if situation.needsProposal { step.effects.append(.proposeNothing) }
-        return ClusterPlan(situation: situation).next()
+        return DisruptionPlan(situation: situation, decision: ClusterPlan(situation: situation).next())
+    }
+
+    /// Ends a turn in the budget of disruption that is over, and returns the request for the next one.
+    mutating func review(_ plan: DisruptionPlan) -> ClusterDisruption? { DisruptionStep.review(plan, &cluster) }
+
+    /// Stores the answer of the budget, and returns what is carried out; nil if that follows in the next pass.
+    mutating func take(_ answer: ClusterDisruption, for plan: DisruptionPlan) -> ClusterPlan.Decision? {
+        wait = .zero
+        return DisruptionStep.take(answer, for: plan, &step)
     }
 
     mutating func carryOut(_ decision: ClusterPlan.Decision, _ facts: ChangeFacts) {
@@ -158,6 +169,8 @@ struct ChangeStep {
         case .rollout(let next): wait = RolloutProgress.carryOut(next, &step, at: now)
         case .act(let action):
             if action.type == .defragment, let reader = MaintenanceProgress.reader(of: cluster, facts) {
+                // A backup can take long, and other clusters can use the turn meanwhile.
+                if cluster.status.disruption?.cause == .maintenance { cluster.status.disruption = nil }
                 return pause("MembersBusy", reader, for: Self.interval * 2)
             }
             act(action)

@@ -20,6 +20,8 @@ package enum ClusterFacts {
     /// The job of the stored change, which stays on its board, and when it was read.
     case action(JobState<Never, ChangeResult>, at: Timestamp)
     case decision(DecisionFacts)
+    /// The answer of the budget to the request of the pass.
+    case budget(ClusterDisruption)
     case change(ChangeFacts)
     /// The backup that `status.hibernation` names; nil if it does not exist.
     case hibernation(backup: EtcdBackup?)

@@ -56,6 +56,8 @@ package enum ClusterStage: Comparable, Sendable {
     case action
     /// Asks ``ClusterPlan`` for the next change to the members.
     case decision
+    /// Asks the budget of disruption whether that change may begin.
+    case budget
     /// Stores that change, or starts its job if it was stored before.
     case change
     /// Makes the backup before a hibernation, and ends one when the members serve again.
@@ -125,5 +127,5 @@ package enum ClusterMode: Equatable, Sendable {
         .connections, .recovery, .settings, .undeletion, .succession, .certificates,
     ]
     private static let observation: [ClusterStage] = [.drill, .inspections, .evidence, .backups, .status]
-    private static let changes: [ClusterStage] = [.operation, .action, .decision, .change]
+    private static let changes: [ClusterStage] = [.operation, .action, .decision, .budget, .change]
 }

@@ -8,6 +8,10 @@ package struct ClusterPass {
     package var observed: ClusterStatusBuilder
     /// What ``ClusterPlan`` has decided.
     package var decision: ClusterPlan.Decision = .done
+    /// The turn that the budget of disruption must grant before the decision is carried out.
+    package var request: ClusterDisruption?
+    /// What that budget means for the decision.
+    var disruption: DisruptionPlan?
     /// When the next step of a trial restore is due.
     package var nextDrill: Timestamp?
     /// When the next backup is due.
@@ -54,5 +58,9 @@ package struct ClusterPass {
     mutating func skip(through last: ClusterStage) { stage = last }
 
     /// Ends the pass, however far it came.
-    package func end(_ cluster: inout EtcdCluster) { cluster.spec.tls = declaredTLS }
+    package func end(_ cluster: inout EtcdCluster) {
+        cluster.spec.tls = declaredTLS
+        // Only a serving cluster has planned work.
+        if cluster.status.disruption != nil, ClusterMode(of: cluster) != .serving { cluster.status.disruption = nil }
+    }
 }

@@ -28,7 +28,7 @@ package enum ClusterStep {
             pass.observed.update(&step.record)
             step.record.replaceRejectedFlags(pass.observed.processes)
         case (_, .placement(let placement)): note(placement, &step.record, at: now)
-        case (_, .operation), (_, .action), (_, .decision), (_, .change): change(facts, &step, &pass)
+        case (_, .operation), (_, .action), (_, .decision), (_, .budget), (_, .change): change(facts, &step, &pass)
         case (_, .hibernation(let backup)): HibernationStep.follow(backup, &step, &pass)
         case (.report, _): ReportStep.report(&step, pass)
         default: break
@@ -75,7 +75,7 @@ package enum ClusterStep {
         cluster.status.conditions.set(verdict, at: now, generation: cluster.metadata.generation)
     }
 
-    /// The four stages of a change to the members; the first one that sets a time for the next step is the last.
+    /// The five stages of a change to the members; the first one that sets a time for the next step is the last.
     private static func change(_ facts: ClusterFacts, _ step: inout Result, _ pass: inout ClusterPass) {
         var change = ChangeStep(step.record, at: pass.now)
         switch facts {
@@ -84,7 +84,16 @@ package enum ClusterStep {
         case .action(let job, let time):
             change.follow(job, at: time)
             if change.wait != nil { pass.skip(through: .change) }
-        case .decision(let facts): pass.decision = change.decide(facts, pass.observed)
+        case .decision(let facts):
+            let plan = change.decide(facts, pass.observed)
+            (pass.decision, pass.disruption, pass.request) = (plan.decision, plan, change.review(plan))
+        case .budget(let answer):
+            guard let plan = pass.disruption else { break }
+            if let decision = change.take(answer, for: plan) {
+                pass.decision = decision
+            } else {
+                pass.skip(through: .change)
+            }
         case .change(let facts): change.carryOut(pass.decision, facts)
         default: break
         }

@@ -35,6 +35,11 @@ package struct DisruptionLedger: Sendable {
     /// The active turns and the requests, by cluster.
     package var disruptions: [String: ClusterDisruption] { entries.compactMapValues { $0.answer ?? $0.stored } }
 
+    /// What one cluster takes from the others: where its turns count, and where it asks for one.
+    package func demand(of key: String) -> [Set<DisruptionScope>] {
+        entries[key].map { [$0.held, Set($0.request?.scopes ?? [])] } ?? []
+    }
+
     // MARK: Records
 
     /// Notes what the record of a cluster has while no pass over it is under way, or when one begins.
@@ -91,12 +96,16 @@ package struct DisruptionLedger: Sendable {
         var (use, stuck) = (DisruptionUse(), DisruptionUse())
         var queue: [(time: Timestamp, key: String, request: ClusterDisruption)] = []
         for (key, entry) in entries {
-            if key != last {
+            if key != last, !entry.turns.isEmpty {
                 use.add(entry.held)
                 if entry.turns.contains(where: { $0.isStuck(limits, at: now) }) { stuck.add(entry.held) }
             }
             guard let request = entry.request, now - entry.askedTime <= Self.patience else { continue }
             queue.append((request.requestTime ?? now, key, request))
+        }
+        // Most requests of a long queue fail already here.
+        if let full = last.flatMap({ entries[$0]?.request })?.scopes.first(where: { use.isFull($0, limits) }) {
+            return ([], full)
         }
         var (served, isKept) = ([String](), false)
         for (_, key, request) in queue.sorted(by: { ($0.time, $0.key) < ($1.time, $1.key) }) {
@@ -145,8 +154,7 @@ package struct DisruptionLedger: Sendable {
             let full = Set(turn.scopes.filter { use.isFull($0, limits) })
             let count = all.values.count { $0.state == .waiting && !full.isDisjoint(with: $0.scopes) }
             guard count > 0 else { return nil }
-            let parts = key.split(separator: "/").map(String.init)
-            let record = ObjectMeta(name: parts.last ?? "", namespace: parts.dropLast().last ?? "")
+            let record = ObjectMeta(ledgerKey: key)
             var finding = Finding(
                 .disruptionStuck, .warning, members: [turn.member],
                 "the work on \(turn.member) of \(key) has used the budget of disruption for more than "
@@ -157,6 +165,14 @@ package struct DisruptionLedger: Sendable {
             finding.since = turn.startTime
             return finding
         }
+    }
+}
+
+extension ObjectMeta {
+    /// The cluster that a ``DisruptionLedger`` knows as `NAMESPACE/NAME`.
+    package init(ledgerKey key: String) {
+        let parts = key.split(separator: "/").map(String.init)
+        self.init(name: parts.last ?? "", namespace: parts.dropLast().last ?? "")
     }
 }
 
