@@ -84,6 +84,7 @@ enum Invariant: String, Sendable {
     case oneWriter = "two clusters of a migration never both take writes unnoticed"
     case freshEvidence = "nothing is green or 0 without fresh evidence"
     case backupKept = "the newest good backup is never removed"
+    case withinBudget = "planned work has a stored turn, and the budget of disruption is never exceeded"
     case converges = "once faults end, the spec is reached and no operation waits for ever"
     case verified = "no client reaches a cluster that is not verified"
     case modelled = "the model knows every effect that a step asks for"
