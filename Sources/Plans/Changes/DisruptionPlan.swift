@@ -77,14 +77,16 @@ struct DisruptionPlan {
     private func lacksRoom(_ running: MemberSettings) -> Bool {
         let quota = running.quota ?? .gibibytes(2)
         guard situation.spec.storage.quota ?? .gibibytes(2) > quota else { return false }
+        if situation.status.autopilot?.isUrgent == true { return true }
         let largest = situation.voters.compactMap { $0.status.answer?.answer.dbSize }.max() ?? 0
         return largest >= quota.bytes / 100 * Self.urgentPercent || !situation.members(with: .noSpace).isEmpty
     }
 
     private func lacksMemory(_ running: MemberSettings) -> Bool {
-        guard let limit = running.resources?.memory, let fatal = situation.status.memoryKills?.limit, limit <= fatal
+        guard let limit = running.resources?.memory, situation.spec.resources?.memory.map({ $0 > limit }) ?? true
         else { return false }
-        return situation.spec.resources?.memory.map { $0 > limit } ?? true
+        return situation.status.autopilot?.isUrgent == true
+            || situation.status.memoryKills?.limit ?? ByteCount(0) >= limit
     }
 
     // MARK: The end of a turn
