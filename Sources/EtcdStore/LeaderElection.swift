@@ -17,9 +17,8 @@ public final class LeaderElection: Sendable {
         public let url: String
     }
 
-    /// How long a controller may be silent before another one leads.
+    /// How long a controller may be silent before another one leads, unless it has chosen a shorter time.
     public static let timeToLive = Duration.seconds(5)
-    private static let renewal = Duration.milliseconds(1250)
     /// The time limit of one call; a member that hangs must leave time to ask another one.
     private static let callLimit = Duration.milliseconds(1500)
 
@@ -27,14 +26,17 @@ public final class LeaderElection: Sendable {
     public let name: String
     /// The log of the controllers.
     public let log: EtcdCommitLog
+    /// How long this controller may be silent.
+    private let life: Duration
+    private var renewal: Duration { life / 4 }
     private let url = Mutex("")
     private let newestTerm = Atomic<Int64>(0)
     private let leads = Atomic<Bool>(false)
     private let holdsName: Atomic<Bool> = Atomic(false)
 
     /// Creates an election among the controllers of a log; nothing is sent yet.
-    public init(_ log: EtcdCommitLog, name: String) {
-        (self.log, self.name) = (log, name)
+    public init(_ log: EtcdCommitLog, name: String, timeToLive: Duration = LeaderElection.timeToLive) {
+        (self.log, self.name, life) = (log, name, timeToLive)
     }
 
     /// The newest term that this controller knows, of any leader, for orders to machines.
@@ -65,11 +67,11 @@ public final class LeaderElection: Sendable {
     /// `lead` runs while this controller leads, and gets the revision that its writes require. If the lease is lost,
     /// `lose` is called at once; it should end the process, because work may be under way. A task that is cancelled ends
     /// its work first and then hands over at once. While `mayLead` is false, the controller leaves an election to
-    /// the others.
+    /// the others. `witness` gets each lease that this controller holds, and 0 when it has given it up.
     public func run(
         mayLead: @escaping @Sendable () -> Bool = { true },
         lead: @escaping @Sendable (_ term: Int64) async throws -> Void, lose: @escaping @Sendable () -> Void,
-        warn: @escaping @Sendable (String) -> Void
+        warn: @escaping @Sendable (String) -> Void, witness: @Sendable (_ lease: Int64) -> Void = { _ in }
     ) async throws {
         while !Task.isCancelled {
             let lease: Int64
@@ -81,6 +83,7 @@ public final class LeaderElection: Sendable {
                 try? await Task.sleep(for: .seconds(1))
                 continue
             }
+            witness(lease)
             holdsName.store(true, ordering: .relaxed)
             defer { holdsName.store(false, ordering: .relaxed) }
             let work = Task {
@@ -100,15 +103,22 @@ public final class LeaderElection: Sendable {
                 work.cancel()
             }
             renewal.cancel()
-            // Another controller can lead at once. If this fails, the lease ends by itself.
-            _ = try? await Task {
-                try await log.endpoints.perform { (client) throws(EtcdError) in
-                    try await client.leaseRevoke(lease, timeout: Self.callLimit)
-                }
-            }.value
+            await Self.release(lease, in: log)
+            witness(0)
             let hasLed = leads.exchange(false, ordering: .sequentiallyConsistent)
             if hasLed, !Task.isCancelled { try result.get() }
         }
+    }
+
+    /// Ends the lease of a controller that does no work any more, so that another one can lead at once.
+    ///
+    /// It also works in a cancelled task. If it fails, the lease ends by itself.
+    public static func release(_ lease: Int64, in log: EtcdCommitLog, rounds: Int = 1) async {
+        _ = try? await Task {
+            try await log.endpoints.perform(rounds: rounds) { (client) throws(EtcdError) in
+                try await client.leaseRevoke(lease, timeout: Self.callLimit)
+            }
+        }.value
     }
 
     // MARK: Steps
@@ -116,7 +126,7 @@ public final class LeaderElection: Sendable {
     /// Gets a lease and registers the name of this controller.
     private func join() async throws -> Int64 {
         let lease = try await log.endpoints.perform(rounds: 2) { (client) throws(EtcdError) in
-            try await client.leaseGrant(timeToLive: Self.timeToLive, timeout: Self.callLimit)
+            try await client.leaseGrant(timeToLive: life, timeout: Self.callLimit)
         }
         let key = log.keys.controller(named: name)
         guard try await create(key, lease.id) == nil else {
@@ -162,7 +172,7 @@ public final class LeaderElection: Sendable {
                     // The watch had no connection for long, so the caller reads the key again.
                 }
             }
-            group.addTask { while try await self.leads(leader) { try await Task.sleep(for: Self.renewal) } }
+            group.addTask { while try await self.leads(leader) { try await Task.sleep(for: self.renewal) } }
             defer { group.cancelAll() }
             try await group.next()
         }
@@ -243,7 +253,7 @@ public final class LeaderElection: Sendable {
     ///
     /// It returns when the lease ends, also while a call still tries one member after the other.
     private func hold(_ lease: Int64) async {
-        let end = LeaseEnd()
+        let end = LeaseEnd(in: life)
         let (ending, ended) = AsyncStream<Never>.makeStream()
         let tasks = [
             Task {
@@ -267,16 +277,16 @@ public final class LeaderElection: Sendable {
             let start = ContinuousClock.now
             do throws(EtcdError) {
                 let lives = try await log.endpoints.perform { (client) throws(EtcdError) in
-                    try await client.leaseKeepAliveOnce(each: [lease], silence: Self.callLimit)
+                    try await client.leaseKeepAliveOnce(each: [lease], silence: life * 3 / 10)
                 }
                 guard lives[lease] != nil else { return }
-                end.moment = start + Self.timeToLive
+                end.moment = start + life
             } catch {
                 // Another attempt follows until the lease has ended.
                 try? await Task.sleep(for: .milliseconds(100))
                 continue
             }
-            try? await Task.sleep(for: Self.renewal)
+            try? await Task.sleep(for: renewal)
         }
     }
 
@@ -288,7 +298,9 @@ public final class LeaderElection: Sendable {
 
 /// When a lease ends if it is not renewed again.
 private final class LeaseEnd: Sendable {
-    private let value = Mutex(ContinuousClock.now + LeaderElection.timeToLive)
+    private let value: Mutex<ContinuousClock.Instant>
+
+    init(in time: Duration) { value = Mutex(.now + time) }
 
     var moment: ContinuousClock.Instant {
         get { value.withLock(\.self) }

@@ -39,12 +39,14 @@ package struct ChildProgram: Sendable {
         (self.path, self.arguments, self.environment, self.attachment) = (path, arguments, environment, attachment)
     }
 
-    /// Starts the program, and returns the ID of its process.
-    package func start(output: Output) throws(SystemError) -> Int32 {
+    /// Starts the program, and returns the ID of its process; `input` is a descriptor for its standard input.
+    package func start(input: Int32? = nil, output: Output) throws(SystemError) -> Int32 {
         var actions = posix_spawn_file_actions_t()
         posix_spawn_file_actions_init(&actions)
         defer { posix_spawn_file_actions_destroy(&actions) }
-        if attachment != .attached(readsInput: true) {
+        if let input {
+            posix_spawn_file_actions_adddup2(&actions, input, 0)
+        } else if attachment != .attached(readsInput: true) {
             posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
         }
         switch output {

@@ -85,7 +85,9 @@ struct ControllerService {
     }
 
     private func serve(_ store: RecordStore, _ data: String, _ log: EtcdCommitLog?) async throws {
-        let election = try log.map { LeaderElection($0, name: try command.records.controllerName()) }
+        let election = try log.map {
+            LeaderElection($0, name: try command.records.controllerName(), timeToLive: command.records.lease)
+        }
         let metrics = MetricsRegistry()
         metrics.addCollector(ProcessMetrics.collector)
         metrics.addCollector(FleetMetrics.collector(of: store))

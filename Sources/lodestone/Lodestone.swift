@@ -11,6 +11,7 @@ struct Lodestone {
     private static let serviceCommands: [any Command.Type] = [
         ControllerCommand.self, HostCommand.self, HostJoinCommand.self, SecretsKeyRotateCommand.self,
         SecretsKeyListCommand.self, SecretsKeyPruneCommand.self, StoreMoveCommand.self, GatewayCommand.self,
+        ControllerWitnessCommand.self,
     ]
 
     static func main() {

@@ -1,7 +1,9 @@
+import Etcd
 import Glibc
 import Model
 import TestSupport
 import Testing
+import Transport
 
 /// Three controllers that share their records in etcd, all on loopback.
 @Suite(.timeLimit(.minutes(4)))
@@ -49,6 +51,9 @@ struct SeveralControllersTests {
                 && next.status.observedTime != last.status.observedTime
         }
 
+        // The lease never runs out now, so another controller leads only if the witness ends it.
+        let renewal = Task { await keepLeaseOfOne(at: endpoint) }
+        defer { renewal.cancel() }
         leader.signal(SIGKILL)
         try await leader.waitForExit()
         let new = first.file("new.yaml")
@@ -65,6 +70,22 @@ struct SeveralControllersTests {
             try await others[0].succeed("controller", "list", "-o", "name").split(separator: "\n") == ["three", "two"])
         leader = try await first.start()
         try await first.waitUntilReady()
+    }
+
+    /// Renews the lease of the controller `one` until the task is cancelled.
+    private static func keepLeaseOfOne(at url: String) async {
+        let engine = HTTPEngine()
+        defer { engine.shutdown() }
+        guard let endpoint = try? Endpoint(url: url) else { return }
+        let client = EtcdClient(engine: engine, endpoint: endpoint)
+        defer { client.close() }
+        while !Task.isCancelled {
+            // A call that fails is repeated in the next round.
+            if let lease = try? await client.get("/lodestone/controllers/one")?.lease {
+                _ = try? await client.leaseKeepAliveOnce(each: [lease], silence: .seconds(2))
+            }
+            try? await Task.sleep(for: .milliseconds(500))
+        }
     }
 
     private static func manifest(_ name: String, _ endpoint: String) -> String {

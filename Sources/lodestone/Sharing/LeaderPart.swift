@@ -34,6 +34,7 @@ struct LeaderPart: Component {
                     _exit(1)
                 }
             }
+            let witness = witness()
             try await join()
             try await election.run {
                 watch.mayLead
@@ -45,8 +46,22 @@ struct LeaderPart: Component {
                 _exit(1)
             } warn: {
                 logger.warning("This controller takes no part in elections yet", ["error": .text($0)])
+            } witness: {
+                witness($0)
             }
             group.cancelAll()
+        }
+    }
+
+    /// Starts the process that ends this controller's lease if it dies; the controller also works without it.
+    private func witness() -> @Sendable (Int64) -> Void {
+        do {
+            return try ControllerWitnessCommand.start(for: service.command.records, in: service.session)
+        } catch {
+            service.logger.warning(
+                "If this controller dies, another one leads only when its lease has ended", ["error": .text("\(error)")]
+            )
+            return { _ in }
         }
     }
 

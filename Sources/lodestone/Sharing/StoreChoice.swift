@@ -21,6 +21,7 @@ struct StoreChoice: Sendable {
     var members = MemberOptions()
     var prefix = StoreChoice.standardPrefix
     var name: String?
+    var lease: Duration = LeaderElection.timeToLive
 
     static let options: [CommandOption<StoreChoice>] =
         [
@@ -29,7 +30,11 @@ struct StoreChoice: Sendable {
         ] + memberOptions + [
             CommandOption(
                 "name", \.name, placeholder: "NAME",
-                "Name of this controller among several; the host name if not given")
+                "Name of this controller among several; the host name if not given"),
+            CommandOption(
+                "lease", \.lease,
+                "Time after which another controller leads if this one's machine is silent, from 2s to 5s; a leader "
+                    + "that is held up for three quarters of it may have to step down"),
         ]
 
     /// The options with which a controller finds the records in etcd.
@@ -54,7 +59,10 @@ struct StoreChoice: Sendable {
 
     /// Returns the error message if the options are not valid together.
     func complaint() -> String? {
-        switch place {
+        guard (2...5).map({ Duration.seconds($0) }).contains(lease) else {
+            return "\"--lease\" must be 2s, 3s, 4s or 5s"
+        }
+        return switch place {
         case .sqlite:
             members.endpoints.isEmpty ? nil : "\"--store-endpoints\" is used only with \"--store etcd\""
         case .etcd:
