@@ -18,6 +18,12 @@ static const unsigned char backups_js[] = {
 static const unsigned char changes_js[] = {
 #embed "pages/changes.js"
 };
+static const unsigned char chart_js[] = {
+#embed "pages/chart.js"
+};
+static const unsigned char charts_css[] = {
+#embed "pages/charts.css"
+};
 static const unsigned char checks_js[] = {
 #embed "pages/checks.js"
 };
@@ -123,6 +129,15 @@ static const unsigned char recovery_js[] = {
 static const unsigned char rights_js[] = {
 #embed "pages/rights.js"
 };
+static const unsigned char rollouts_js[] = {
+#embed "pages/rollouts.js"
+};
+static const unsigned char sizing_js[] = {
+#embed "pages/sizing.js"
+};
+static const unsigned char sparklines_js[] = {
+#embed "pages/sparklines.js"
+};
 static const unsigned char style_css[] = {
 #embed "pages/style.css"
 };
@@ -132,8 +147,14 @@ static const unsigned char time_js[] = {
 static const unsigned char traffic_js[] = {
 #embed "pages/traffic.js"
 };
+static const unsigned char trends_js[] = {
+#embed "pages/trends.js"
+};
 static const unsigned char verdicts_js[] = {
 #embed "pages/verdicts.js"
+};
+static const unsigned char versions_js[] = {
+#embed "pages/versions.js"
 };
 static const unsigned char work_js[] = {
 #embed "pages/work.js"
@@ -148,6 +169,8 @@ static const struct lodestone_page pages[] = {
     {"app.js", app_js, sizeof app_js},
     {"backups.js", backups_js, sizeof backups_js},
     {"changes.js", changes_js, sizeof changes_js},
+    {"chart.js", chart_js, sizeof chart_js},
+    {"charts.css", charts_css, sizeof charts_css},
     {"checks.js", checks_js, sizeof checks_js},
     {"cluster.js", cluster_js, sizeof cluster_js},
     {"events.js", events_js, sizeof events_js},
@@ -183,10 +206,15 @@ static const struct lodestone_page pages[] = {
     {"rail.js", rail_js, sizeof rail_js},
     {"recovery.js", recovery_js, sizeof recovery_js},
     {"rights.js", rights_js, sizeof rights_js},
+    {"rollouts.js", rollouts_js, sizeof rollouts_js},
+    {"sizing.js", sizing_js, sizeof sizing_js},
+    {"sparklines.js", sparklines_js, sizeof sparklines_js},
     {"style.css", style_css, sizeof style_css},
     {"time.js", time_js, sizeof time_js},
     {"traffic.js", traffic_js, sizeof traffic_js},
+    {"trends.js", trends_js, sizeof trends_js},
     {"verdicts.js", verdicts_js, sizeof verdicts_js},
+    {"versions.js", versions_js, sizeof versions_js},
     {"work.js", work_js, sizeof work_js},
     {"yaml.js", yaml_js, sizeof yaml_js},
 };

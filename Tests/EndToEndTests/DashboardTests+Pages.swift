@@ -49,7 +49,8 @@ extension DashboardTests {
             try await Browser.run { browser in
                 let checks: [(Browser) async throws -> Void] = [
                     Self.checkRules, Self.checkPlace, Self.checkUsers, Self.checkFailures, Self.checkSteps,
-                    Self.checkWrites, Self.checkRemedy, Self.checkFigures,
+                    Self.checkWrites, Self.checkRemedy, Self.checkFigures, PreparedPages.checkCharts,
+                    PreparedPages.checkRollout, PreparedPages.checkVersions,
                 ]
                 for check in checks {
                     try await browser.open("about:blank")

@@ -64,7 +64,14 @@ struct DashboardTests {
         try await browser.wait(for: hostile)
         try await browser.wait(for: "Any point in time from")
         try await browser.wait(for: "Planned")
+        try await eventually("a chart has a line", timeout: .seconds(120)) {
+            try await browser.run("return Boolean(document.querySelector('.trend .series')?.getAttribute('d'))") == true
+        }
         #expect(try await browser.run("return window.hostile ?? 'unchanged'") == "unchanged")
+        for (page, text) in [("#/versions", "known defects"), ("#/rollouts", "There is no rollout")] {
+            try await browser.run("location.hash = arguments[0]", .string(page))
+            try await browser.wait(for: text)
+        }
         for page in ["#/backups", "#/migrations", "#/"] {
             try await browser.run("location.hash = arguments[0]", .string(page))
             try await browser.wait(for: page == "#/migrations" ? "No migration is in progress" : "orders")

@@ -34,7 +34,7 @@ extension RecordDescription {
             section("Members", text.members(report.members) + memberNotes(status.members))
             + (checkup.map { connections($0.status) } ?? [])
         return facts(rows) + members
-            + (trends.map { TrendText(trends: $0, paint: paint) }.map { section($0.title, $0.lines) } ?? [])
+            + (trends.map { TrendText(trends: $0, now: now, paint: paint) }.map { section($0.title, $0.lines) } ?? [])
             + section("Inspections and backups", text.facts(report))
             + section("Trial restores", trialRestores(status.drill?.history ?? []))
             + [""] + text.findings(report.findings) + operations(status)

@@ -15,6 +15,7 @@ struct TrendText {
     private static let bars: [Character] = Array("▁▂▃▄▅▆▇█")
 
     let trends: ClusterTrends
+    let now: Timestamp
     let paint: Paint
 
     /// Reads the last day of a cluster, or less of a young one; nil if the controller or the user's role is too old.
@@ -43,11 +44,11 @@ struct TrendText {
         let note = trends.message.isEmpty ? [] : ["Values are missing: \(trends.message)"]
         let known = Self.rows.filter { !trends.points(of: $0.metric).isEmpty }
         guard !known.isEmpty else { return note }
-        var table = TextTable(["FIGURE", "OLDEST FIRST, · IS UNKNOWN", "LAST", "HIGHEST"], rightAligned: [2, 3])
+        var table = TextTable(["FIGURE", "OLDEST FIRST, · IS UNKNOWN", "NOW", "HIGHEST"], rightAligned: [2, 3])
         for (metric, name) in known {
             let values = trends[metric]
-            // The present step may have no checkup yet; an older value is not the last state.
-            let last = values.suffix(max(2, Int(.seconds(600) / trends.step))).compactMap(\.self).last
+            // Checkups are some minutes apart; an older value is not the present one.
+            let last = trends.points(of: metric, from: now - trends.step - .seconds(600)).last?.value
             table.add([
                 .init(name), .init(Self.sparkline(values)), .init(Self.text(last, of: metric)),
                 .init(Self.text(values.compactMap(\.self).max(), of: metric)),

@@ -16,11 +16,13 @@ import { periodPage } from "./period.js";
 import { trafficPage } from "./traffic.js";
 import { login } from "./login.js";
 import { migrationList, migrationPage } from "./migrations.js";
+import { rolloutList, rolloutPage } from "./rollouts.js";
+import { versionsPage } from "./versions.js";
 
 const routes = [
   [/^\/?$/, (query) => fleet(query)],
   [/^\/backups$/, (query) => backups(query)],
-  [/^\/clusters\/([^/]+)\/([^/]+)$/, (_, namespace, name) => clusterPage(namespace, name)],
+  [/^\/clusters\/([^/]+)\/([^/]+)$/, (query, namespace, name) => clusterPage(query, namespace, name)],
   [/^\/(import|create)$/, (_, verb) => newClusterPage(verb === "import")],
   [/^\/machines$/, () => machines()],
   [/^\/clusters\/([^/]+)\/([^/]+)\/keys$/, (query, namespace, name) => keysPage(query, namespace, name)],
@@ -29,16 +31,19 @@ const routes = [
   [/^\/clusters\/([^/]+)\/([^/]+)\/traffic$/, (_, namespace, name) => trafficPage(namespace, name)],
   [/^\/migrations$/, () => migrationList()],
   [/^\/migrations\/([^/]+)\/([^/]+)$/, (_, namespace, name) => migrationPage(namespace, name)],
+  [/^\/rollouts$/, () => rolloutList()],
+  [/^\/rollouts\/([^/]+)\/([^/]+)$/, (_, namespace, name) => rolloutPage(namespace, name)],
+  [/^\/versions$/, () => versionsPage()],
 ];
 const [top, main, notice] = ["top", "main", "notice"].map((id) => document.getElementById(id));
 const critical = new Set();
 let page = null, user = null, isStarted = false;
 /** The address of the list that the user left last, with its filter. */
 let lastList = "#/";
-const isList = (hash) => /^(#\/?|#\/(backups|migrations|machines))?(\?|$)/.test(hash);
+const isList = (hash) => /^(#\/?|#\/(backups|migrations|rollouts|versions|machines))?(\?|$)/.test(hash);
 
 const live = part("span.live", (text, isSilent) => [h("i", { class: isSilent ? "silent" : "" }), text]);
-const links = [["#/", "Fleet"], ["#/backups", "Backups"], ["#/migrations", "Migrations"], ["#/machines", "Machines"]].map(([href, text]) => h("a", { href }, text));
+const links = [["#/", "Fleet"], ["#/backups", "Backups"], ["#/migrations", "Migrations"], ["#/rollouts", "Rollouts"], ["#/versions", "Versions"], ["#/machines", "Machines"]].map(([href, text]) => h("a", { href }, text));
 const who = part("span.who", (name) => name && [h("span", name), h("button.quiet", { type: "button", onclick: logout }, "Log out")]);
 fill(top, h("a.brand", { href: "#/" }, h("img", { src: "icon.svg", alt: "", width: 20, height: 20 }), "Lodestone"), h("nav", { "aria-label": "Pages" }, links), live, lock, who,
   h("button.quiet.theme", { type: "button", "aria-label": "Switch between light and dark", title: "Light or dark", onclick: switchTheme }, "◐"));

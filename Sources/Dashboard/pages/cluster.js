@@ -12,10 +12,12 @@ import { act } from "./propose.js";
 import { recovery } from "./recovery.js";
 import { inspectionList } from "./verdicts.js";
 import { loadRights, missingRight } from "./rights.js";
+import { adviceList, follow as followAdvice, limitsOf, resourceList, resourcesOf } from "./sizing.js";
+import { trendSection } from "./trends.js";
 import { workList, workOn } from "./work.js";
 
-/** One cluster in depth: findings with remedies, members, recovery, quota, inspections, checks, facts and events. */
-export function clusterPage(namespace, name) {
+/** One cluster in depth: findings with remedies, members, trends, advice, recovery, quota, resources, inspections, checks, facts and events. */
+export function clusterPage(query, namespace, name) {
   const more = { backups: [], inspections: [], events: [], notifiers: [], versions: [], cluster: null };
   ask("GET", "etcd-versions").then(({ versions }) => { more.versions = [...new Set(versions)]; }, () => {});
   const scope = scopeOf(namespace);
@@ -41,8 +43,10 @@ export function clusterPage(namespace, name) {
   const jobs = workList();
   const members = part("section.members", memberTable), window = recovery(), verdicts = part("section", inspectionList);
   const space = part("section", quotaUse), checks = part("section", checkList), connections = part("section", connectionList);
+  const trends = trendSection(namespace, name, query.get("range")), resources = part("section", resourceList);
+  const advice = part("section", adviceList(namespace, name, (one) => followAdvice(more.cluster, one, () => load(gist))));
   const old = oldRecords(), facts = part("section", factList), events = eventList();
-  const body = h("div.split", h("div.column", old, findings, jobs, members, window, space, verdicts, checks, connections), h("aside.rail", { "aria-label": "Facts and events" }, facts, events));
+  const body = h("div.split", h("div.column", old, findings, jobs, members, trends, advice, window, space, resources, verdicts, checks, connections), h("aside.rail", { "aria-label": "Facts and events" }, facts, events));
   const empty = h("p.empty"), node = h("div.page.one", h("div.head", head, acts), pageLinks(namespace, name, ""), empty, body);
   let gist = "", due = 0, readAt = 0, isLoading = false, isBusy = false;
   const offered = () => actions({ ...more, report: feed.clusters.get(`${namespace}/${name}`), record: more.cluster, scope, done: () => load(gist) });
@@ -63,6 +67,10 @@ export function clusterPage(namespace, name) {
     const isCurrent = !feed.isSilent && !checkup?.spec.suspend && cluster.inspections?.some((one) => one.type === "Checkup" && !one.stale);
     members.show(cluster, comparison(more.inspections), quota, feed.isSilent);
     space.show({ phase, members: cluster.members?.map(({ name, dbSize, dbSizeInUse }) => ({ name, dbSize, dbSizeInUse })) }, quota, feed.isSilent);
+    if (more.cluster) trends.show(more.cluster.metadata.creationTimestamp, limitsOf(more.cluster));
+    trends.hidden = !more.cluster;
+    resources.show(resourcesOf(more.cluster), feed.isSilent);
+    advice.show(more.cluster?.spec.autopilot?.mode, more.cluster?.status?.autopilot, missingRight(namespace, "patch", "etcdclusters", name));
     checks.show(checkup?.status, isCurrent);
     connections.show(checkup?.status?.connections, checkup?.status?.lastRunTime, isCurrent);
     window.show(cluster, more.backups, more.cluster, missingRight(namespace, "create", "etcdclusters"));
@@ -129,19 +137,21 @@ export function memberState(phase, clusterPhase) {
 }
 
 function memberTable(cluster, compared, quota, isSilent) {
-  const all = cluster.members ?? [];
+  const learners = cluster.learners ?? [], all = [...(cluster.members ?? []), ...learners];
   if (!all.length) return [h("h2", "Members"), h("p.aside", "No member is known yet.")];
   const check = cluster.inspections?.find((one) => one.type === "Consistency");
   const isCurrent = !isSilent && cluster.phase !== "Unknown";
   const row = (member) => {
     const { hash, verdict, comparedAt, comparedRevision } = compared[member.name] ?? {};
-    const state = isCurrent ? memberState(member.phase, cluster.phase) : "Unknown", [sign, kind] = sameData(verdict);
+    // The cluster serves without its learners.
+    const isLearner = learners.includes(member), own = isCurrent ? memberState(member.phase, cluster.phase) : "Unknown";
+    const state = isLearner && own === "Critical" ? "Attention" : own, [sign, kind] = sameData(verdict);
     const data = !hash ? h("span.unknown", "not compared")
       : h("span.hash", { class: kind, title: `HashKV ${hash} at revision ${num(comparedRevision)}, ${comparedAt ? stamp(comparedAt) : ""}` }, sign, " ", hash);
-    return h("tr", h("th", { scope: "row" }, member.name, h("small", member.endpoint?.replace(/^https?:\/\//, ""))), h("td", member.role === "Leader" ? h("b", "Leader") : member.role),
+    return h("tr", { class: isLearner ? "learner" : "" }, h("th", { scope: "row" }, member.name, h("small", member.endpoint?.replace(/^https?:\/\//, ""))), h("td", member.role === "Leader" ? h("b", "Leader") : isLearner ? "Learner" : member.role),
       h("td", { title: member.message }, h("span.state", { class: state === "OK" ? "" : state.toLowerCase() }, mark(state), isCurrent ? words(member.phase) : "Unknown")),
-      h("td", member.version), h("td", gauge(size(member.dbSize), quota)), h("td.n", bytes(size(member.dbSizeInUse))), h("td.n", num(member.revision)),
-      h("td.n", member.lag == null ? "–" : num(member.lag)), h("td", data), h("td.n", cluster.provider === "Local" ? num(member.restarts ?? 0) : "–"));
+      h("td", member.version), h("td", gauge(size(member.dbSize), !isLearner && quota)), h("td.n", bytes(size(member.dbSizeInUse))), h("td.n", num(member.revision)),
+      h("td.n", member.lag == null ? (isLearner ? h("span.unknown", "unknown") : "–") : num(member.lag)), h("td", data), h("td.n", cluster.provider === "Local" ? num(member.restarts ?? 0) : "–"));
   };
   const titles = [["Member"], ["Role"], ["Phase"], ["Version"], ["Database"], ["In use", "n"], ["Revision", "n"], ["Lag", "n", "Raft entries behind the most advanced member"], ["Same data", "", "HashKV of each member at one revision"], ["Restarts", "n"]];
   return [h("h2", "Members"), h("div.scroll", { tabindex: 0, role: "region", "aria-label": "Members" }, h("table",
@@ -157,6 +167,7 @@ function factList(cluster, record, quota, scope, silences) {
     ["Quota", quota && bytes(quota)], ["Gateway", cluster.gateways?.map(({ name, state, endpoints = [] }) => h("div", h("a", { href: addressOf(cluster.namespace, cluster.name, "traffic") }, name), `: ${words(state)}`, endpoints.map((url) => h("div", url))))],
     ["Backups", record && (backup ? [backup.interval ? `every ${backup.interval}` : backup.schedule, backup.log && `, change log every ${backup.log.interval ?? "5s"}`] : "not scheduled")],
     ["Stored in", place && (place.path ?? [place.s3?.bucket, place.s3?.prefix].filter(Boolean).join("/"))], ["Encrypted", backup && (backup.encryption ? "yes" : "no")],
+    ["Autopilot", record && cluster.provider === "Local" && (spec.autopilot?.mode ?? "Off")],
     ["Paused", cluster.paused && "yes: the controller makes no changes"],
     ["Silenced", silences.length > 0 && silences.map(({ notifier, until, reason }) => h("div", notifier, until && ` until ${stamp(until)}`, reason && `: ${reason}`))],
   ];

@@ -5,12 +5,17 @@ import { badge, count, gauge, mark, num, pips, size, stateOf, states } from "./p
 import { list, nameOf } from "./list.js";
 import { causes, causesOf, fleetMap, work } from "./rail.js";
 import { lossOf } from "./recovery.js";
+import { figures, sparklines } from "./sparklines.js";
 
 /** The fleet, worst first: the page that answers "What needs me now?". */
 export function fleet(query) {
-  const view = { states: new Set(query.getAll("state")), cause: query.get("cause") ?? "", text: query.get("q") ?? "" };
+  const view = { states: new Set(query.getAll("state")), cause: query.get("cause") ?? "", text: query.get("q") ?? "", trend: Object.hasOwn(figures, query.get("trend")) ? query.get("trend") : "used" };
+  const sparks = sparklines(() => rows, view.trend);
+  // The arrow keys of the choice do not move in the list.
+  const figure = h("select.figure", { "aria-label": "Figure of the last 24 hours", onkeydown: (event) => event.key.startsWith("Arrow") && event.stopPropagation(), onchange: () => { sparks.choose(view.trend = figure.value); change(); } },
+    Object.entries(figures).map(([value, [text]]) => h("option", { value, selected: value === view.trend }, `${text}, 1 d`)));
   const rows = list({
-    label: "Clusters, worst first", columns, rank, isTall: (cluster) => stateOf(cluster) !== "OK" && cluster.state !== "Hibernated",
+    label: "Clusters, worst first", columns: columnsWith(figure, sparks.cell), rank, isTall: (cluster) => stateOf(cluster) !== "OK" && cluster.state !== "Hibernated",
     tone: (cluster) => stateOf(cluster).toLowerCase(),
   });
   const search = h("input", { type: "search", placeholder: "Filter by name, version or finding", "aria-label": "Filter clusters", value: view.text, oninput: () => { view.text = search.value; change(); } });
@@ -27,7 +32,7 @@ export function fleet(query) {
   const node = h("div.page.fleet", h("div.head", summary, rows.again, h("div.acts", h("a.button", { href: "#/import" }, "Import…"), h("a.button", { href: "#/create" }, "Create…")), search), h("div.split", rows, h("aside.rail", { "aria-label": "Causes and work in progress" }, own, why, busy, map)));
 
   function change() {
-    const next = new URLSearchParams([...[...view.states].map((name) => ["state", name]), ...(view.cause ? [["cause", view.cause]] : []), ...(view.text ? [["q", view.text]] : [])]);
+    const next = new URLSearchParams([...[...view.states].map((name) => ["state", name]), ...(view.cause ? [["cause", view.cause]] : []), ...(view.text ? [["q", view.text]] : []), ...(view.trend === "used" ? [] : [["trend", view.trend]])]);
     history.replaceState(null, "", `#/${next.size ? `?${next}` : ""}`);
     update(true);
   }
@@ -38,6 +43,7 @@ export function fleet(query) {
     const counts = Object.fromEntries(states.map((name) => [name, feed.isWhole ? clusters.filter((cluster) => stateOf(cluster) === name).length : all[name.toLowerCase()] ?? 0]));
     summary.show({ ...counts, total: feed.isWhole ? clusters.length : all.clusters ?? 0 }, feed.isSilent ? "The present state is not known." : members ? `${num(serving)} of ${num(members)} voting members serve` : "", [...view.states]);
     rows.show(clusters.filter((cluster) => isWanted(cluster, view)), hint(clusters), isNew);
+    sparks.update();
     own.show(feed.report?.findings);
     if (!feed.isWhole) return;
     why.show(clusters, view.cause);
@@ -74,7 +80,7 @@ function problem(cluster) {
   return h("span", { title: cluster.findings.map((finding) => finding.message).join("\n") }, worst.message.replaceAll("`", ""), more.length > 0 && h("span.more", `; ${more.length} more`));
 }
 
-const columns = [
+const columnsWith = (figure, trend) => [
   ["state", "State", (cluster) => badge(stateOf(cluster))],
   ["name", "Cluster", nameOf],
   ["wrong", "Problem", problem],
@@ -82,6 +88,7 @@ const columns = [
   ["members", "Members", pips],
   ["version", "etcd", (cluster) => cluster.version],
   ["size", "Database", (cluster) => (cluster.phase === "Unknown" ? h("span.unknown", "unknown") : gauge(size(cluster.dbSize), size(cluster.quota)))],
+  ["trend", figure, trend, "The chosen figure in the last 24 hours, on a scale from 0 to its highest value."],
   ["loss", "Would lose", lossOf, "What is lost if all members fail now: the changes since the latest point in time that can be restored."],
   ["seen", "Checked", (cluster) => (cluster.state === "Hibernated" ? h("span.aside", "stopped") : age(cluster.observedTime, { limit: cluster.stale ? 1 : 120e3 })), "When the members last answered."],
 ];

@@ -125,10 +125,10 @@ export function drawing(height, label, draw) {
   return box;
 }
 
-/** Marks at whole minutes, hours or days, with at least 90 pixels between them. */
-export function ticks(start, end, x, across, y) {
-  const steps = [60e3, 300e3, 900e3, 3600e3, 6 * 3600e3, 86400e3, 7 * 86400e3, 28 * 86400e3];
-  const step = steps.find((one) => ((end - start) / one) * 90 < across) ?? steps.at(-1), found = [];
+/** Marks at whole minutes, hours or days, with at least `gap` pixels between them. */
+export function ticks(start, end, x, across, y, gap = 90) {
+  const steps = [60e3, 300e3, 900e3, 1800e3, 3600e3, 2 * 3600e3, 6 * 3600e3, 12 * 3600e3, 86400e3, 2 * 86400e3, 7 * 86400e3, 28 * 86400e3];
+  const step = steps.find((one) => ((end - start) / one) * gap < across) ?? steps.at(-1), found = [];
   for (let time = Math.ceil(start / step) * step; time < end; time += step) {
     const text = new Date(time).toISOString();
     found.push(s("path.tick", { d: `M${x(time)} ${y}v6` }), x(time) < across - 34 && s("text", { x: x(time) + 3, y: y + 18 }, step < 86400e3 ? text.slice(11, 16) : text.slice(5, 10)));

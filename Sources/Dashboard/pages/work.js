@@ -24,6 +24,7 @@ export function workOn(record, backups, inspections) {
   else if (operation?.state !== "Running" && (progressing || (spec.provider === "Local" && status.clusterID && !paused && metadata.generation > (status.observedGeneration ?? 0)))) {
     all.push({ title: "Change of members", text: progressing?.message ?? "The members do not match the spec yet.", start: progressing?.lastTransitionTime });
   }
+  if (status.disruption?.state === "Waiting") all.push({ title: "Budget of disruption", text: status.disruption.message, start: status.disruption.requestTime });
   if (restore) all.push({ title: "Restore", text: restore.message, progress: restore.completionTime ? null : restore.progress, start: restore.startTime, end: restore.completionTime, state: restore.phase === "Failed" ? "Attention" : "OK" });
   const last = drill?.history?.[0], wish = annotations["lodestone.dev/drill"] ?? "";
   if (drill?.running) all.push({ title: "Trial restore", text: drill.running.message, progress: drill.running.progress, start: drill.running.startTime });
