@@ -35,6 +35,12 @@ public struct RecordAdmission: Sendable {
             } else {
                 problems += try await missingReferences(of: new, kind)
             }
+            if kind == EtcdCluster.kind, new[path: "spec", "resources"] != nil,
+                let new = try? EtcdCluster(document: new)
+            {
+                let old = old.flatMap { try? EtcdCluster(document: $0) }
+                problems += try await ResourceRules(store: store).problems(new, replacing: old)
+            }
         } catch {
             // A record that cannot be checked is rejected.
             problems.append(FieldProblem("metadata", .forbidden, "cannot be checked: \(error); try again"))
@@ -68,7 +74,7 @@ public struct RecordAdmission: Sendable {
             guard secret == .some(nil) else { continue }
             warnings.append("\(field): Secret \"\(name)\" does not exist yet; the controller waits until it is created")
         }
-        return warnings + RecordRules.warnings(of: cluster)
+        return warnings + RecordRules.warnings(of: cluster) + ResourceRules.warnings(of: cluster.spec)
     }
 
     /// The Secrets that a cluster needs from its user, by field.

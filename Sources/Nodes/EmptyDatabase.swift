@@ -1,21 +1,36 @@
+internal import Crypto
+
 /// A database file of etcd without keys, from which a restore tool makes a write-ahead log.
 ///
 /// The format comes from bbolt `page.go` and `db.go`: two meta pages, an empty list of free pages, and a root with
 /// the empty bucket `meta`, which etcd 3.5 expects.
-enum EmptyDatabase {
+package enum EmptyDatabase {
     private static let pageSize = 4_096
 
     /// The bytes of the file, without the SHA-256 of a snapshot.
-    static var bytes: [UInt8] {
-        page(0, flags: 0x04, meta(transaction: 0)) + page(1, flags: 0x04, meta(transaction: 1))
-            + page(2, flags: 0x10, []) + page(3, flags: 0x02, count: 1, bucket)
+    static var bytes: [UInt8] { file(buckets: ["meta"]) }
+
+    /// The bytes of a snapshot, from which a cluster without data is created.
+    package static var snapshot: [UInt8] {
+        let database = file(buckets: ["key", "lease", "meta"])
+        return database + SHA256.hash(database)
     }
 
-    /// The element of the bucket, with its position, its name and an empty page.
-    private static var bucket: [UInt8] {
-        let name = Array("meta".utf8)
+    private static func file(buckets: [String]) -> [UInt8] {
+        page(0, flags: 0x04, meta(transaction: 0)) + page(1, flags: 0x04, meta(transaction: 1))
+            + page(2, flags: 0x10, []) + page(3, flags: 0x02, count: UInt16(buckets.count), elements(of: buckets))
+    }
+
+    /// The elements of the buckets with their positions, and then the name and an empty page of each.
+    private static func elements(of buckets: [String]) -> [UInt8] {
         let content = [0, 0].flatMap { littleEndian($0 as UInt64) } + header(0, flags: 0x02, count: 0)
-        return [1, 16, UInt32(name.count), UInt32(content.count)].flatMap { littleEndian($0) } + name + content
+        var (elements, entries): ([UInt8], [UInt8]) = ([], [])
+        for (index, name) in buckets.enumerated() {
+            let position = 16 * (buckets.count - index) + entries.count
+            elements += [1, position, name.utf8.count, content.count].flatMap { littleEndian(UInt32($0)) }
+            entries += Array(name.utf8) + content
+        }
+        return elements + entries
     }
 
     /// A page header, which ends with the number of overflow pages.

@@ -32,8 +32,10 @@ public enum ExitReason: String, Sendable, CaseIterable {
     case permissionDenied
     /// The process reached its limit of open files.
     case tooManyOpenFiles
-    /// The process reported that it ran out of memory.
+    /// The process reported that it ran out of memory, or the kernel killed it because the machine did.
     case outOfMemory
+    /// The kernel killed the process at its memory limit.
+    case memoryLimit
     /// Another process asked etcd to stop (SIGTERM, SIGINT or SIGHUP).
     case terminated
     /// A user, or the kernel for lack of memory, killed the process (SIGKILL).
@@ -62,6 +64,7 @@ public enum ExitReason: String, Sendable, CaseIterable {
         case .permissionDenied: "the process has no permission to use a file or a port"
         case .tooManyOpenFiles: "the process reached its limit of open files"
         case .outOfMemory: "the process ran out of memory"
+        case .memoryLimit: "the kernel killed the process at its memory limit"
         case .terminated: "another process asked etcd to stop"
         case .killed: "a user or the kernel killed the process"
         case .panicked: "etcd panicked"
@@ -98,6 +101,7 @@ public enum ExitReason: String, Sendable, CaseIterable {
             "Raise LimitNOFILE= in the controller's systemd unit (or `ulimit -n`), then restart the controller."
         case .outOfMemory, .killed:
             "Run `dmesg` to see whether the kernel killed it for lack of memory."
+        case .memoryLimit: "Run \(member.record.command("edit ec \(name)")) and raise spec.resources.memory."
         case .terminated: ""
         case .panicked, .unexplained: "Read etcd.log in the home directory of the member."
         }

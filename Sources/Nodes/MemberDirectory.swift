@@ -6,7 +6,8 @@ import System
 ///
 /// It contains the data of etcd, the marker, the log, the process note and the lock.
 ///
-/// All files of a member are in this directory, so one rename moves all of them to quarantine.
+/// All files of a member are in this directory, so one rename moves all of them to quarantine. `MemberStorage` has
+/// the exceptions.
 public struct MemberDirectory: Sendable, Hashable, CustomStringConvertible {
     /// The absolute path without a trailing slash.
     public let path: String

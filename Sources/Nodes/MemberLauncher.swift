@@ -19,10 +19,10 @@ enum MemberLauncher {
     /// The order of the steps makes a crash of the controller harmless at any point:
     /// 1. Write or check the marker, and search for a running process.
     /// 2. Take the lock, and search for a running process again.
-    /// 3. Check for lost data and for free space, and start the process.
+    /// 3. Check for lost data, move the data to its place, check for free space, and start the process.
     /// 4. Write the process note. Without the note, a later controller finds the process by its data directory.
     static func start(_ spec: PlacedMember) throws(NodeError) -> Launched {
-        let arguments = try spec.arguments()
+        _ = try spec.arguments()  // An invalid spec changes nothing.
         let directory = spec.directory
         try directory.claim(
             for: spec.identity, at: MemberAddresses(client: spec.clientURL, peer: spec.peerURL))
@@ -32,8 +32,7 @@ enum MemberLauncher {
         let lock = try StartLock(directory)
         defer { withExtendedLifetime(lock) {} }
         if let running = try running(directory) { return running }
-        try? directory.markDataHeld()  // A full disk must not prevent the start.
-        try directory.checkDataKept(by: spec.identity, mustHoldData: spec.mustHoldData)
+        try MemberStorage(home: directory).prepare(for: spec.spec)
         try requireBinary(spec)
         try requireSpace(directory)
 
@@ -41,8 +40,8 @@ enum MemberLauncher {
         try log.rotate()
         let offset = log.size
         let pid = try Spawn.start(
-            spec.binary, arguments, directory: directory.path,
-            variables: spec.processors.map { ["GOMAXPROCS=\($0)"] } ?? [], log: log.path)
+            spec.binary, try spec.arguments(), directory: directory.path,
+            variables: ProcessLimits.variables(of: spec.spec), log: log.path)
         // The process is not reaped yet. Even if it has ended already, its ID and start time are still valid.
         guard let identity = ProcessIdentity.started(pid), let handle = try ProcessHandle(child: identity) else {
             throw .system(call: "read of /proc/\(pid)/stat", path: spec.binary, code: ESRCH)
@@ -50,6 +49,17 @@ enum MemberLauncher {
         // The process runs, so an error when writing the note, such as a full disk, is ignored.
         try? ProcessNote(identity: identity, logOffset: offset).write(to: directory)
         return Launched(process: handle, logOffset: offset, spec: spec)
+    }
+
+    /// Moves the data of a member that does not run to where its spec wants it, as its next start would.
+    static func moveData(of spec: PlacedMember) throws(NodeError) {
+        _ = try spec.arguments()
+        guard ProcessTable.process(using: spec.directory) == nil else { return }
+        try spec.directory.claim(for: spec.identity)
+        let lock = try StartLock(spec.directory)
+        defer { withExtendedLifetime(lock) {} }
+        guard ProcessTable.process(using: spec.directory) == nil else { return }
+        try MemberStorage(home: spec.directory).prepare(for: spec.spec)
     }
 
     /// The process that uses `directory`; nil if there is none.

@@ -1,3 +1,5 @@
+import Model
+
 extension MemberSpec {
     /// The arguments of etcd, without the name of the program.
     ///
@@ -19,6 +21,7 @@ extension MemberSpec {
             ("initial-cluster-token", identity.incarnation), ("initial-cluster-state", initialState.rawValue),
             ("logger", "zap"), ("log-outputs", "stderr"),
         ]
+        if let log = MemberStorage(home: directory).separateLog { flags.append(("wal-dir", log)) }
         if let quotaBytes { flags.append(("quota-backend-bytes", "\(quotaBytes)")) }
         flags += certificates?.flags(in: directory) ?? []
         // The profile of the goroutines shows how many clients still connect in the old way.
@@ -33,7 +36,8 @@ extension MemberSpec {
     /// Of the addresses for clients, only their number and whether they use TLS are included.
     static func settings(in arguments: some Sequence<String>) -> Set<String> {
         let placing = [
-            "--name=", "--data-dir=", "--listen-", "--advertise-", "--initial-", "--logger=", "--log-outputs=",
+            "--name=", "--data-dir=", "--wal-dir=", "--listen-", "--advertise-", "--initial-", "--logger=",
+            "--log-outputs=",
         ]
         var settings: Set<String> = []
         for argument in arguments {
@@ -89,6 +93,7 @@ extension MemberSpec {
             Set(initialCluster.map(\.url)).count == initialCluster.count
         else { throw refuse("the initial cluster contains a name or a peer URL twice") }
         if let quotaBytes, quotaBytes <= 0 { throw refuse("the quota of \(quotaBytes) bytes is not positive") }
+        if let problem = walPath.flatMap(ClusterStorage.objection(toPath:)) { throw refuse("walPath: \(problem)") }
         try Self.validate(extraArguments: extraArguments, member: member)
     }
 

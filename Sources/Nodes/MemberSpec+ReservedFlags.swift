@@ -18,8 +18,9 @@ extension MemberSpec {
     private static let typed = "the record has the field spec.storage.quota for it"
 
     private static let reserved: [String: String] = [
-        "name": membership, "data-dir": place, "wal-dir": place, "advertise-client-urls": addresses,
+        "name": membership, "data-dir": place, "advertise-client-urls": addresses,
         "force-new-cluster": danger, "strict-reconfig-check": danger,
+        "wal-dir": "the record has the field spec.storage.walPath for it",
         "config-file": "it would replace all other arguments",
         "quota-backend-bytes": typed, "logger": logs, "log-outputs": logs, "log-output": logs,
         "enable-log-rotation": logs, "log-rotation-config-json": logs, "log-level": logs, "log-format": logs,

@@ -1,3 +1,5 @@
+public import Model
+
 /// How one etcd member is started.
 ///
 /// It names no place on a machine: the machine's `MemberHost` finds the binary and the home (`PlacedMember`).
@@ -58,6 +60,12 @@ public struct MemberSpec: Sendable, Equatable {
     public var otherPeerURL: String?
     /// The number of threads that run Go code at the same time (`GOMAXPROCS`); nil for the number of processors.
     public var processors: Int?
+    /// The limits of processor time and memory; nil for none.
+    public var resources: ClusterResources?
+    /// The directory below which the write-ahead log is; nil for the home.
+    public var walPath: String?
+    /// Where the data is; nil for the disk.
+    public var medium: StorageMedium?
 
     /// Creates a spec.
     ///

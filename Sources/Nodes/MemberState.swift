@@ -59,6 +59,10 @@ public struct MemberObservation: Sendable, Equatable {
     public var holdsData: Bool
     /// The member in the marker; nil if the marker is missing or unreadable.
     public var owner: MemberIdentity?
+    /// The limits with which the process was started.
+    public var limits: ClusterResources = ClusterResources()
+    /// What the kernel enforces, or why nothing; nil if the process has no limits, or is not supervised.
+    public var enforcement: MemberResourceStatus?
 
     /// Whether the process has the flags of `spec`, except for those that only place it: its name, its addresses, its
     /// directory and its initial cluster.

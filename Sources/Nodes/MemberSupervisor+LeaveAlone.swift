@@ -38,6 +38,7 @@ extension MemberSupervisor {
         }
         members[directory]?.process = running.process
         members[directory]?.logOffset = running.logOffset
+        limit(running, in: directory)
         let identity = running.process.identity
         transition(directory, to: .running(pid: identity.pid, since: identity.startedAt))
     }

@@ -58,6 +58,10 @@ extension MemberSupervisor {
         let lines = MemberLog(path: directory.logPath).lines(since: known.logOffset)
         var (reason, evidence) = ExitClassifier.classify(exit.status, log: lines)
         if reason == .unexplained, isFull(directory) { reason = .diskFull }
+        if let kill = known.limits?.memoryKill(of: known.spec.identity, in: groups, at: exit.at) {
+            (reason, evidence) = (kill.limit == nil ? .outOfMemory : .memoryLimit, [])
+            try? MemoryKillNote.add(kill, to: directory)  // The exit names the reason anyway.
+        }
         // The spec may have been corrected after the start of the process.
         let isUntried = [.invalidFlag, .invalidDowngrade].contains(reason) && known.startedSpec != known.spec
         let isRestarted = (!reason.isPermanent || isUntried) && !known.isLeftAlone

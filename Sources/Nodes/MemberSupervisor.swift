@@ -13,6 +13,7 @@ public actor MemberSupervisor {
     public nonisolated let changes: AsyncStream<MemberChange>
 
     let backoff: RestartBackoff
+    nonisolated let groups: ControlGroups
     let watcher: ExitWatcher
     let wakes: AsyncStream<Wake>
     let waker: AsyncStream<Wake>.Continuation
@@ -27,6 +28,8 @@ public actor MemberSupervisor {
         var process: ProcessHandle?
         /// The spec with which the process was started; nil if it was adopted.
         var startedSpec: PlacedMember?
+        /// The limits of the process.
+        var limits: ProcessLimits?
         var logOffset = 0
         var failures = 0
         var isStopping = false
@@ -42,8 +45,8 @@ public actor MemberSupervisor {
     public nonisolated var unownedExecutor: UnownedSerialExecutor { executor.asUnownedSerialExecutor() }
 
     /// Creates a supervisor without members.
-    public init(backoff: RestartBackoff = RestartBackoff()) {
-        self.backoff = backoff
+    public init(backoff: RestartBackoff = RestartBackoff(), groups: ControlGroups = .ofThisService) {
+        (self.backoff, self.groups) = (backoff, groups)
         (changes, continuation) = AsyncStream.makeStream()
         let (wakes, waker) = AsyncStream<Wake>.makeStream()
         (self.wakes, self.waker) = (wakes, waker)
@@ -79,6 +82,7 @@ public actor MemberSupervisor {
         if let process = known.process {
             // The watcher reports the end of the process. Here only the marker is updated.
             if !process.hasEnded { try? spec.directory.markDataHeld() }  // After an error, the next call marks it.
+            if !process.hasEnded { members[spec.directory]?.limits?.enforce(for: spec.spec, in: groups) }
             if former != spec.certificates {
                 do throws(NodeError) {
                     try spec.certificates?.write(to: spec.directory)
@@ -101,9 +105,14 @@ public actor MemberSupervisor {
         let process = members[directory]?.process?.identity ?? ProcessTable.process(using: directory)
         var state = members[directory]?.state ?? .stopped
         if let process, !state.isRunning { state = .running(pid: process.pid, since: process.startedAt) }
-        return MemberObservation(
+        var seen = MemberObservation(
             state: state, commandLine: process?.commandLine ?? [], holdsData: directory.holdsData,
             owner: (try? directory.owner()) ?? nil)  // Unreadable: unknown owner.
+        guard let process else { return seen }
+        let known = members[directory].flatMap { $0.process == nil ? nil : $0.limits }
+        let limits = known ?? ProcessLimits(of: process, startedWith: nil)
+        (seen.limits, seen.enforcement) = (limits.started, limits.status)
+        return seen
     }
 
     /// Whether a process uses the home of a member, supervised or not.
@@ -154,6 +163,7 @@ public actor MemberSupervisor {
             try watcher.watch(process)
             members[directory]?.process = process
             members[directory]?.startedSpec = launched.spec
+            limit(launched, in: directory)
             members[directory]?.logOffset = launched.logOffset
             members[directory]?.epoch += 1
             let since = process.identity.startedAt
@@ -161,6 +171,14 @@ public actor MemberSupervisor {
         } catch {
             return transition(directory, to: .blocked(error))
         }
+    }
+
+    /// Lets the kernel enforce the limits of a process that was started or adopted.
+    func limit(_ launched: MemberLauncher.Launched, in directory: MemberDirectory) {
+        guard let spec = members[directory]?.spec.spec else { return }
+        var limits = ProcessLimits(of: launched.process.identity, startedWith: launched.spec?.spec)
+        limits.enforce(for: spec, in: groups)
+        members[directory]?.limits = limits
     }
 
     /// Sets the state of a member, and reports it if it has changed.

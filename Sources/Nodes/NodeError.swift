@@ -43,6 +43,8 @@ public enum NodeError: Error, Sendable, Equatable {
     case otherFileSystem(directory: String, quarantine: String)
     /// The quarantine has no entry of this name.
     case notInQuarantine(entry: String, quarantine: String)
+    /// The directory for the write-ahead log or for data in memory cannot be used; `problem` has whole sentences.
+    case storageUnusable(member: String, problem: String)
     /// A system call failed; `code` is the error number.
     case system(call: String, path: String, code: Int32)
 }
@@ -101,6 +103,7 @@ extension NodeError: CustomStringConvertible {
                 + "Put both on the same file system."
         case .notInQuarantine(let entry, let quarantine):
             "\(quarantine) has no entry \(entry). It may have been deleted after its time was up."
+        case .storageUnusable(let member, let problem): "Member \(member) cannot be started: \(problem)"
         case .system(let call, let path, let code):
             "\(call) of \(path) failed: \(SystemError.text(code))."
         }

@@ -56,7 +56,8 @@ public struct Quarantine: Sendable {
 
     /// Moves a home into quarantine.
     ///
-    /// The note is written before the move, so every home in quarantine has one.
+    /// The note is written before the move, so every home in quarantine has one. Data on another disk or in memory is
+    /// moved into the home first.
     ///
     /// - Parameters:
     ///   - directory: the home.
@@ -75,6 +76,12 @@ public struct Quarantine: Sendable {
     ) throws(NodeError) -> Entry? {
         try withIdleHome(directory) { () throws(NodeError) in
             let owner = try directory.owner()
+            do throws(NodeError) {
+                try MemberStorage(home: directory).gather()
+            } catch {
+                // Otherwise the data stays where it is, and the home keeps its link to it.
+                if Task.isCancelled { throw error }
+            }
             var entry = Entry(
                 path: "", owner: owner, origin: directory.path, reason: reason, actor: actor,
                 at: now.wholeSeconds, copy: copy, record: record)  // The note stores whole seconds.
@@ -134,7 +141,7 @@ public struct Quarantine: Sendable {
         let expired = confirmed(try entries().filter { now - $0.at > age })
         for entry in expired { try discard(entry.path, of: nil) }
         for name in try LocalFiles.names(in: path) ?? [] where name.hasPrefix(Self.discardPrefix) {
-            try LocalFiles.removeTree("\(path)/\(name)")
+            try delete("\(path)/\(name)")
         }
         return expired
     }
@@ -170,7 +177,12 @@ public struct Quarantine: Sendable {
         } else {
             try LocalFiles.rename(old, to: doomed)
         }
-        try LocalFiles.removeTree(doomed)
+        try delete(doomed)
+    }
+
+    private func delete(_ home: String) throws(NodeError) {
+        try MemberStorage(home: MemberDirectory(home)).deleteParts()
+        try LocalFiles.removeTree(home)
     }
 
     private func freePath(for entry: Entry) throws(NodeError) -> String {

@@ -1,3 +1,4 @@
+import CPlatform
 import Glibc
 
 /// File operations that throw ``SystemError``.
@@ -219,6 +220,23 @@ package enum Files<Failure: SystemFailure> {
     package static func isDirectory(_ path: String) -> Bool {
         var status = stat()
         return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
+    }
+
+    /// The path to which a symbolic link leads; nil if `path` is no link.
+    package static func target(ofLink path: String) -> String? {
+        withUnsafeTemporaryAllocation(of: UInt8.self, capacity: Int(PATH_MAX)) { bytes in
+            bytes.withMemoryRebound(to: CChar.self) { text in
+                let length = text.baseAddress.map { readlink(path, $0, text.count) } ?? -1
+                return length < 0 ? nil : String(decoding: UnsafeRawBufferPointer(text)[..<length], as: UTF8.self)
+            }
+        }
+    }
+
+    /// A short extended attribute of a file as text; nil if it has none of this name.
+    package static func attribute(_ name: String, of path: String) -> String? {
+        var bytes = [UInt8](repeating: 0, count: 256)
+        let length = lodestone_get_attribute(path, name, &bytes, bytes.count)
+        return length < 0 ? nil : String(decoding: bytes[..<length], as: UTF8.self)
     }
 
     /// The directory that contains `path`.

@@ -45,6 +45,11 @@ static inline int lodestone_spawn_chdir(posix_spawn_file_actions_t *actions, con
     return posix_spawn_file_actions_addchdir_np(actions, path);
 }
 
+/// Reads an extended attribute of a file, and returns its size; -1 with errno set on failure.
+static inline long lodestone_get_attribute(const char *path, const char *name, void *value, size_t size) {
+    return syscall(SYS_getxattr, path, name, value, size);
+}
+
 /// Names the calling thread for ps and debuggers; Linux keeps the first 15 bytes.
 static inline void lodestone_set_thread_name(const char *name) { (void)prctl(PR_SET_NAME, name); }
 

@@ -50,9 +50,11 @@ struct HostReader: Sendable {
         } catch  where !(error is CancellationError) {
             (answer, needsClusters) = (.silence("\(error)".withoutFullStop), true)
         }
-        return HostFacts(
+        var facts = HostFacts(
             answer: answer, isOwn: record.metadata.name == hosts.own.name, hasChoice: hosts.all.count > 1,
             clusters: needsClusters ? try await store.list(EtcdCluster.self) : [])
+        facts.reserved = hosts.reserved(on: record.metadata.name)
+        return facts
     }
 
     /// Asks a host for its facts and for its clock, as milliseconds ahead of this one.

@@ -25,6 +25,7 @@ struct RestoreFetch {
 
     /// Stages the data that a recovery has chosen, the file that a client has sent, or the backup.
     func stage(_ report: @escaping Report) async throws -> RestoreResult {
+        if cluster.recoveredChoice?.isEmpty == true { return try await stageEmpty() }
         if let choice = cluster.recoveredChoice, !choice.isBackup { return try await extract(choice, report) }
         if let snapshot = cluster.spec.restore?.snapshot { return try await takeSnapshot(snapshot, report) }
         return try await fetch(report)
@@ -145,6 +146,15 @@ struct RestoreFetch {
                 .over)
         }
         try requireLogin(staged.users, of: snapshot.title)
+        return RestoreResult(
+            seed: DataFigures(staged.figures, etcdVersion: version), replayed: DataFigures(staged.bumped))
+    }
+
+    /// Stages the start without data of a cluster that has lost its memory.
+    private func stageEmpty() async throws -> RestoreResult {
+        let version = try await local.hosts.version(for: cluster)
+        let staged = try await local.staging.stageEmpty(
+            for: cluster, etcdVersion: version, bumpedBy: cluster.spec.restore?.revisionBump ?? 0)
         return RestoreResult(
             seed: DataFigures(staged.figures, etcdVersion: version), replayed: DataFigures(staged.bumped))
     }

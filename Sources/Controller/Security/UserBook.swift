@@ -83,6 +83,8 @@ struct WantedUsers: Equatable, Sendable {
     var users: [String: Set<String>] = [:]
     /// The permissions of each role.
     var roles: [String: Set<EtcdPermission>] = [:]
+    /// The incarnation of a cluster in memory, which can start again without its users; empty for others.
+    var incarnation: String = ""
 
     /// What the record asks for, in words.
     var summary: String {
@@ -100,15 +102,18 @@ struct WantedUsers: Equatable, Sendable {
             "\(role.key)\u{0}"
                 + role.value.map { "\($0.access.rawValue) \($0.range)" }.sorted().joined(separator: "\u{0}")
         }
-        let all = [rootPassword] + users + ["\u{1}"] + roles
+        let all = [rootPassword] + users + ["\u{1}"] + roles + (incarnation.isEmpty ? [] : [incarnation])
         return Hex.encode(SHA256.hash(all.joined(separator: "\u{2}")))
     }
 }
 
 extension WantedUsers {
     /// What a record asks for.
-    init(_ auth: ClusterAuth, _ secrets: UserPasswords) {
+    init(_ auth: ClusterAuth, _ secrets: UserPasswords, in cluster: EtcdCluster? = nil) {
         self.init(rootPassword: secrets.root)
+        if let cluster, cluster.spec.storage.isInMemory || cluster.status.recovery?.startsEmpty == true {
+            incarnation = cluster.status.incarnation
+        }
         for user in auth.users {
             users[user.name] = Set(user.roles)
             passwords.updateValue(secrets.users[user.name], forKey: user.name)

@@ -37,7 +37,7 @@ struct UserKeeper: EffectExecutor {
         }
         facts.passwords = UserPasswords.read(auth, from: secrets)
         guard case .complete(let passwords) = facts.passwords else { return facts }
-        let wanted = WantedUsers(auth, passwords)
+        let wanted = WantedUsers(auth, passwords, in: cluster)
         (facts.fingerprint, facts.summary) = (wanted.fingerprint, wanted.summary)
         guard facts.applied != facts.fingerprint else { return facts }
         facts.migrations = try await store.list(EtcdMigration.self, in: cluster.metadata.namespace)
@@ -55,7 +55,8 @@ struct UserKeeper: EffectExecutor {
             events.normal(
                 cluster, "PasswordCreated", "Secret \"\(missing.secret)\" contains a new password for \(missing.user)")
         case .beginBook(let password): try await UserBook(rootPassword: password).write(for: cluster, store)
-        case .apply(let passwords): try await start(cluster.spec.auth.map { WantedUsers($0, passwords) }, for: cluster)
+        case .apply(let passwords):
+            try await start(cluster.spec.auth.map { WantedUsers($0, passwords, in: cluster) }, for: cluster)
         case .disable: try await start(nil, for: cluster)
         case .forgetObservations: observations.invalidate(cluster.displayName)
         }

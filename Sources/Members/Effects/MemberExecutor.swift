@@ -2,6 +2,7 @@ import ControllerRuntime
 package import Model
 import Nodes
 package import Plans
+import Synchronization
 
 /// Performs every ``MemberEffect``: nothing else starts or stops a member, or moves its data.
 package struct MemberExecutor: EffectExecutor {
@@ -180,6 +181,7 @@ package struct MemberExecutor: EffectExecutor {
             processes.forget(identity)
         }
         planned[cluster.metadata.uid] = nil
+        hosts.ledger.withLock { $0.forget(clusterWith: cluster.metadata.uid) }
         for (host, members) in try hosts.placed(cluster) {
             let ports = members.ports(with: cluster.status.restore?.fence)
             // The cluster of a trial restore never had clients.
@@ -211,6 +213,7 @@ package struct MemberExecutor: EffectExecutor {
     // MARK: Ports
 
     private func reserve(_ cluster: EtcdCluster) async throws {
+        hosts.ledger.withLock { $0.note(cluster) }
         for (name, members) in cluster.plannedMembers.byHost {
             let ports = members.ports(with: cluster.status.restore?.fence)
             try await hosts.reach(name) { try await $0.reservePorts(ports) }

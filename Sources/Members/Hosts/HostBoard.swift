@@ -54,6 +54,8 @@ package final class HostBoard: Sendable {
     private let ownLife: AsyncStream<Void>.Continuation
     /// When members were planned, by host; the last heartbeat does not count the newest ones.
     private let plans = Mutex<[String: [ContinuousClock.Instant]]>([:])
+    /// What the members of all clusters reserve.
+    let ledger: Mutex<ResourceLedger> = Mutex(ResourceLedger())
 
     /// Creates a board with the controller's own host.
     init(_ own: any MemberHost, connector: (any HostConnector)?, isShared: Bool = false) {
@@ -122,6 +124,9 @@ package final class HostBoard: Sendable {
             return host
         }
     }
+
+    /// What the members on a host reserve.
+    package func reserved(on name: String) -> ClusterResources { ledger.withLock { $0.reserved(on: name) } }
 
     /// How long a planned member counts in addition to those of the last heartbeat.
     private static let planLife = Duration.seconds(30)

@@ -1,6 +1,7 @@
 package import Model
 package import Nodes
 package import Plans
+import Synchronization
 
 /// Finds the hosts of members, and asks them what changes nothing.
 extension HostBoard {
@@ -68,7 +69,8 @@ extension HostBoard {
 
     /// What decides where the members of a cluster run.
     package func placement(for cluster: EtcdCluster, at now: Timestamp = .now) -> Placement {
-        Placement(for: cluster, on: views(at: now))
+        let hosts = views(at: now)
+        return Placement(for: cluster, on: ledger.withLock { $0.hosts(hosts, for: cluster) })
     }
 
     // MARK: Versions
@@ -106,8 +108,10 @@ extension HostBoard {
 
     /// Why a version rejects the flags of a cluster; nil if it accepts them, or if no host of the cluster answers.
     package func objection(toFlagsOf cluster: EtcdCluster, by version: String) async throws -> String? {
+        var settings = MemberSettings(of: cluster.spec)
+        settings.version = version
         for (name, _) in cluster.plannedMembers.byHost {
-            let answer = try await reach(name) { try await $0.objection(to: cluster.spec.args, by: version) }
+            let answer = try await reach(name) { try await $0.objection(to: settings.flags, by: version) }
             if let answer { return answer }
         }
         return nil

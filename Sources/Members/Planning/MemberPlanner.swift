@@ -1,6 +1,7 @@
 package import Model
 import Nodes
 package import Plans
+import Synchronization
 
 /// Plans names, hosts and ports of new members; it starts none.
 ///
@@ -36,6 +37,7 @@ package actor MemberPlanner {
 
     /// Releases the ports of a plan that was never stored because its record was deleted.
     package func forgetPlan(ofClusterWith uid: String) async throws {
+        hosts.ledger.withLock { $0.forget(clusterWith: uid) }
         guard let plan = planned.take(uid) else { return }
         for (name, members) in plan.members.byHost {
             try await hosts.reach(name) { try await $0.releasePorts(members.ports()) }
@@ -50,6 +52,9 @@ package actor MemberPlanner {
             try placement.spread(cluster.spec.size ?? 3).map(\.name)
         }
         hosts.notePlan(on: places)
+        var unplanned = cluster
+        unplanned.status.members = []
+        hosts.ledger.withLock { $0.note(unplanned, planned: places) }
         var cluster = cluster
         if places.contains(where: { $0 != hosts.own.name }) || !HostName.isLoopback(hosts.own.address) {
             cluster.requireTLS()
@@ -279,6 +284,7 @@ package actor MemberPlanner {
             try placement.next(besides: placement.staying(cluster.plannedMembers)).name
         }
         hosts.notePlan(on: [name])
+        hosts.ledger.withLock { $0.note(cluster, planned: [name]) }
         return try hosts.named(name)
     }
 

@@ -37,6 +37,9 @@ package final class MemberProcesses: Sendable {
             quotaBytes: launch.settings.quota.map { Int($0.bytes) }, extraArguments: launch.flags,
             mustHoldData: launch.mustHoldData)
         spec.processors = launch.processors
+        (spec.resources, spec.walPath, spec.medium) = (
+            launch.settings.resources, launch.settings.walPath, launch.medium
+        )
         guard member.usesTLS else { return spec }
         spec.certificates = certificates.withLock { $0[cluster.metadata.uid]?[member.name] }
         guard member.settings?.tls == .optional else { return spec }
@@ -64,6 +67,8 @@ package final class MemberProcesses: Sendable {
                 var view = view(of: report.state, restarts: exits?.count ?? 0)
                 view.lastExit = exits?.last.description ?? ""
                 view.isOutdated = Self.isOutdated(report, member)
+                (view.resources, view.hasStorage) = (report.process?.resources, report.process?.hasStorageOfSpec)
+                view.memoryKills = report.memoryKills
                 if cluster.spec.paused, view.pid == nil {
                     let what = view.message.isEmpty ? "its process is not running" : view.message
                     view.message = "not restarted because spec.paused is true: \(what)"
@@ -129,6 +134,7 @@ extension MemberTrouble {
         switch state {
         case .running, .stopping, .stopped: return nil
         case .blocked(.dataLost): self = .dataLost
+        case .blocked(.storageUnusable): self = .settingsRefused
         case .blocked: self = .environment
         case .exited(let exit): self.init(exit.reason, failures: 1)
         case .backingOff(_, let failures, let exit): self.init(exit.reason, failures: failures)

@@ -57,6 +57,19 @@ package struct SnapshotStaging: Sendable {
         }
     }
 
+    /// Stages a snapshot without data, whose revision is raised.
+    package func stageEmpty(
+        for cluster: EtcdCluster, etcdVersion: String, bumpedBy bump: Int64
+    ) async throws -> StagedSnapshot {
+        try await removeStaging(of: cluster)
+        let bytes = EmptyDatabase.snapshot
+        _ = try await receive(bytes, at: 0, for: cluster)
+        let file = SnapshotSource.SentFile(
+            name: "the empty snapshot", sha256: Hex.encode(SHA256.hash(bytes)), etcdVersion: etcdVersion,
+            revisionBump: bump)
+        return try await stage(.sent(file), for: cluster)
+    }
+
     /// Replays a change log onto the staged backup; see `MemberHost.replay`.
     package func replay(
         _ changes: SnapshotChanges, for cluster: EtcdCluster, progress: @escaping @Sendable (Double) -> Void

@@ -1,3 +1,4 @@
+import Glibc
 public import Model
 
 extension LocalHost {
@@ -16,6 +17,8 @@ extension LocalHost {
         facts.disk = HostCapacity(
             total: ByteCount(Int64(space.total)), available: ByteCount(Int64(space.available)))
         facts.memory = try MachineReading.memory()
+        facts.cpu = CPUCount(millicores: Int64(max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN)))) * 1000)
+        facts.limits = supervisor.groups.obstacle?.message ?? "Enforced"
         let hugePages = MachineReading.text(of: "/sys/kernel/mm/transparent_hugepage/enabled")
         facts.transparentHugePages = hugePages.flatMap { KernelText.selected(in: $0) }
         facts.fsyncDuration = try MachineReading.writeTime(in: root.path)

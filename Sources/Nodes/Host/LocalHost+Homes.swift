@@ -41,6 +41,7 @@ extension LocalHost {
                 directory, reason: reason, actor: "lodestone controller", copy: copy, record: record)
         }
         removeEmptyParents(of: directory)
+        supervisor.groups.remove(member)
         return try entry.map(Self.measured)
     }
 
@@ -49,6 +50,7 @@ extension LocalHost {
         let (directory, quarantine) = (try home(of: member), quarantine)
         try await BlockingTask.run { try quarantine.destroy(directory) }
         removeEmptyParents(of: directory)
+        supervisor.groups.remove(member)
     }
 
     /// The homes in quarantine, the oldest first.

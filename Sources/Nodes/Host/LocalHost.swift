@@ -1,6 +1,7 @@
 import Glibc
 public import Model
 import Synchronization
+internal import Threads
 public import Transport
 
 /// The machine of this process.
@@ -26,6 +27,8 @@ public final class LocalHost: MemberHost {
         public var keepsOrders = false
         /// The executable of `lodestone`, which runs gateways; by default that of this process.
         public var program: String = LocalHost.ownProgram
+        /// The cgroups in which members get their limits.
+        public var groups: ControlGroups = .ofThisService
 
         /// Creates options.
         public init(
@@ -61,7 +64,7 @@ public final class LocalHost: MemberHost {
     let keepsOrders: Bool
     let root: MemberDirectory
     package let quarantine: Quarantine
-    package let supervisor = MemberSupervisor()
+    package let supervisor: MemberSupervisor
     let instances: GatewaySupervisor
     let engine: HTTPEngine
     let verified: VerifiedSnapshots = VerifiedSnapshots()
@@ -74,6 +77,7 @@ public final class LocalHost: MemberHost {
         root = try MemberDirectory(options.root)
         (address, name, version) = (options.address, options.name, options.version)
         keepsOrders = options.keepsOrders
+        supervisor = MemberSupervisor(groups: options.groups)
         quarantine = Quarantine(root: root)
         instances = GatewaySupervisor(below: root, program: options.program)
         ports = PortAllocator(range: options.ports, address: options.address, file: "\(root.path)/.retired-ports")
@@ -143,7 +147,13 @@ public final class LocalHost: MemberHost {
     /// Starts the member if its process does not run, and keeps it running.
     @discardableResult
     public func ensureRunning(_ member: MemberSpec) async throws -> MemberState {
-        let state = await supervisor.ensureRunning(try await place(member))
+        let placed = try await place(member)
+        if MemberStorage(home: placed.directory).layout != MemberStorage.Layout(of: member), placed.directory.holdsData
+        {
+            // A copy must neither hold up the supervisor nor end with the call. The start reports what went wrong.
+            await Task { _ = try? await BlockingTask.run { try MemberLauncher.moveData(of: placed) } }.value
+        }
+        let state = await supervisor.ensureRunning(placed)
         // Without the order, the member runs until the machine restarts, and then waits for a controller.
         if state.isRunning { try? keepOrder(member) }
         return state
@@ -164,12 +174,15 @@ public final class LocalHost: MemberHost {
         for member in members {
             let directory = try home(of: member.identity)
             let seen = await supervisor.observe(directory)
-            var report = MemberReport(state: seen.state, process: nil)
+            var report = MemberReport(state: seen.state, process: nil, memoryKills: MemoryKillNote.read(directory))
             if seen.state.isRunning, let program = seen.commandLine.first {
+                let hasStorage = MemberStorage(home: directory).layout == MemberStorage.Layout(of: member)
+                let enforcement = seen.enforcement ?? supervisor.groups.obstacle ?? .pending
                 report.process = MemberReport.Process(
                     version: installed.first { $0.path == program }?.version,
-                    hasFlagsOfSpec: seen.hasSettings(
-                        of: PlacedMember(member, binary: program, directory: directory)))
+                    hasFlagsOfSpec: hasStorage && seen.limits == member.resources ?? ClusterResources()
+                        && seen.hasSettings(of: PlacedMember(member, binary: program, directory: directory)),
+                    resources: member.resources == nil ? nil : enforcement, hasStorageOfSpec: hasStorage)
             }
             reports.append(report)
         }
@@ -243,4 +256,10 @@ public final class LocalHost: MemberHost {
     func restoreTool(for version: String) async throws -> RestoreTool {
         try RestoreTool(beside: try await binaries.find(version))
     }
+}
+
+extension MemberResourceStatus {
+    /// The status of a process that was started without limits.
+    fileprivate static let pending: MemberResourceStatus = MemberResourceStatus(
+        unenforced: "RestartPending", "the process gets its limits when it restarts")
 }

@@ -1,17 +1,25 @@
+public import Model
+
 /// What a host reports about the process of a member.
 public struct MemberReport: Sendable, Equatable {
     /// The settings of a running process.
     public struct Process: Sendable, Equatable {
         /// The version of its binary; nil if the binary was moved or replaced since the start.
         public var version: String?
-        /// Whether it has the flags of the spec, except for those that only place it.
+        /// Whether it has the limits, the storage and the flags of the spec, except for those that only place it.
         public var hasFlagsOfSpec: Bool
+        /// Whether the kernel enforces its limits; nil if the spec has none, and from agents of earlier versions.
+        public var resources: MemberResourceStatus?
+        /// Whether its data is where the spec wants it; nil from agents of earlier versions.
+        public var hasStorageOfSpec: Bool?
     }
 
     /// The state of the process.
     public var state: MemberState
     /// The settings of the process; nil if none runs.
     public var process: Process?
+    /// How often the kernel has killed the member for lack of memory; nil if never.
+    public var memoryKills: MemoryKills?
 }
 
 /// A part of a member's log.

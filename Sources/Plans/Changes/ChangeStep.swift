@@ -252,7 +252,8 @@ extension EtcdCluster {
             return member.settings.flatMap { own in EtcdVersion(own.version).map { (($0, rank), own) } }
         }
         guard var settings = planned, let model = present.min(by: { $0.0 < $1.0 })?.1 else { return planned }
-        (settings.version, settings.args, settings.quota) = (model.version, model.args, model.quota)
+        settings.version = model.version
+        settings.takeOptions(of: model)
         return settings
     }
 }

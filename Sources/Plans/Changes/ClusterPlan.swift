@@ -75,7 +75,9 @@ package struct ClusterPlan {
         // A change that is blocked does not hold up those of other members.
         if let change = changes.first(where: { !$0.isBlocked }) { return operation.step(before: change) ?? change }
         if let blocked = changes.first { return bypass(of: blocked) }
-        let wish = operation.next ?? members.resize ?? moves.relocation ?? rollout.unfitQuota ?? rollout.next
+        let wish =
+            operation.next ?? members.resize ?? moves.relocation ?? rollout.unfitQuota ?? rollout.unfitLimits
+            ?? rollout.next
         // A wish that waits for a person does not hold up the maintenance.
         let upkeep = wish?.isBlocked ?? false ? maintenance.next : nil
         if let work = space.relief(before: wish) ?? upkeep ?? wish { return work }

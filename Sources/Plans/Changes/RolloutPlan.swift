@@ -34,6 +34,9 @@ struct RolloutPlan {
         }
         guard let changed = situation.planned.first(where: { $0.formerSettings != nil }) else { return nil }
         let process = situation.processes[changed.name]
+        if let objection = changed.objectionToLowerLimit(since: situation.status.rollout?.memberTime) {
+            return upgrade.undo(changed, reason: "MemoryLimitTooLow", objection)
+        }
         switch process?.trouble {
         case .settingsRefused: return upgrade.undo(changed, reason: "SettingsRefused", process?.message ?? "")
         // A single end can have another cause than the settings; a new version must not have any.
@@ -121,6 +124,14 @@ struct RolloutPlan {
         else { return nil }
         (settings.tls, settings.trust) = (tls, trust)
         return .configure(name, settings, for: .certificates)
+    }
+
+    /// Stops a change of the limits for which a host has no room; admission refuses it too, but only what it sees.
+    var unfitLimits: Decision? {
+        HostRoom(on: situation.placement?.hosts ?? []).objection(
+            toGiving: situation.spec.resources, to: situation.planned
+        )
+        .map { .stop(reason: "NoRoom", "spec.resources: \($0)") }
     }
 
     /// Stops a change of the quota after which the cluster would reject all writes.

@@ -45,7 +45,7 @@ package enum ClusterStage: Comparable, Sendable {
     case status
     /// Looks for members that the record lacks.
     case search
-    /// Shows whether each member has a host of its own.
+    /// Shows whether each member has a host of its own, and follows its limits and its storage.
     case placement
     /// Counts the clients that a change of `spec.tls` concerns.
     case oldClients

@@ -27,7 +27,9 @@ package enum ClusterStep {
         case (.status, _):
             pass.observed.update(&step.record)
             step.record.replaceRejectedFlags(pass.observed.processes)
-        case (_, .placement(let placement)): note(placement, &step.record, at: now)
+        case (_, .placement(let placement)):
+            note(placement, &step.record, at: now)
+            ResourceStep.follow(placement, &step, pass)
         case (_, .operation), (_, .action), (_, .decision), (_, .budget), (_, .change): change(facts, &step, &pass)
         case (_, .hibernation(let backup)): HibernationStep.follow(backup, &step, &pass)
         case (.report, _): ReportStep.report(&step, pass)
@@ -115,8 +117,8 @@ extension EtcdCluster {
                     && spec.restore?.migrationRef == nil
             if isUnproven, let version = spec.version {
                 status.members[index].settings?.version = version
-                status.members[index].settings?.quota = spec.storage.quota
-                status.members[index].settings?.args = spec.args
+                let wanted = MemberSettings(of: spec)
+                status.members[index].settings?.takeOptions(of: wanted)
             }
             guard !member.peerURL.isEmpty, member.settings == nil else { continue }
             var settings = MemberSettings(of: spec)
@@ -135,12 +137,15 @@ extension EtcdCluster {
         guard !processes.isEmpty, !spec.paused, !isStopped else { return }
         let members = status.members.filter { $0.formerSettings == nil }
         let rejected = members.filter { processes[$0.name]?.trouble == .settingsRefused }.map(\.settings?.args)
-        let wanted = spec.args
+        let (wanted, tuning) = (spec.args, MemberSettings(of: spec).tuning)
         for member in members where rejected.contains(member.settings?.args) {
             // A member that runs with the flags keeps them until the rollout.
             guard let process = processes[member.name], process.trouble == .settingsRefused || process.isOutdated
             else { continue }
-            update(member: member.name) { $0.settings?.args = wanted }
+            update(member: member.name) { member in
+                member.settings?.args = wanted
+                member.settings?.tuning = tuning
+            }
         }
     }
 

@@ -15,8 +15,9 @@ package struct DrainOutline {
     ///   - clusters: All clusters.
     ///   - hosts: All hosts, this one as drained.
     package init(of name: String, _ clusters: [EtcdCluster], on hosts: [HostView]) {
-        for cluster in clusters where cluster.spec.provider == .local {
-            let placement = Placement(for: cluster, on: hosts)
+        var ledger = ResourceLedger(clusters)
+        for var cluster in clusters where cluster.spec.provider == .local {
+            let placement = Placement(for: cluster, on: ledger.hosts(hosts, for: cluster))
             var members = cluster.plannedMembers
             while let leaving = members.firstIndex(where: { $0.hostName == name }) {
                 let member = "\(members[leaving].name) of \(cluster.displayName)"
@@ -29,6 +30,8 @@ package struct DrainOutline {
                     lines.append("\(member) stays: \(error.description)")
                 }
             }
+            cluster.status.members = members
+            ledger.note(cluster)
         }
         guard lines.count > Self.limit else { return }
         lines = lines.prefix(Self.limit) + ["\(lines.count - Self.limit) more members"]

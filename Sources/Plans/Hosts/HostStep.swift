@@ -16,6 +16,8 @@ package struct HostFacts: Sendable {
     package var hasChoice: Bool
     /// All clusters; needed only if the host is drained or silent.
     package var clusters: [EtcdCluster]
+    /// What the members on the host reserve.
+    package var reserved: ClusterResources = ClusterResources()
 
     package init(answer: Answer, isOwn: Bool = false, hasChoice: Bool = true, clusters: [EtcdCluster] = []) {
         (self.answer, self.isOwn, self.hasChoice, self.clusters) = (answer, isOwn, hasChoice, clusters)
@@ -63,6 +65,7 @@ package enum HostStep {
             ready = Condition(.ready, .unknown, reason: "NoAnswer", message: problem + what)
             step.effects = [.publish(silence: problem, missing: members)]
         }
+        step.record.status.reserved = facts.reserved.isEmpty ? nil : facts.reserved
         step.record.status.conditions.set(ready, at: now, generation: record.metadata.generation)
         step.record.status.observedGeneration = record.metadata.generation
         report(&step, since: old)

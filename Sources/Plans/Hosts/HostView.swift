@@ -30,6 +30,10 @@ package struct HostView: Equatable, Sendable {
     package var freeDisk: Int64?
     /// The smaller free part of disk and memory, in tenths; hosts in the same tenth are equally good.
     package var freeTenths = 0
+    /// Its processor cores and its memory, as far as it reports them.
+    package var capacity: ClusterResources = ClusterResources()
+    /// What the members of other clusters have reserved.
+    package var reserved: ClusterResources = ClusterResources()
 
     package init(name: String, isOwn: Bool = false, address: String = "") {
         (self.name, self.isOwn, self.address) = (name, isOwn, address)
@@ -62,6 +66,7 @@ extension HostView {
             (silentSince, isExpected) = (since, now - since < Self.patience)
         }
         (versions, members, freeDisk) = (status.etcdVersions, Int(status.members), status.disk?.available.bytes)
+        capacity = ClusterResources(cpu: status.cpu, memory: status.memory?.total)
         freeTenths =
             [status.disk, status.memory].compactMap { $0 }.filter { $0.total.bytes > 0 }
             .map { Int($0.available.bytes * 10 / $0.total.bytes) }.min() ?? 0

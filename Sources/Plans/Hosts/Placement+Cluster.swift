@@ -8,6 +8,7 @@ extension Placement {
         let versions = cluster.plannedMembers.compactMap { $0.settings.flatMap { EtcdVersion($0.version) } }
         version = versions.min()?.description ?? cluster.spec.version ?? ""
         dataSize = cluster.status.members.compactMap(\.dbSize?.bytes).max() ?? 0
+        limits = cluster.spec.resources ?? ClusterResources()
         isHomebound = Self.isHomebound(cluster, hosts)
         // A member without TLS gets a new address when it changes to TLS, before any other one joins.
         hiddenMember =

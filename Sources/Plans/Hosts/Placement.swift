@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// Chooses hosts for the members of one cluster: a pure function of what is known about the hosts.
 ///
@@ -16,6 +16,8 @@ package struct Placement: Equatable, Sendable {
     package var version = ""
     /// The size of the cluster's database, for which a host needs room.
     package var dataSize: Int64 = 0
+    /// The limits that each member reserves on its host.
+    package var limits: ClusterResources = ClusterResources()
     /// Whether the members stay on the controller's host.
     package var isHomebound = false
     /// A member that listens on a loopback address although its host has another one now; nil if there is none.
@@ -34,7 +36,7 @@ package struct Placement: Equatable, Sendable {
     /// - Throws: `ChangeRefusal` that names the rule which each host fails.
     package func next(besides taken: [String]) throws(ChangeRefusal) -> HostView {
         let group = reachable(from: taken)
-        let fitting = group.filter { objection(to: $0) == nil }
+        let fitting = group.filter { objection(to: $0) == nil && shortage(of: $0, taken) == nil }
         guard let best = fitting.min(by: { order($0, taken) < order($1, taken) }) else { throw refusal(taken) }
         return best
     }
@@ -117,6 +119,7 @@ package struct Placement: Equatable, Sendable {
         if let label = selector.sorted(by: { $0.key < $1.key }).first(where: { host.labels[$0.key] != $0.value }) {
             return "does not have the label \(label.key)=\(label.value)"
         }
+        if let shortage = shortage(of: host, []) { return shortage }
         // A cluster on the only host is checked when its members start.
         guard hosts.count > 1 else { return nil }
         if host.silentSince != nil { return "does not answer" }
@@ -141,6 +144,11 @@ package struct Placement: Equatable, Sendable {
         return hosts.filter { $0.isLoopback == isLoopback }
     }
 
+    /// What a host lacks for one more member beside those that the cluster has there.
+    private func shortage(of host: HostView, _ taken: [String]) -> String? {
+        host.shortage(for: limits, times: taken.count { $0 == host.name } + 1)
+    }
+
     private func zones(of taken: [String]) -> [String] {
         taken.compactMap { name in hosts.first { $0.name == name }?.zone }
     }
@@ -149,7 +157,7 @@ package struct Placement: Equatable, Sendable {
     private func order(_ host: HostView, _ taken: [String]) -> (Int, Int, Int, Int, Int, String) {
         (
             taken.count { $0 == host.name }, zones(of: taken).count { $0 == host.zone },
-            clientPorts.vacant(on: host.name).isEmpty ? 1 : 0, -host.freeTenths,
+            clientPorts.vacant(on: host.name).isEmpty ? 1 : 0, -min(host.freeTenths, host.unreservedTenths),
             host.members, host.name
         )
     }
@@ -158,7 +166,7 @@ package struct Placement: Equatable, Sendable {
         let group = reachable(from: taken).map(\.name)
         let reasons = hosts.map { host in
             let reason =
-                objection(to: host)
+                objection(to: host) ?? shortage(of: host, taken)
                 ?? (group.contains(host.name)
                     ? "fits"
                     : "cannot reach the other members, because only one side listens on a loopback address; start the "

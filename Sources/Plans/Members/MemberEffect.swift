@@ -55,7 +55,7 @@ package enum MemberEffect: Equatable, Sendable {
 
     // MARK: Ports
 
-    /// Reserves the ports that the record names, so that no other cluster gets them.
+    /// Reserves the ports and the limits that the record names, so that no other cluster gets them.
     case reserve
     /// Releases the ports of private client URLs; a host that does not answer reserves its own until its next start.
     case releaseFence([String: String])

@@ -15,6 +15,8 @@ package struct MemberLaunch: Sendable {
     package private(set) var flags: [String: String]
     /// How many threads run at the same time; nil for the number of processors.
     package private(set) var processors: Int?
+    /// Where the data is; nil for the disk.
+    package private(set) var medium: StorageMedium?
 
     /// The start with the stored settings; only the first start of a member that joins needs `peers`.
     package init(of member: MemberStatus, in cluster: EtcdCluster, joining peers: [MemberPeer] = []) {
@@ -24,7 +26,7 @@ package struct MemberLaunch: Sendable {
         settings = member.settings ?? MemberSettings(of: cluster.spec)
         // After the cluster has formed, an empty directory means lost data. A restored cluster never starts with one.
         mustHoldData = !member.isJoining && (!cluster.status.clusterID.isEmpty || cluster.spec.restore != nil)
-        (clientURL, flags) = (member.endpoint, settings.flags)
+        (clientURL, flags, medium) = (member.endpoint, settings.flags, settings.medium)
     }
 
     /// What ``MemberEffect/run(joining:)`` starts.
@@ -40,6 +42,8 @@ package struct MemberLaunch: Sendable {
             guard let url = fence[member.name] else { return nil }
             var launch = MemberLaunch(of: member, in: cluster)
             launch.clientURL = url
+            // No restore can continue with members that have lost their data.
+            launch.medium = nil
             launch.flags = launch.flags.filter { !$0.key.hasPrefix("auto-compaction") }
             if cluster.spec.restore?.migrationRef != nil {
                 // One processor and requests in order double the speed of a replay. A replayed revision contains

@@ -19,6 +19,12 @@ package struct ProcessView: Equatable, Sendable {
     package var isUnknown: Bool = false
     /// Whether the process ended a moment ago and starts again within seconds.
     package var isRestarting: Bool = false
+    /// Whether the kernel enforces the limits of the process; nil if it has none, or if its agent ignores them.
+    package var resources: MemberResourceStatus?
+    /// Whether the data is where the stored settings want it; nil if no process runs, or if its agent ignores them.
+    package var hasStorage: Bool?
+    /// How often the kernel has killed the member for lack of memory, as its host has counted.
+    package var memoryKills: MemoryKills?
 
     package init(
         phase: MemberPhase? = nil, pid: Int64? = nil, startTime: Timestamp? = nil, newRestarts: Int64,
@@ -39,7 +45,7 @@ package enum MemberTrouble: Equatable, Sendable {
     case dataDamaged
     /// The member was removed from the cluster.
     case removed
-    /// etcd rejected a flag, or cannot read data of a newer version.
+    /// etcd rejected a flag or cannot read data of a newer version, or the place for the data cannot be used.
     case settingsRefused
     /// The process ended this often in a row, for no reason that its environment explains.
     case crashing(Int)

@@ -25,7 +25,27 @@ extension MemberSettings {
         version = spec.version ?? ""
         quota = spec.storage.quota
         args = spec.args
+        // A field that only states a default must not restart a member.
+        resources = spec.resources == ClusterResources() ? nil : spec.resources
+        tuning = spec.tuning == ClusterTuning() ? nil : spec.tuning
+        (walPath, medium) = (spec.storage.walPath, spec.storage.isInMemory ? .memory : nil)
     }
+
+    /// Takes what a spec decides, apart from the version, from other settings.
+    package mutating func takeOptions(of other: MemberSettings) {
+        (quota, args, resources, tuning) = (other.quota, other.args, other.resources, other.tuning)
+        (walPath, medium) = (other.walPath, other.medium)
+    }
+
+    /// Whether other settings have the same options, apart from the version.
+    package func hasOptions(of other: MemberSettings) -> Bool {
+        var changed = self
+        changed.takeOptions(of: other)
+        return changed == self
+    }
+
+    /// Whether other settings keep the data at the same place.
+    func hasStorage(of other: MemberSettings) -> Bool { walPath == other.walPath && medium == other.medium }
 
     /// What a change from other settings to these is made for.
     package func cause(of former: MemberSettings?) -> ClusterAction.Cause {

@@ -64,6 +64,7 @@ package enum RecoveryStep {
             switch recovery.phase {
             case .surveying: try survey(recovery, &step, facts, now)
             case .recovering where isRestoring(cluster):
+                step.record.raiseMemoryLimits { _ in true }
                 if [.pending, .fetching].contains(cluster.status.restore?.phase) {
                     try facts.after(.members(.quarantineFormerData))
                 }

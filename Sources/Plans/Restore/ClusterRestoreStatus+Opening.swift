@@ -4,10 +4,11 @@ package import Model
 extension ClusterRestoreStatus {
     /// Whether the members can serve clients as they run while they are verified.
     ///
-    /// With users or compaction by etcd, they need other settings first. A recovered cluster keeps its addresses.
+    /// With users, compaction by etcd or data in memory, they need other settings first. A recovered cluster keeps its
+    /// addresses.
     package func opensInPlace(_ cluster: EtcdCluster) -> Bool {
         guard cluster.spec.restore?.migrationRef == nil, cluster.recoveredChoice == nil, !cluster.isDrill, !authEnabled,
-            cluster.spec.auth == nil
+            cluster.spec.auth == nil, !cluster.spec.storage.isInMemory
         else { return false }
         // A single member restarts to give the leases their full time again.
         guard leases ?? 0 == 0 || cluster.plannedMembers.count > 1 else { return false }

@@ -4,15 +4,16 @@ package import Model
 ///
 /// Such a cluster has no rollouts. It has no clients either, so all its members can restart together.
 ///
-/// They restart when their own authorities or their quota change. Later changes of the source's users, authority and
+/// They restart when their own authorities, their quota or their limits change. Later changes of the source's users, authority and
 /// TLS reach a standby when it begins to serve. A new password of the controller's user refills it, because etcd does
 /// not report changes of users.
 package enum StandbySettings {
-    /// The members with the quota of the spec and the present authorities; nil if they have both.
+    /// The members with the quota and the limits of the spec and the present authorities; nil if they have them.
     package static func renewed(_ cluster: EtcdCluster) -> [MemberStatus]? {
         var members = cluster.status.members
         for index in members.indices {
             members[index].settings?.quota = cluster.spec.storage.quota
+            members[index].settings?.resources = MemberSettings(of: cluster.spec).resources
             // New certificates are issued only after all members trust their authority.
             if members[index].usesTLS, let trust = cluster.status.tls?.trust, !trust.isEmpty {
                 members[index].settings?.trust = trust

@@ -22,7 +22,7 @@ package struct UpgradeOutline {
         else { return nil }
         let isNewVersion = old.memberVersions.contains { $0 != version }
         guard
-            isNewVersion || new.spec.args != old.spec.args || new.spec.storage.quota != old.spec.storage.quota
+            isNewVersion || !MemberSettings(of: new.spec).hasOptions(of: MemberSettings(of: old.spec))
         else { return nil }
         var cluster = old
         cluster.spec = new.spec

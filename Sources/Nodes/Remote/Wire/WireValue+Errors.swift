@@ -45,6 +45,7 @@ extension NodeError: WireValue {
             return .stillRunning(directory: try parts.next(), pid: try parts.next(), after: try parts.next())
         case "otherFileSystem": return .otherFileSystem(directory: try parts.next(), quarantine: try parts.next())
         case "notInQuarantine": return .notInQuarantine(entry: try parts.next(), quarantine: try parts.next())
+        case "storageUnusable": return .storageUnusable(member: try parts.next(), problem: try parts.next())
         case "system": return .system(call: try parts.next(), path: try parts.next(), code: try parts.next())
         default: throw WireError("the error \"\(parts.name)\" is unknown")
         }
@@ -80,6 +81,7 @@ extension NodeError: WireValue {
         case .otherFileSystem(let directory, let quarantine):
             WireParts.write("otherFileSystem", directory, quarantine)
         case .notInQuarantine(let entry, let quarantine): WireParts.write("notInQuarantine", entry, quarantine)
+        case .storageUnusable(let member, let problem): WireParts.write("storageUnusable", member, problem)
         case .system(let call, let path, let code): WireParts.write("system", call, path, code)
         }
     }

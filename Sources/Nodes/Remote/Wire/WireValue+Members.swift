@@ -23,6 +23,10 @@ extension MemberCertificates: WireRecord {
 }
 
 extension MemberSpec.InitialState: WireValue {}
+extension StorageMedium: WireValue {}
+extension ClusterResources: WireStructure {}
+extension MemberResourceStatus: WireStructure {}
+extension MemoryKills: WireStructure {}
 
 extension MemberSpec: WireRecord {
     static let blank = MemberSpec(identity: .blank, version: "", clientURL: "", peerURL: "", initialCluster: [])
@@ -32,7 +36,8 @@ extension MemberSpec: WireRecord {
         .init("quotaBytes", \.quotaBytes), .init("extraArguments", \.extraArguments),
         .init("mustHoldData", \.mustHoldData), .init("certificates", \.certificates),
         .init("otherClientURL", \.otherClientURL), .init("otherPeerURL", \.otherPeerURL),
-        .init("processors", \.processors),
+        .init("processors", \.processors), .init("resources", \.resources), .init("walPath", \.walPath),
+        .init("medium", \.medium),
     ]
 }
 
@@ -108,12 +113,17 @@ extension MemberChange: WireRecord {
 
 extension MemberReport.Process: WireRecord {
     static let blank = MemberReport.Process(hasFlagsOfSpec: false)
-    static let fields: [WireField<Self>] = [.init("version", \.version), .init("hasFlagsOfSpec", \.hasFlagsOfSpec)]
+    static let fields: [WireField<Self>] = [
+        .init("version", \.version), .init("hasFlagsOfSpec", \.hasFlagsOfSpec), .init("resources", \.resources),
+        .init("hasStorageOfSpec", \.hasStorageOfSpec),
+    ]
 }
 
 extension MemberReport: WireRecord {
     static let blank = MemberReport(state: .stopped)
-    static let fields: [WireField<Self>] = [.init("state", \.state), .init("process", \.process)]
+    static let fields: [WireField<Self>] = [
+        .init("state", \.state), .init("process", \.process), .init("memoryKills", \.memoryKills),
+    ]
 }
 
 extension MemberLogPart: WireRecord {

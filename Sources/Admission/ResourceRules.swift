@@ -1,0 +1,41 @@
+import Model
+import Plans
+import Store
+
+/// The rules for the limits of a cluster that depend on the machines and on other clusters.
+struct ResourceRules {
+    let store: RecordStore
+
+    /// The problem of limits for which the machines have no room.
+    func problems(_ new: EtcdCluster, replacing old: EtcdCluster?) async throws(StoreError) -> [FieldProblem] {
+        let isLarger = old.map { new.spec.size ?? 3 > $0.spec.size ?? 3 } ?? true
+        guard new.spec.resources != nil, isLarger || new.spec.resources != old?.spec.resources else { return [] }
+        let hosts = try await store.readable(EtcdHost.self).objects.map {
+            HostView($0, isOwn: $0.metadata.name == HostName.own, isSilent: false, at: .now)
+        }
+        let ledger = ResourceLedger(try await store.readable(EtcdCluster.self).objects)
+        let (room, members) = (HostRoom(on: ledger.hosts(hosts, for: old ?? new)), old?.plannedMembers ?? [])
+        let objection =
+            room.objection(toGiving: new.spec.resources, to: members)
+            ?? (isLarger || members.isEmpty ? room.objection(toPlacing: new.spec) : nil)
+        return objection.map { [FieldProblem("spec.resources", .forbidden, $0)] } ?? []
+    }
+
+    /// Warnings about limits and storage that are allowed but rarely intended.
+    static func warnings(of spec: EtcdClusterSpec) -> [String] {
+        guard spec.storage.isInMemory else { return [] }
+        var warnings: [String] = []
+        let quota = spec.storage.quota ?? .gibibytes(2)
+        // etcd keeps five files of the write-ahead log and prepares a sixth, of 64 MB each.
+        let files = ByteCount(quota.bytes + (384 << 20))
+        if let memory = spec.resources?.memory, memory.bytes / 2 < files.bytes {
+            warnings.append(
+                "spec.resources.memory: the files of a member in memory count against its limit of \(memory), and can "
+                    + "reach \(files.rounded) with a quota of \(quota); use twice as much, or a lower quota")
+        }
+        if spec.repair == .manual {
+            warnings.append("spec.repair: with Manual, members that lose their data in memory wait for you")
+        }
+        return warnings
+    }
+}

@@ -1,0 +1,72 @@
+package import Model
+
+/// Whether hosts have room for the limits of a cluster's members: a pure function of their sizes and reservations.
+///
+/// A size that a host does not report is no obstacle.
+package struct HostRoom {
+    /// How many hosts a refusal names.
+    private static let named: Int = 3
+
+    /// The hosts, with what other clusters have reserved on them.
+    private let hosts: [HostView]
+
+    package init(on hosts: [HostView]) { self.hosts = hosts }
+
+    /// Why the hosts of the present members cannot give them higher limits; nil if they can, or if none is higher.
+    package func objection(toGiving limits: ClusterResources?, to members: [MemberStatus]) -> String? {
+        guard let limits else { return nil }
+        for (name, members) in members.byHost {
+            let present = members.map { $0.settings?.resources ?? ClusterResources() }
+            // A host that has too much reserved already must not prevent a lower limit.
+            let raised = ClusterResources(
+                cpu: present.contains { $0.millicores < limits.millicores } ? limits.cpu : nil,
+                memory: present.contains { $0.bytes < limits.bytes } ? limits.memory : nil)
+            guard let lack = hosts.first(where: { $0.name == name })?.shortage(for: raised, times: members.count)
+            else { continue }
+            return "machine \(name) \(lack); use a lower limit, or first move the members to larger machines with "
+                + "spec.placement.hostSelector"
+        }
+        return nil
+    }
+
+    /// Why the hosts that a cluster may use cannot hold all of its members; nil if they can, or if there is no such host.
+    package func objection(toPlacing spec: EtcdClusterSpec) -> String? {
+        let (selector, size) = (spec.placement?.hostSelector ?? [:], spec.size ?? 3)
+        let usable = hosts.filter { host in
+            !host.isDrained && !host.isCordoned && selector.allSatisfy { host.labels[$0.key] == $0.value }
+        }
+        guard let limits = spec.resources, !usable.isEmpty, size > 0 else { return nil }
+        let places = usable.map { host in (1...size).count { host.shortage(for: limits, times: $0) == nil } }
+        let count = places.reduce(0, +)
+        guard count < size else { return nil }
+        let reasons = zip(usable, places).prefix(Self.named).map { host, count in
+            "\(host.name) \(host.shortage(for: limits, times: count + 1) ?? "")"
+        }
+        let others = usable.count > Self.named ? "; \(usable.count - Self.named) more machines" : ""
+        return "the machines have room for \(count) of \(size) members (\(reasons.joined(separator: "; "))\(others)); "
+            + "use lower limits, or add a machine"
+    }
+}
+
+extension HostView {
+    /// What the host lacks for a number of members with these limits; nil if nothing.
+    func shortage(for limits: ClusterResources, times count: Int) -> String? {
+        let needed = ClusterResources().adding(limits, times: Int64(count))
+        let who = count == 1 ? "a member needs" : "\(count) members need"
+        if let total = capacity.memory, let need = needed.memory, need.bytes > total.bytes - reserved.bytes {
+            let others = reserved.memory.map { ", other clusters reserve \($0.rounded)" } ?? ""
+            return "has \(total.rounded) of memory\(others), and \(who) \(need.rounded)"
+        }
+        if let total = capacity.cpu, let need = needed.cpu, need.millicores > total.millicores - reserved.millicores {
+            let others = reserved.cpu.map { ", other clusters reserve \($0)" } ?? ""
+            return "has \(total) CPU\(others), and \(who) \(need)"
+        }
+        return nil
+    }
+
+    /// The smaller part of processor time and memory that is not reserved, in tenths.
+    var unreservedTenths: Int {
+        [(capacity.millicores, reserved.millicores), (capacity.bytes, reserved.bytes)].filter { $0.0 > 0 }
+            .map { Int(($0.0 - $0.1) * 10 / $0.0) }.min() ?? 10
+    }
+}

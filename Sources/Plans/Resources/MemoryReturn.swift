@@ -1,0 +1,131 @@
+package import Model
+
+/// Creates a cluster in memory again after most of its members have lost their data.
+///
+/// It requests what a user of `lodestone recover` would: a survey, and then the choice with the least loss. The recovery
+/// checks itself that no quorum can return, and raises the revision. Fewer lost members are replaced by `RepairPlan`.
+struct MemoryReturn {
+    /// What is done next.
+    enum Move: Equatable {
+        case wait
+        case survey
+        case approve(RecoveryChoice)
+        /// Nothing is left, and the spec does not accept an empty cluster.
+        case askForConsent
+    }
+
+    /// The start of the IDs of these requests.
+    private static let prefix: String = "memory-"
+    /// How long a request of a person, or one that has failed, is left alone.
+    private static let pause: Duration = .seconds(30)
+    /// How long the result of a survey is used.
+    private static let surveyLife: Duration = .seconds(120)
+
+    private let cluster: EtcdCluster
+    /// The voting members whose data cannot be used.
+    private let lost: [String]
+    /// Whether a host with a member may still return, with newer data than all others have.
+    private let expectsHost: Bool
+    private let now: Timestamp
+
+    /// Nil unless the loss of memory has cost a cluster its quorum, and it may be repaired without a request.
+    init?(of cluster: EtcdCluster, _ processes: [String: ProcessView], _ placement: Placement, at now: Timestamp) {
+        guard cluster.status.members.contains(where: { $0.settings?.medium == .memory }),
+            cluster.spec.repair == .automatic, !cluster.spec.hibernated, !cluster.status.clusterID.isEmpty
+        else { return nil }
+        let voters = cluster.plannedMembers.filter { !$0.isJoining }
+        let lost = voters.filter { processes[$0.name]?.trouble?.isLossOfData ?? false || placement.host(of: $0) == nil }
+        guard (voters.count - lost.count) * 2 <= voters.count,
+            lost.contains(where: { $0.settings?.medium == .memory && processes[$0.name]?.trouble == .dataLost })
+        else { return nil }
+        let patience = (cluster.spec.placement ?? ClusterPlacement()).replaceAfter
+        expectsHost = voters.contains { placement.host(of: $0)?.silentSince.map { now - $0 < patience } ?? false }
+        (self.cluster, self.lost, self.now) = (cluster, lost.map(\.name), now)
+    }
+
+    var move: Move {
+        guard !expectsHost, cluster.metadata.annotations[EtcdCluster.operationKey] == nil else { return .wait }
+        guard let last = cluster.status.operation, [.survey, .recover].contains(last.type),
+            let end = last.completionTime
+        else { return .survey }
+        guard last.type == .survey, last.state == .succeeded, last.id.hasPrefix(Self.prefix),
+            let recovery = cluster.status.recovery, recovery.phase == .waiting
+        else {
+            let isOver = last.type == .recover && last.state == .succeeded
+            return isOver || now - end >= Self.pause ? .survey : .wait
+        }
+        guard let choice = choice(among: recovery.choices) else { return .askForConsent }
+        return now - end > Self.surveyLife ? .survey : .approve(choice)
+    }
+
+    func carryOut(_ step: inout ClusterStep.Result) {
+        var request = ClusterOperation()
+        switch move {
+        case .wait: return
+        case .askForConsent:
+            let metadata = cluster.metadata
+            let message =
+                "the members lost their data in memory, and no backup exists. To start without data, set "
+                + "spec.storage.acceptDataLoss: true: \(metadata.command("edit ec \(metadata.name)"))"
+            guard cluster.status.recovery?.message != message else { return }
+            step.record.status.recovery?.message = message
+            return step.error("NothingToRestore", message, at: now)
+        case .survey: request.type = .survey
+        case .approve(let choice):
+            (request.type, request.members) = (.recover, [choice.name])
+            step.record.status.recovery?.choices.removeAll { $0.name == choice.name }
+            step.record.status.recovery?.choices.insert(choice, at: 0)
+            step.error("MemoryDataLost", statement(of: choice), at: now)
+        }
+        request.id = "\(Self.prefix)\(request.type.rawValue.lowercased())-\(now.secondsSinceEpoch)"
+        step.record.metadata.annotations[EtcdCluster.operationKey] = request.request
+        let begun = RecoveryStep.takeRequest(step.record, now: now)
+        step.record = begun.record
+        step.events += begun.events
+        step.next = .again(after: .zero, because: "the recovery is stored before it begins")
+    }
+
+    /// The data with the least loss; nil if there is none, and the cluster must not start empty.
+    private func choice(among choices: [RecoveryChoice]) -> RecoveryChoice? {
+        // What these members have is in quarantine or damaged, and only a person can know whether it is right.
+        let doubtful = lost + cluster.plannedMembers.filter(\.isJoining).map(\.name)
+        let best = choices.first { $0.revision != nil && ($0.isBackup || !doubtful.contains($0.name)) }
+        guard best != nil || cluster.spec.storage.acceptDataLoss == true else { return nil }
+        // The machines may have restarted again before the controller saw the revision of the last recovery.
+        let seen = [cluster.status.revision, cluster.history?.highestRevision, cluster.status.restore?.revision]
+        let newest = (seen + choices.map(\.seenRevision)).compactMap(\.self).max() ?? 1
+        var choice = best ?? RecoveryChoice()
+        if best == nil {
+            (choice.name, choice.revision, choice.keys) = (RecoveryChoice.emptyName, 1, 0)
+            (choice.loss, choice.seenTime) = (.unknown, cluster.history?.seenTime)
+            choice.message = "no data: all keys and leases are lost"
+        }
+        choice.seenRevision = newest
+        return choice
+    }
+
+    private func statement(of choice: RecoveryChoice) -> String {
+        let start = "the data of \(lost.joined(separator: ", ")) was lost from memory; the cluster starts again"
+        let end = "The revision is raised, so that clients read again"
+        guard !choice.isEmpty else {
+            return "\(start) without data. All keys and leases are lost; the last revision seen was "
+                + "\(choice.seenRevision ?? 1). \(end)"
+        }
+        let known = choice.lostRevisions.flatMap { $0 > 0 ? ", at least \($0) revisions" : nil } ?? ""
+        return "\(start) from \(choice.isBackup ? "backup" : "the data of") \(choice.name). Writes after revision "
+            + "\(choice.revision ?? 0) are lost\(known). \(end)"
+    }
+}
+
+extension RecoveryChoice {
+    /// The name of the choice to start without data; the name of a member always ends with a number.
+    fileprivate static let emptyName: String = "empty"
+
+    /// Whether the cluster starts without data.
+    package var isEmpty: Bool { !isBackup && name == Self.emptyName }
+}
+
+extension ClusterRecoveryStatus {
+    /// Whether the approved choice is the start without data.
+    package var startsEmpty: Bool { choices.contains { $0.name == approved && $0.isEmpty } }
+}

@@ -1,0 +1,97 @@
+import Model
+
+/// Shows what the hosts report about limits and storage, and changes the settings that cannot wait for a quorum.
+enum ResourceStep {
+    static func follow(_ placement: Placement, _ step: inout ClusterStep.Result, _ pass: ClusterPass) {
+        let processes = pass.observed.processes
+        for index in step.record.status.members.indices {
+            guard let process = processes[step.record.status.members[index].name] else { continue }
+            note(process, ofMemberAt: index, &step)
+        }
+        let (spec, members) = (step.record.spec, step.record.plannedMembers)
+        let room = HostRoom(on: placement.hosts)
+        let verdicts = ResourceVerdicts(
+            spec: spec, members: members, processes: processes,
+            shortage: room.objection(toGiving: spec.resources, to: members))
+        show(verdicts.limits, as: .resourcesEnforced, &step, at: pass.now)
+        show(verdicts.storage, as: .storageApplied, &step, at: pass.now)
+        guard !spec.paused else { return }
+        let memory = ClusterResources(cpu: nil, memory: spec.resources?.memory)
+        let raised =
+            room.objection(toGiving: memory, to: members) == nil
+            ? step.record.raiseMemoryLimits(where: step.record.needsMemoryAtOnce) : []
+        if !raised.isEmpty {
+            let limit = memory.memory.map { "the memory limit \($0)" } ?? "no memory limit"
+            step.normal("MemoryLimitRaised", "\(limit) applies at once to \(raised.joined(separator: ", "))")
+        }
+        if replaceUnusableStorage(processes, &step.record) || !raised.isEmpty {
+            step.next = .again(after: .zero, because: "the new settings are stored before the members get them")
+        } else {
+            MemoryReturn(of: step.record, processes, placement, at: pass.now)?.carryOut(&step)
+        }
+    }
+
+    /// Stores the limits of a member, and counts the kills that the status does not have yet.
+    private static func note(_ process: ProcessView, ofMemberAt index: Int, _ step: inout ClusterStep.Result) {
+        let member = step.record.status.members[index]
+        let isLimited = member.settings?.resources != nil && process.pid != nil
+        step.record.status.members[index].resources = isLimited ? process.resources ?? .ignored : nil
+        guard !process.isUnknown, let kills = process.memoryKills, kills != member.memoryKills else { return }
+        step.record.status.members[index].memoryKills = kills
+        // A home that was created again counts from 1.
+        let known = member.memoryKills?.count ?? 0
+        let added = kills.count > known ? kills.count - known : kills.count
+        let before = step.record.status.memoryKills
+        let isLast = before?.time.map { $0 <= kills.time ?? $0 } ?? true
+        var all = isLast ? kills : before ?? kills
+        all.count = (before?.count ?? 0) + added
+        step.record.status.memoryKills = all
+        let metadata = step.record.metadata
+        let cause = kills.limit.map {
+            "at its memory limit of \($0); raise spec.resources.memory: \(metadata.command("edit ec \(metadata.name)"))"
+        }
+        step.warning(
+            "MemberOutOfMemory",
+            "the kernel killed \(member.name) \(cause ?? "because machine \(member.hostName) ran out of memory")")
+    }
+
+    private static func show(
+        _ verdict: Condition?, as type: ConditionType, _ step: inout ClusterStep.Result, at now: Timestamp
+    ) {
+        let former = step.record.status.conditions[type]
+        guard let verdict else {
+            if former != nil { step.record.status.conditions.removeAll { $0.type == type } }
+            return
+        }
+        if verdict.status == .false, verdict.reason != ResourceVerdicts.pending, verdict.reason != former?.reason {
+            step.warning(type == .storageApplied ? "StorageNotApplied" : "ResourcesNotEnforced", verdict.message)
+        }
+        step.record.status.conditions.set(verdict, at: now, generation: step.record.metadata.generation)
+    }
+
+    /// Gives the storage of the spec to members that cannot start, and have no former settings to return to.
+    ///
+    /// A rollout cannot correct them, because it needs all members.
+    private static func replaceUnusableStorage(_ processes: [String: ProcessView], _ cluster: inout EtcdCluster) -> Bool
+    {
+        guard
+            cluster.status.rollout.map({ $0.generation != cluster.metadata.generation || $0.stopReason.isEmpty })
+                ?? true
+        else { return false }
+        var isChanged = false
+        for member in cluster.status.members
+        where member.formerSettings == nil && processes[member.name]?.trouble == .settingsRefused {
+            let wanted = MemberSettings(of: cluster.spec)
+            guard var settings = member.settings, !settings.hasStorage(of: wanted) else { continue }
+            (settings.walPath, settings.medium, isChanged) = (wanted.walPath, wanted.medium, true)
+            cluster.update(member: member.name) { $0.settings = settings }
+        }
+        return isChanged
+    }
+}
+
+extension MemberResourceStatus {
+    /// The status of a member whose agent says nothing about limits.
+    fileprivate static let ignored: MemberResourceStatus = MemberResourceStatus(
+        unenforced: ResourceVerdicts.oldAgent, "its agent ignores spec.resources; upgrade lodestone there")
+}
