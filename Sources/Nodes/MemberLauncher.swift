@@ -1,5 +1,6 @@
 import Glibc
 import System
+internal import Threads
 
 /// Starts the process of a member, or finds the running one.
 ///
@@ -52,7 +53,16 @@ enum MemberLauncher {
     }
 
     /// Moves the data of a member that does not run to where its spec wants it, as its next start would.
-    static func moveData(of spec: PlacedMember) throws(NodeError) {
+    ///
+    /// A long copy then does not hold up the supervisor. It continues if the caller is cancelled, and the start reports
+    /// what went wrong.
+    static func moveData(of spec: PlacedMember) async {
+        let layout = MemberStorage(home: spec.directory).layout
+        guard layout != MemberStorage.Layout(of: spec.spec), spec.directory.holdsData else { return }
+        await Task { _ = try? await BlockingTask.run { try moveIdleData(of: spec) } }.value
+    }
+
+    private static func moveIdleData(of spec: PlacedMember) throws(NodeError) {
         _ = try spec.arguments()
         guard ProcessTable.process(using: spec.directory) == nil else { return }
         try spec.directory.claim(for: spec.identity)

@@ -83,7 +83,9 @@ struct MemberStorage {
     /// A part that cannot be read keeps its link.
     func gather() throws(NodeError) {
         try resume()
-        for part in Part.allCases where place(behind: path(of: part)) != nil && LocalFiles.isDirectory(path(of: part)) {
+        for part in Part.allCases {
+            guard let place = place(behind: path(of: part)), Self.isOwn(place), LocalFiles.isDirectory(path(of: part))
+            else { continue }
             try move(part, below: nil, for: "")
         }
     }

@@ -29,7 +29,7 @@ struct WireValueTests {
         .replayFailed(member: "m", reason: .diskFull, evidence: ["e"]),
         .stillRunning(directory: "/a", pid: 7, after: .milliseconds(1500)),
         .otherFileSystem(directory: "/a", quarantine: "/b"), .notInQuarantine(entry: "e", quarantine: "/b"),
-        .system(call: "open", path: "/a", code: 13),
+        .storageUnusable(member: "m", problem: "p"), .system(call: "open", path: "/a", code: 13),
     ]
 
     @Test("Errors keep their case, on which the controller decides", arguments: problems)

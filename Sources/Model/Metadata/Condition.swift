@@ -35,6 +35,10 @@ public struct ConditionType: OpenName {
     public static let placed: ConditionType = "Placed"
     /// All members of `spec.learners` follow the leader within `maxLag`.
     public static let learnersReady: ConditionType = "LearnersReady"
+    /// The machines of all members confirm that the kernel enforces `spec.resources`.
+    public static let resourcesEnforced: ConditionType = "ResourcesEnforced"
+    /// The machines of all members confirm that the data is where `spec.storage` asks for it.
+    public static let storageApplied: ConditionType = "StorageApplied"
     /// The controller makes no changes, because `spec.paused` is set.
     public static let paused: ConditionType = "Paused"
 }

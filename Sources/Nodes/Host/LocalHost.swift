@@ -1,7 +1,6 @@
 import Glibc
 public import Model
 import Synchronization
-internal import Threads
 public import Transport
 
 /// The machine of this process.
@@ -148,11 +147,7 @@ public final class LocalHost: MemberHost {
     @discardableResult
     public func ensureRunning(_ member: MemberSpec) async throws -> MemberState {
         let placed = try await place(member)
-        if MemberStorage(home: placed.directory).layout != MemberStorage.Layout(of: member), placed.directory.holdsData
-        {
-            // A copy must neither hold up the supervisor nor end with the call. The start reports what went wrong.
-            await Task { _ = try? await BlockingTask.run { try MemberLauncher.moveData(of: placed) } }.value
-        }
+        await MemberLauncher.moveData(of: placed)
         let state = await supervisor.ensureRunning(placed)
         // Without the order, the member runs until the machine restarts, and then waits for a controller.
         if state.isRunning { try? keepOrder(member) }
@@ -174,17 +169,7 @@ public final class LocalHost: MemberHost {
         for member in members {
             let directory = try home(of: member.identity)
             let seen = await supervisor.observe(directory)
-            var report = MemberReport(state: seen.state, process: nil, memoryKills: MemoryKillNote.read(directory))
-            if seen.state.isRunning, let program = seen.commandLine.first {
-                let hasStorage = MemberStorage(home: directory).layout == MemberStorage.Layout(of: member)
-                let enforcement = seen.enforcement ?? supervisor.groups.obstacle ?? .pending
-                report.process = MemberReport.Process(
-                    version: installed.first { $0.path == program }?.version,
-                    hasFlagsOfSpec: hasStorage && seen.limits == member.resources ?? ClusterResources()
-                        && seen.hasSettings(of: PlacedMember(member, binary: program, directory: directory)),
-                    resources: member.resources == nil ? nil : enforcement, hasStorageOfSpec: hasStorage)
-            }
-            reports.append(report)
+            reports.append(MemberReport(seen, of: member, in: directory, installed, supervisor.groups))
         }
         return reports
     }
@@ -256,10 +241,4 @@ public final class LocalHost: MemberHost {
     func restoreTool(for version: String) async throws -> RestoreTool {
         try RestoreTool(beside: try await binaries.find(version))
     }
-}
-
-extension MemberResourceStatus {
-    /// The status of a process that was started without limits.
-    fileprivate static let pending: MemberResourceStatus = MemberResourceStatus(
-        unenforced: "RestartPending", "the process gets its limits when it restarts")
 }

@@ -29,3 +29,22 @@ public struct MemberLogPart: Sendable, Equatable {
     /// The position after them, at which the next part begins.
     public var end: Int
 }
+
+extension MemberReport {
+    /// Compares what a supervisor has seen of a member with its spec.
+    init(
+        _ seen: MemberObservation, of member: MemberSpec, in home: MemberDirectory, _ installed: [EtcdBinary],
+        _ groups: ControlGroups
+    ) {
+        self.init(state: seen.state, process: nil, memoryKills: MemoryKillNote.read(home))
+        guard seen.state.isRunning, let program = seen.commandLine.first else { return }
+        let hasStorage = MemberStorage(home: home).layout == MemberStorage.Layout(of: member)
+        let pending = MemberResourceStatus(unenforced: "RestartPending", "the process gets its limits when it restarts")
+        process = Process(
+            version: installed.first { $0.path == program }?.version,
+            hasFlagsOfSpec: hasStorage && seen.limits == member.resources ?? ClusterResources()
+                && seen.hasSettings(of: PlacedMember(member, binary: program, directory: home)),
+            resources: member.resources == nil ? nil : seen.enforcement ?? groups.obstacle ?? pending,
+            hasStorageOfSpec: hasStorage)
+    }
+}

@@ -1,5 +1,5 @@
 import Glibc
-public import Model
+import Model
 import System
 
 /// The cgroups that systemd has delegated to this service; without a delegation, nothing is ever written.

@@ -34,7 +34,7 @@ struct ProcessLimits {
     /// The variables with which a member is started.
     ///
     /// The goal of the garbage collector leaves room for the pages of the database that are in use, and for files in
-    /// memory. Two variables of Lodestone tell a later supervisor the limits.
+    /// memory. A later supervisor reads the limits from two more variables.
     static func variables(of spec: MemberSpec) -> [String] {
         let (cpu, memory) = (spec.resources?.cpu, spec.resources?.memory)
         let threads = spec.processors ?? cpu.map { Int(($0.millicores + 999) / 1000) }

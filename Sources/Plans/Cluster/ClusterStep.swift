@@ -29,7 +29,7 @@ package enum ClusterStep {
             step.record.replaceRejectedFlags(pass.observed.processes)
         case (_, .placement(let placement)):
             note(placement, &step.record, at: now)
-            ResourceStep.follow(placement, &step, pass)
+            ResourceStep.follow(pass.observed.processes, placement, &step, at: now)
         case (_, .operation), (_, .action), (_, .decision), (_, .budget), (_, .change): change(facts, &step, &pass)
         case (_, .hibernation(let backup)): HibernationStep.follow(backup, &step, &pass)
         case (.report, _): ReportStep.report(&step, pass)

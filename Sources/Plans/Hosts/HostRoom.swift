@@ -66,7 +66,7 @@ extension HostView {
 
     /// The smaller part of processor time and memory that is not reserved, in tenths.
     var unreservedTenths: Int {
-        [(capacity.millicores, reserved.millicores), (capacity.bytes, reserved.bytes)].filter { $0.0 > 0 }
-            .map { Int(($0.0 - $0.1) * 10 / $0.0) }.min() ?? 10
+        func tenths(_ used: Int64, of total: Int64) -> Int { total > 0 ? Int((total - used) * 10 / total) : 10 }
+        return min(tenths(reserved.millicores, of: capacity.millicores), tenths(reserved.bytes, of: capacity.bytes))
     }
 }

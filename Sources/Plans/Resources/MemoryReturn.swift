@@ -58,7 +58,7 @@ struct MemoryReturn {
         return now - end > Self.surveyLife ? .survey : .approve(choice)
     }
 
-    func carryOut(_ step: inout ClusterStep.Result) {
+    func carryOut(_ step: inout Step<EtcdCluster, some Sendable>) {
         var request = ClusterOperation()
         switch move {
         case .wait: return

@@ -2,8 +2,10 @@ import Model
 
 /// Shows what the hosts report about limits and storage, and changes the settings that cannot wait for a quorum.
 enum ResourceStep {
-    static func follow(_ placement: Placement, _ step: inout ClusterStep.Result, _ pass: ClusterPass) {
-        let processes = pass.observed.processes
+    static func follow(
+        _ processes: [String: ProcessView], _ placement: Placement, _ step: inout Step<EtcdCluster, some Sendable>,
+        at now: Timestamp
+    ) {
         for index in step.record.status.members.indices {
             guard let process = processes[step.record.status.members[index].name] else { continue }
             note(process, ofMemberAt: index, &step)
@@ -13,8 +15,8 @@ enum ResourceStep {
         let verdicts = ResourceVerdicts(
             spec: spec, members: members, processes: processes,
             shortage: room.objection(toGiving: spec.resources, to: members))
-        show(verdicts.limits, as: .resourcesEnforced, &step, at: pass.now)
-        show(verdicts.storage, as: .storageApplied, &step, at: pass.now)
+        show(verdicts.limits, as: .resourcesEnforced, &step, at: now)
+        show(verdicts.storage, as: .storageApplied, &step, at: now)
         guard !spec.paused else { return }
         let memory = ClusterResources(cpu: nil, memory: spec.resources?.memory)
         let raised =
@@ -27,12 +29,14 @@ enum ResourceStep {
         if replaceUnusableStorage(processes, &step.record) || !raised.isEmpty {
             step.next = .again(after: .zero, because: "the new settings are stored before the members get them")
         } else {
-            MemoryReturn(of: step.record, processes, placement, at: pass.now)?.carryOut(&step)
+            MemoryReturn(of: step.record, processes, placement, at: now)?.carryOut(&step)
         }
     }
 
     /// Stores the limits of a member, and counts the kills that the status does not have yet.
-    private static func note(_ process: ProcessView, ofMemberAt index: Int, _ step: inout ClusterStep.Result) {
+    private static func note(
+        _ process: ProcessView, ofMemberAt index: Int, _ step: inout Step<EtcdCluster, some Sendable>
+    ) {
         let member = step.record.status.members[index]
         let isLimited = member.settings?.resources != nil && process.pid != nil
         step.record.status.members[index].resources = isLimited ? process.resources ?? .ignored : nil
@@ -56,7 +60,7 @@ enum ResourceStep {
     }
 
     private static func show(
-        _ verdict: Condition?, as type: ConditionType, _ step: inout ClusterStep.Result, at now: Timestamp
+        _ verdict: Condition?, as type: ConditionType, _ step: inout Step<EtcdCluster, some Sendable>, at now: Timestamp
     ) {
         let former = step.record.status.conditions[type]
         guard let verdict else {

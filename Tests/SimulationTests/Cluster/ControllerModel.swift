@@ -287,6 +287,8 @@ final class ControllerModel {
             if case .running = evidence { return .evidence(evidence) }
             return .evidence(evidence, processes: members.views(of: cluster))
 
+        case .placement where cluster.spec.resources != nil || cluster.spec.storage.medium != nil:
+            return .placement(members.placement(for: cluster))
         case .operation: return .operation(backups: backups.records)
         case .action: return .action(changes.peek(ChangeModel.change), at: life.now)
         case .decision: return .decision(ChangeModel(self).facts(of: cluster))

@@ -102,6 +102,8 @@ final class Home {
     var data: Data?
     /// The marker beside the data.
     var hasHeldData = false
+    /// The note about kills for memory beside the data.
+    var memoryKills: MemoryKills?
     var process: Process?
     /// Whether the other members do not reach it, although clients and the controller do.
     var isIsolated = false

@@ -163,6 +163,9 @@ struct MemberModel {
                     view.isOutdated = launch.settings != member.settings || isFilled
                 }
                 (view.newRestarts, view.lastExit) = (home.newExits, home.newExits > 0 ? "it ended" : "")
+                view.memoryKills = home.memoryKills
+                view.hasStorage = home.process.map { $0.launch.settings.medium == member.settings?.medium }
+                view.resources = home.process?.launch.settings.resources.map { MemberResourceStatus(enforcing: $0) }
                 home.newExits = 0
             }
             views[member.name] = view

@@ -125,6 +125,7 @@ private struct Remains {
 
     /// The keys of the approved member, from which the new members are created.
     func extract(_ choice: RecoveryChoice, of cluster: EtcdCluster) throws -> Keyspace {
+        if choice.isEmpty { return Keyspace() }
         guard let keys = data(of: choice.name, in: cluster)?.state.keys else { throw ModelError("the data is missing") }
         guard keys.revision == choice.revision, Int64(keys.writes.last ?? 0) == choice.hashKV else {
             throw RestoreFailure("DataChanged", "other data than that of \(choice.name) was approved", .over)

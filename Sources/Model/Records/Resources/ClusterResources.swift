@@ -48,10 +48,3 @@ public struct ClusterResources: Structure {
         return problems
     }
 }
-
-extension ConditionType {
-    /// The machines of all members confirm that the kernel enforces `spec.resources`.
-    public static let resourcesEnforced: ConditionType = "ResourcesEnforced"
-    /// The machines of all members confirm that the data is where `spec.storage` asks for it.
-    public static let storageApplied: ConditionType = "StorageApplied"
-}

@@ -1,0 +1,70 @@
+import Glibc
+import Model
+import TestSupport
+import Testing
+
+/// Clusters with limits and with their data in memory, across a restart of their machine.
+@Suite(.timeLimit(.minutes(10)))
+struct MemoryClusterTests {
+    @Test("After a restart of the machine, one cluster has its backup, and another one is empty but has its users")
+    func restart() async throws {
+        try await ControllerFixture.run { fixture, controller in
+            defer { Self.loseMemory(of: fixture) }
+            let tuning = "  tuning: {heartbeatInterval: 20ms, electionTimeout: 100ms}\n"
+            try await fixture.wait(for: EtcdHost.self, "local", until: "has a size") { $0.status.memory != nil }
+            let huge = try await fixture.apply(ControllerFixture.manifest("huge", more: "  resources: {memory: 60Ti}"))
+            #expect(huge.status != 0 && huge.errors.contains("room for 0 of 3 members"), "\(huge)")
+            let specs = [
+                "kept": "  storage: {medium: Memory}\n  backup: {interval: 1h}\n  resources: {memory: 512Mi}",
+                "empty":
+                    "  storage: {medium: Memory, acceptDataLoss: true}\n  auth: {enabled: true, secretRef: {name: root}}",
+            ]
+            for (name, more) in specs {
+                let output = try await fixture.apply(ControllerFixture.manifest(name, size: 1, more: tuning + more))
+                try #require(output.status == 0, "\(output)")
+            }
+            let old = try await fixture.wait(for: EtcdCluster.self, "kept", until: "is in memory") {
+                $0.status.phase == .running && $0.status.conditions[.storageApplied]?.status == .true
+            }
+            #expect(old.status.conditions[.resourcesEnforced]?.reason == "NotAService")
+            let endpoint = old.status.members[0].endpoint
+            try await SteadyWriter.fill(endpoint, ["saved"])
+            try await fixture.succeed("backup", "kept", "--wait")
+            try await SteadyWriter.fill(endpoint, ["lost"])
+            try await fixture.wait(for: EtcdCluster.self, "empty", until: "has users") {
+                $0.status.conditions["UsersReady"]?.status == .true
+            }
+
+            controller.signal(SIGKILL)
+            try await controller.waitForExit()
+            Self.loseMemory(of: fixture)
+            controller = try await fixture.start()
+            try await fixture.waitUntilReady()
+
+            for name in specs.keys {
+                let new = try await fixture.wait(for: EtcdCluster.self, name, until: "is back", timeout: .seconds(240))
+                {
+                    $0.status.recovery?.phase == .succeeded && $0.status.phase == .running
+                        && $0.status.revision ?? 0 > RevisionRaise.usual
+                        && $0.status.conditions[.storageApplied]?.status == .true
+                }
+                #expect(new.status.recovery?.choices.first?.isBackup == (name == "kept"))
+                #expect(new.status.lastErrors.contains { $0.code == "MemoryDataLost" })
+                try await eventually("\(name) has what it must have", timeout: .seconds(120)) {
+                    let keys = try await Etcdctl.attempt(
+                        new.status.members[0].endpoint, ["get", "", "--prefix", "--keys-only"])
+                    return name == "kept" ? keys.output == "saved\n\n" : keys.errors.contains("user name is empty")
+                }
+            }
+        }
+    }
+
+    /// Ends the members and deletes their data in memory, as a restart of the machine does.
+    private static func loseMemory(of fixture: ControllerFixture) {
+        endMembers(under: fixture.data)
+        for name in directoryEntries("/dev/shm") where name.hasPrefix("lodestone-member-") {
+            guard readTextFile("/dev/shm/\(name)/owner")?.contains("home=\(fixture.data)/") == true else { continue }
+            removeTree("/dev/shm/\(name)")
+        }
+    }
+}
