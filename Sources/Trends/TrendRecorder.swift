@@ -46,7 +46,7 @@ package final class TrendRecorder: Component {
 
     /// Notes a cluster at the start of a pass: its identity, and the change that the controller is making.
     package func note(_ cluster: EtcdCluster, at now: Timestamp) {
-        let mark = TrendMark(workOn: cluster.status, at: now)
+        let mark = cluster.spec.paused ? nil : TrendMark(workOn: cluster.status, at: now)
         let key = cluster.displayName
         entries.withLock { entries in
             if entries[key]?.owner.uid != cluster.metadata.uid {
