@@ -18,6 +18,7 @@ public enum RecordRules {
         case EtcdMigration.kind: judge(new, old, { problems(ofMigration: $0, replacing: $1) })
         case EtcdGateway.kind: judge(new, old, GatewayRules.problems(_:replacing:))
         case EtcdNotifier.kind: judge(new, old, problems(ofNotifier:replacing:))
+        case EtcdRollout.kind: judge(new, old, FleetRolloutRules.problems(_:replacing:))
         case Secret.kind: judge(new, old, problems(ofSecret:replacing:))
         case Namespace.kind: judge(new, old, problems(ofNamespace:replacing:))
         default: []

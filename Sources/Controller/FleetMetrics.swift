@@ -23,6 +23,7 @@ public enum FleetMetrics {
             return families(clusters: shown, inspections: inspections, reports: reports, at: .now)
                 + MigrationMetrics.families(migrations) + NotifierMetrics.families(notifiers)
                 + TrafficBoard.families(gateways, at: .now)
+                + WaveMetrics.families((try? await store.readable(EtcdRollout.self).objects) ?? [])
                 + DisruptionMetrics.families(clusters, budget?.spec, at: .now)
         }
     }

@@ -23,7 +23,8 @@ actor ReportFindings {
             let backups = (try? await store.readable(EtcdBackup.self).objects) ?? []
             let gateways = (try? await store.readable(EtcdGateway.self).objects) ?? []
             let report = ReportBuilder(at: .now).report(
-                present, inspections: inspections, backups: backups, gateways: gateways)
+                present, inspections: inspections, backups: backups, gateways: gateways,
+                rollouts: (try? await store.readable(EtcdRollout.self).objects) ?? [])
             // The reports of thousands of clusters without such findings would only use memory.
             clusters = report.clusters.filter { $0.findings.contains(where: \.inspection.isEmpty) }
         }

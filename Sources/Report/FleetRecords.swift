@@ -12,6 +12,8 @@ public struct FleetRecords: Sendable {
     public var migrations: [EtcdMigration]
     /// Gateways; the report leaves out those of other clusters.
     public var gateways: [EtcdGateway]
+    /// Rollouts over many clusters; their findings belong to the clusters that hold them up.
+    public var rollouts: [EtcdRollout] = []
     /// Findings about the controller and its machine.
     public var findings: [Finding]
 
@@ -56,10 +58,17 @@ public struct FleetRecords: Sendable {
         }
     }
 
+    /// Returns the same records with rollouts.
+    public func with(_ rollouts: [EtcdRollout]) -> FleetRecords {
+        var all = self
+        all.rollouts = rollouts
+        return all
+    }
+
     /// Builds the report for a given time; verdicts that are stale at that time are `Unknown`.
     public func report(at now: Timestamp) -> StatusReport {
         ReportBuilder(at: now).report(
             clusters, inspections: inspections, backups: backups, migrations: migrations, gateways: gateways,
-            findings: findings)
+            rollouts: rollouts, findings: findings)
     }
 }

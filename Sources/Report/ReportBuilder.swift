@@ -18,7 +18,8 @@ public struct ReportBuilder: Sendable {
     /// controller and its machine, which belong to no record.
     public func report(
         _ clusters: [EtcdCluster], inspections: [EtcdInspection], backups: [EtcdBackup],
-        migrations: [EtcdMigration] = [], gateways: [EtcdGateway] = [], findings: [Finding] = []
+        migrations: [EtcdMigration] = [], gateways: [EtcdGateway] = [], rollouts: [EtcdRollout] = [],
+        findings: [Finding] = []
     ) -> StatusReport {
         func key(_ metadata: ObjectMeta, _ reference: LocalReference) -> String {
             "\(metadata.namespace)/\(reference.name)"
@@ -26,11 +27,13 @@ public struct ReportBuilder: Sendable {
         let inspections = Dictionary(grouping: inspections) { key($0.metadata, $0.spec.clusterRef) }
         let backups = Dictionary(grouping: backups) { key($0.metadata, $0.spec.clusterRef) }
         let gateways = Dictionary(grouping: gateways) { "\($0.metadata.namespace)/\($0.clusterName)" }
+        let held = FleetRolloutFindings.byCluster(rollouts, at: now)
         var report = StatusReport()
         report.time = now.wholeSeconds
         report.clusters = clusters.map { cluster in
             let name = "\(cluster.metadata.namespace)/\(cluster.metadata.name)"
-            let plain = self.report(cluster, inspections[name] ?? [], backups[name] ?? [], gateways[name] ?? [])
+            let plain = self.report(
+                cluster, inspections[name] ?? [], backups[name] ?? [], gateways[name] ?? [], held[name] ?? [])
             return StandbyReport.correct(FreezeRemedy.naming(migrations, in: plain), of: cluster, migrations, at: now)
         }
         .sorted { left, right in
@@ -45,7 +48,8 @@ public struct ReportBuilder: Sendable {
     }
 
     private func report(
-        _ cluster: EtcdCluster, _ inspections: [EtcdInspection], _ backups: [EtcdBackup], _ gateways: [EtcdGateway]
+        _ cluster: EtcdCluster, _ inspections: [EtcdInspection], _ backups: [EtcdBackup], _ gateways: [EtcdGateway],
+        _ ofRollouts: [Finding]
     ) -> ClusterReport {
         var report = ClusterReport()
         let status = cluster.status
@@ -83,7 +87,7 @@ public struct ReportBuilder: Sendable {
             + restartFindings(cluster) + FailingChange.findings(of: cluster, at: now)
             + SourceFindings.findings(of: cluster)
         let ofGateways = gateways.flatMap { GatewaySummary.findings(of: $0, at: now) }
-        let all = (own + ofGateways).map { ReportedFinding($0) } + inspected.flatMap(\.findings)
+        let all = (own + ofGateways + ofRollouts).map { ReportedFinding($0) } + inspected.flatMap(\.findings)
         report.findings = Self.inOrder(Self.withoutDuplicates(all))
         report.state = Self.state(report)
         return report

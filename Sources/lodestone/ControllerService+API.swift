@@ -73,6 +73,9 @@ extension ControllerService {
         options.admission.reach = { [reach = current.services.reach] new, old, kind, isStatus, mayWrite in
             await reach.admit(new, replacing: old, of: kind, isStatus: isStatus, mayWrite: mayWrite)
         }
+        options.admission.preview = { record throws(StoreError) in
+            record.id.kind == EtcdRollout.kind ? try await current.services.makeWaveReader().preview(record) : record
+        }
         // Clients that wait for readiness then read the kubeconfig, so it must exist before the controller is ready.
         let isKubeconfigWritten = Mutex(false)
         options.readiness = [
@@ -95,6 +98,7 @@ extension ControllerService {
             },
         ]
         let server = try APIServer(options, store: store, metrics: basis.metrics, logger: logger)
+        basis.authors.connect(to: server)
         try credentials.writeKubeconfig(url: server.url, certificate: options.listener.tls?.certificatePEM)
         isKubeconfigWritten.withLock { $0 = true }
         let name = command.access.serverNames.first.map { $0.contains(":") ? "[\($0)]" : $0 }

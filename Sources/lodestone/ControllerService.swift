@@ -35,6 +35,7 @@ struct ControllerService {
         let formerLeaders: FormerLeaders?
         let directories: SharedDirectories = SharedDirectories()
         let ownURL: OwnURL = OwnURL()
+        let authors: AuthorLink = AuthorLink()
 
         /// The directory of the changes that migrations record.
         var spoolDirectory: String { data + "/members/.migration" }
@@ -158,6 +159,7 @@ struct ControllerService {
             events: EventRecorder(store: store, logger: logger, metrics: basis.metrics), wakeups: Wakeups(),
             logger: logger)
         services.controllerURL = { basis.ownURL.text }
+        services.authoredWriter = { await basis.authors.make($0, for: $1, isTrial: $2, in: store) }
         return services
     }
 

@@ -116,7 +116,7 @@ struct ServerDocumentsTests {
                     [
                         "etcdhosts", "etcddisruptionbudgets",
                         "etcdreleases", "etcdclusters", "etcdinspections", "etcdbackups", "etcdmigrations",
-                        "etcdgateways", "etcdtrafficpolicies", "etcdnotifiers", "roles",
+                        "etcdgateways", "etcdtrafficpolicies", "etcdrollouts", "etcdnotifiers", "roles",
                         "rolebindings", "accesstokens",
                     ]
                 ),

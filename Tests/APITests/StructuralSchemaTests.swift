@@ -22,7 +22,7 @@ struct StructuralSchemaTests {
         #expect(
             Set(kinds) == [
                 "EtcdHost", "EtcdCluster", "EtcdInspection", "EtcdBackup", "EtcdMigration", "EtcdNotifier", "Role",
-                "RoleBinding", "EtcdGateway", "EtcdTrafficPolicy",
+                "RoleBinding", "EtcdGateway", "EtcdTrafficPolicy", "EtcdRollout",
                 "AccessToken", "EtcdRelease",
                 "EtcdDisruptionBudget",
             ])

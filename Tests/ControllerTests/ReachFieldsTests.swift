@@ -72,6 +72,12 @@ struct ReachFieldsTests {
         "EtcdTrafficPolicy": """
         spec: gatewayRef.name mode exempt[] classes[] rules[]
         """,
+        // Each write of a rollout is checked as one of its author.
+        "EtcdRollout": """
+        spec: selector namespaces[] change.version change.patch approved[] skip[] acceptedStop paused aborted revert
+        spec.waves[]: name selector percent atOnce soak approval windows[].schedule windows[].duration
+        spec.stopWhen: lasting ignoredFindings[] slowerPercent slowerBy
+        """,
         "Secret": """
         : data stringData type immutable
         """,

@@ -42,6 +42,10 @@ struct RandomRecords {
         }
         if registered.kind == EtcdNotifier.kind { chooseReceiver(of: &document) }
         if registered.kind == EtcdDisruptionBudget.kind { document["metadata"] = ["name": "default"] }
+        if registered.kind == EtcdRollout.kind {
+            let change: Value = ["version": nil, "patch": ["repair": "Manual"]]
+            document["spec"] = ["change": change, "stopWhen": document[path: "spec", "stopWhen"] ?? [:]]
+        }
         if registered.kind == EtcdRelease.kind {
             let checksum = String(repeating: "0", count: 64)
             let spec = EtcdReleaseSpec(

@@ -107,8 +107,8 @@ final class AccessControl: Sendable {
     }
 
     /// Returns the store with the access rights of a user.
-    func gate(for requester: Requester) -> RecordGate {
-        RecordGate(store: store, index: index, isMasked: masking(for: requester))
+    func gate(for requester: Requester, on other: RecordStore? = nil) -> RecordGate {
+        RecordGate(store: other ?? store, index: index, isMasked: masking(for: requester))
     }
 
     /// Returns the rules for writes of roles, bindings and tokens by a user.

@@ -42,6 +42,7 @@ struct Authenticator: Sendable {
         if let session = requester.session, !sessions.isOpen(session, at: now()) { return false }
         switch requester.credential {
         case .adminToken: return true
+        case .author: return false
         case .certificate(_, let epoch):
             return epoch >= certificates.trustEpoch && requester.expires.map { $0 > now() } ?? true
         case .token(let digest, _, let uid):

@@ -11,6 +11,8 @@ struct Requester: Sendable, Equatable {
         /// A verified client certificate, by its SHA-256, with the number of client authorities removed before. The
         /// number is the largest integer for certificates of the server's own authority, which is never removed.
         case certificate(fingerprint: String, trustEpoch: Int)
+        /// No request: the controller acts for the author of this rollout.
+        case author(of: String)
     }
 
     /// The group of all authenticated users, as in Kubernetes.
@@ -46,6 +48,7 @@ struct Requester: Sendable, Equatable {
     var method: String {
         switch credential {
         case .adminToken: "admin-token"
+        case .author(let rollout): "etcdrollout/\(rollout)"
         case .token(_, let name, _): "token/\(name)"
         case .certificate(let fingerprint, _): "certificate/\(fingerprint.prefix(16))"
         }

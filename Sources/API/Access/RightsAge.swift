@@ -26,7 +26,7 @@ struct RightsAge: Sendable {
         switch requester.credential {
         case .adminToken: false
         case .certificate: !requester.groups.contains(Role.adminGroup)
-        case .token: true
+        case .token, .author: true
         }
     }
 }

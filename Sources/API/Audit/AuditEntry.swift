@@ -67,6 +67,12 @@ struct AuditEntry: Sendable {
         isUnread = true
     }
 
+    /// Creates the entry of a write that the controller has made for a user.
+    init(_ action: AccessAttributes, of requester: Requester, at time: Timestamp) {
+        (id, method, status) = (UUIDv4.make(), "PATCH", 200)
+        (self.action, self.requester, self.time) = (action, requester, time)
+    }
+
     /// Returns the plural of the request's kind, for metrics.
     func kind(in kinds: KindIndex) -> String {
         guard case .resource(_, let plural, _, _, _)? = action?.target,

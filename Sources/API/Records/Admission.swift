@@ -30,6 +30,9 @@ public struct Admission: Sendable {
             _ new: Value, _ old: Value?, _ kind: Kind, _ isStatus: Bool, _ mayWrite: @Sendable (String) -> Bool
         ) async -> (problems: [FieldProblem], patch: Value) = { _, _, _, _, _ in ([], [:]) }
 
+    /// Returns a new record of a dry run with the status that the controller would give it, if that is of use.
+    public var preview: @Sendable (_ record: Record) async throws(StoreError) -> Record = { $0 }
+
     /// Creates the rules; the other rules allow everything until they are set.
     ///
     /// - Parameter problems: Returns the problems of a write; empty to allow it.

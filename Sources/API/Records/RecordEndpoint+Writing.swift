@@ -14,7 +14,7 @@ extension RecordEndpoint {
         let given = try addressed(try RequestBody.document(request), target)
         var attempt = 1
         while true {
-            let (document, isGenerated) = Self.named(given)
+            let (document, isGenerated) = GeneratedName.added(to: given)
             let checked = try target.kind.checked(document, parameters.validation)
             let ownership = ownership(of: target)
             try requireRules(in: checked.document, replacing: nil, ownership, target.kind.kind)
@@ -22,9 +22,10 @@ extension RecordEndpoint {
                 ownership.updated(checked.document, from: nil, by: parameters.manager), replacing: nil, target)
             let warnings = try await admit(checked.document, replacing: nil, target.kind, parameters)
             do throws(StoreError) {
-                let record = try await store.create(
+                var record = try await store.create(
                     owned, kind: target.kind.kind, isTrial: parameters.isDryRun,
                     provided: condition(owned, replacing: nil, target.kind.kind))
+                if parameters.isDryRun { record = try await admission.preview(record) }
                 return answer(record, target, status: 201, checked.warnings + warnings)
             } catch .alreadyExists where isGenerated && attempt < Self.attempts {
                 attempt += 1
@@ -32,20 +33,6 @@ extension RecordEndpoint {
                 throw APIStatus(error)
             }
         }
-    }
-
-    /// Generates the name of a document that has `generateName` but no name.
-    ///
-    /// This happens here and not in the store, so that validation and admission see the name.
-    private static func named(_ document: Value) -> (Value, isGenerated: Bool) {
-        let prefix = document[path: "metadata", "generateName"]?.string ?? ""
-        guard (document[path: "metadata", "name"]?.string ?? "").isEmpty, !prefix.isEmpty else {
-            return (document, false)
-        }
-        // At most 58 characters plus 5 random ones without vowels: a name has the length of a DNS label at most (63).
-        let suffix = (0..<5).map { _ in "bcdfghjklmnpqrstvwxz2456789".randomElement() ?? "x" }
-        let name = String(prefix.prefix(58)) + String(suffix)
-        return (document.merging(patch: ["metadata": ["name": .string(name)]]), true)
     }
 
     func update(
@@ -93,14 +80,22 @@ extension RecordEndpoint {
         }
     }
 
-    /// Computes a new state from the current one, and stores it only if that state is still current.
-    ///
-    /// So the stored record is the one that admission has checked. If the client set no resource version, conflicts are
-    /// retried here.
     private func change(
         _ target: RecordTarget, _ id: RecordID, _ parameters: WriteParameters,
         _ make: (Value) throws(APIStatus) -> Value
     ) async throws(APIStatus) -> HTTPServerResponse {
+        let (record, warnings) = try await changed(target, id, parameters, make)
+        return answer(record, target, warnings)
+    }
+
+    /// Computes a new state from the current one, and stores it only if that state is still current.
+    ///
+    /// So the stored record is the one that admission has checked. If the client set no resource version, conflicts are
+    /// retried here.
+    func changed(
+        _ target: RecordTarget, _ id: RecordID, _ parameters: WriteParameters,
+        _ make: (Value) throws(APIStatus) -> Value
+    ) async throws(APIStatus) -> (record: Record, warnings: [String]) {
         var attempt = 1
         while true {
             let current = try await answering { () async throws(StoreError) in try await store.get(id) }.document
@@ -139,8 +134,7 @@ extension RecordEndpoint {
                 warnings += try await admit(document, replacing: current, target.kind, parameters)
             }
             do throws(StoreError) {
-                let record = try await write(owned, replacing: current, target, parameters)
-                return answer(record, target, warnings)
+                return (try await write(owned, replacing: current, target, parameters), warnings)
             } catch .conflict where attempt < Self.attempts {
                 attempt += 1
             } catch {
@@ -252,6 +246,8 @@ extension RecordEndpoint {
     /// It comes before `admit`, whose rules already use what the record names.
     func confined(_ new: Value, replacing old: Value?, _ target: RecordTarget) async throws(APIStatus) -> Value {
         let (kind, isStatus) = (target.kind.kind, target.subresource == .status)
+        let authors = AuthorRules(requester: rules.requester, policy: rules.index.policy)
+        let new = kind == EtcdRollout.kind ? try authors.signed(new, replacing: old, isStatus: isStatus) : new
         let (problems, patch) = await admission.reach(new, old, kind, isStatus) { [rules] namespace in
             rules.mayWrite(kind, isStatus: isStatus, in: namespace)
         }

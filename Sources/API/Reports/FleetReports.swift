@@ -57,7 +57,8 @@ actor FleetReports {
                 inspections: try await store.readable(EtcdInspection.self).objects,
                 backups: try await store.readable(EtcdBackup.self).objects,
                 migrations: try await store.readable(EtcdMigration.self).objects,
-                gateways: try await store.readable(EtcdGateway.self).objects, findings: await findings())
+                gateways: try await store.readable(EtcdGateway.self).objects, findings: await findings()
+            ).with(try await store.readable(EtcdRollout.self).objects)
             (self.records, built, work, self.start) = (records, [:], .now - start, .now)
             return .success(())
         } catch {

@@ -28,6 +28,7 @@ struct ReportScope: Hashable, Sendable {
             clusters: clusters, inspections: records.inspections, backups: records.backups,
             migrations: FleetRecords.between(clusters, records.migrations),
             gateways: hasGateways ? records.gateways : [],
-            findings: hasFindings ? records.findings : [])
+            findings: hasFindings ? records.findings : []
+        ).with(records.rollouts)
     }
 }

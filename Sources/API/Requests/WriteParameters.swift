@@ -42,6 +42,12 @@ struct WriteParameters {
         validation = known
     }
 
+    /// Creates the parameters of a write that the controller makes for a user.
+    init(manager: String, isDryRun: Bool) {
+        (self.manager, self.isDryRun) = (manager, isDryRun)
+        (validation, namesManager, isForced) = (.strict, true, false)
+    }
+
     /// Returns the program's name from the user agent, such as `kubectl` from `kubectl/v1.32.5 (linux/amd64)`.
     private static func program(_ request: HTTPServerRequest) -> String {
         let name = (request.header("user-agent") ?? "").utf8.prefix { $0 != UInt8(ascii: "/") }

@@ -76,6 +76,9 @@ package struct APIHandler: Sendable {
         self.logger = logger
     }
 
+    /// The writes that the controller makes for users.
+    var authoredWrites: AuthoredWrites { AuthoredWrites(access: access, admission: admission, audit: audit, now: now) }
+
     /// Keeps access rights current and calls all watches once a second, until the task is cancelled.
     package func run() async {
         await withTaskGroup { group in

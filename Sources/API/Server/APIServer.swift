@@ -127,6 +127,9 @@ public final class APIServer: Sendable {
 
     private let isEncrypted: Bool
 
+    /// The writes that the controller makes for users.
+    package var authoredWrites: AuthoredWrites { handler.authoredWrites }
+
     /// The port of the server.
     public var port: UInt16 { server.port }
 

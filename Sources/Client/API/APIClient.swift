@@ -343,9 +343,12 @@ extension APIClient {
     }
 
     /// The gateways of a namespace, or of all; none if the controller has no such kind or the user may not list it.
-    func gateways(in namespace: String?) async throws -> [EtcdGateway] {
+    func gateways(in namespace: String?) async throws -> [EtcdGateway] { try await visible(in: namespace) }
+
+    /// The records of a namespace, or of all; none if the controller has no such kind or the user may not list it.
+    func visible<Record: Resource>(in namespace: String?) async throws -> [Record] {
         do {
-            return try await records(RecordQuery(EtcdGateway.kind, namespace: namespace))
+            return try await records(RecordQuery(Record.kind, namespace: namespace))
         } catch let error as APIError where error.hidesKind {
             return []
         }

@@ -14,8 +14,9 @@ struct GetCommand: Command {
     static let summary = "Show records as a table, JSON or YAML"
     static let discussion = """
         A kind can be given by its singular, plural or short name: ec (etcdclusters), ei (etcdinspections), eb
-        (etcdbackups), em (etcdmigrations), eg (etcdgateways), etp (etcdtrafficpolicies), ns (namespaces), secrets, ev
-        (events). "all" means clusters, inspections, backups, migrations, gateways and traffic policies.
+        (etcdbackups), em (etcdmigrations), eg (etcdgateways), etp (etcdtrafficpolicies), er (etcdrollouts), ns
+        (namespaces), secrets, ev (events). "all" means clusters, inspections, backups, migrations, gateways, traffic
+        policies and rollouts.
         """
     static let operands: [Operand<GetCommand>] = [
         Operand(

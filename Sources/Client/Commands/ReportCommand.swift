@@ -118,6 +118,7 @@ struct ReportCommand: Command {
         let migrations: [EtcdMigration] = try await client.records(
             RecordQuery(EtcdMigration.kind, namespace: namespace))
         let gateways = try await client.gateways(in: namespace)
+        let rollouts: [EtcdRollout] = try await client.visible(in: namespace)
         // These findings concern the machine of the controller, so only a report on the whole fleet shows them.
         let findings = isWholeFleet ? try await client.findings() : []
         if !self.clusters.isEmpty {
@@ -127,10 +128,12 @@ struct ReportCommand: Command {
             clusters = clusters.filter { self.clusters.contains($0.metadata.name) }
             return FleetRecords(
                 clusters: clusters, inspections: inspections, backups: backups,
-                migrations: FleetRecords.between(clusters, migrations), gateways: gateways, findings: findings)
+                migrations: FleetRecords.between(clusters, migrations), gateways: gateways, findings: findings
+            ).with(rollouts)
         }
-        return .ofFleet(
+        return FleetRecords.ofFleet(
             clusters: clusters, inspections: inspections, backups: backups, migrations: migrations, gateways: gateways,
-            findings: findings)
+            findings: findings
+        ).with(rollouts)
     }
 }

@@ -24,6 +24,8 @@ struct RecordDescription {
         case EtcdBackup.kind: lines += backup(try EtcdBackup(answer: document))
         case EtcdMigration.kind: lines += migration(try EtcdMigration(answer: document))
         case EtcdGateway.kind: lines += GatewayDescription(text: self).lines(try EtcdGateway(answer: document))
+        case EtcdRollout.kind:
+            lines += FleetRolloutText(rollout: try EtcdRollout(answer: document), text: self).progress(listsAll: false)
         case Secret.kind: lines += secret(try Secret(answer: document))
         default: break
         }
@@ -76,6 +78,7 @@ struct RecordDescription {
     private func rest(_ document: Value) -> [String] {
         let isDescribed = [
             EtcdCluster.kind, EtcdInspection.kind, EtcdBackup.kind, EtcdMigration.kind, EtcdGateway.kind,
+            EtcdRollout.kind,
         ].contains(kind)
         let shown = (document.members ?? [:]).filter { member in
             isDescribed ? member.key == "spec" : !["apiVersion", "kind", "metadata"].contains(member.key)

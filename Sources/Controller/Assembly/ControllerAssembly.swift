@@ -142,6 +142,9 @@ public struct ControllerAssembly: Sendable {
     /// Returns the URL of this controller's API, for links to the dashboard; empty if it is unknown.
     public var controllerURL: @Sendable () -> String = { "" }
 
+    /// Changes a cluster as the author of an EtcdRollout, through the checks of the API.
+    package var authoredWriter: AuthoredWriter = { _, _, _ in .unavailable("the controller has no API") }
+
     /// Metrics that do not come from records.
     public var metrics: MetricsRegistry.Collector {
         { [orphans, local, trafficBoard] in orphans.metrics + local.hosts.metrics + trafficBoard.metrics }
@@ -356,6 +359,17 @@ public struct ControllerAssembly: Sendable {
     /// The component that cleans the disk of a former leader; `quarantineAge` is how long quarantined changes stay.
     public func spoolSweeper(quarantineAge: Duration, logger: Logger) -> SpoolSweeper {
         SpoolSweeper(store: store, spools: spools, hosts: local.hosts, quarantineAge: quarantineAge, logger: logger)
+    }
+
+    // MARK: Rollouts over many clusters
+
+    /// Creates the reader of rollouts, which remembers the last reads of their clusters.
+    package func makeWaveReader() -> WaveReader {
+        WaveReader(store: store, observations: observations, installed: installedEtcd, writer: authoredWriter)
+    }
+
+    func makeWaveReconciler() -> WaveReconciler {
+        WaveReconciler(reader: makeWaveReader(), store: store, writer: authoredWriter, events: events)
     }
 
     // MARK: Gateways

@@ -40,6 +40,9 @@ public enum ControllerLoops {
         }
         var hosts = LoopOptions()
         hosts.workers = 64
+        var waves = LoopOptions()
+        // The first pass makes a dry run for each cluster.
+        (waves.timeout, waves.routineAge) = (.seconds(900), .seconds(300))
         var notifiers = LoopOptions()
         // An Alertmanager gets all alerts every minute, which changes only times in a status that can be large.
         notifiers.routineAge = .seconds(300)
@@ -72,6 +75,9 @@ public enum ControllerLoops {
             ControllerLoop(
                 parts.trafficPolicyReconciler, store: parts.store, wakeups: parts.wakeups, clock: ContinuousClock(),
                 logger: logger, metrics: metrics),
+            ControllerLoop(
+                parts.makeWaveReconciler(), store: parts.store, wakeups: parts.wakeups, options: waves,
+                clock: ContinuousClock(), logger: logger, metrics: metrics),
             ControllerLoop(
                 parts.hostReconciler, store: parts.store, wakeups: parts.wakeups, options: hosts,
                 clock: ContinuousClock(), logger: logger, metrics: metrics),

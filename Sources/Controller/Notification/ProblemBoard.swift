@@ -43,7 +43,8 @@ actor ProblemBoard {
         let records = FleetRecords.ofFleet(
             clusters: try await store.shownClusters(at: .now), inspections: inspections.objects,
             backups: backups.objects, migrations: migrations.objects, gateways: gateways.objects,
-            findings: await findings())
+            findings: await findings()
+        ).with(try await store.readable(EtcdRollout.self).objects)
         var collected = ReportedProblems.collect(records, at: .now)
         if let fleet { collected.follow(fleet) }
         let machines = try await store.readable(EtcdHost.self)

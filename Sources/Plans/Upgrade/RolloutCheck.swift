@@ -52,7 +52,7 @@ package struct RolloutCheck: Sendable, Equatable {
                 + Self.text(before))
     }
 
-    private static func text(_ microseconds: Int64) -> String {
+    static func text(_ microseconds: Int64) -> String {
         microseconds < 10_000 ? "\(Double(microseconds / 100) / 10) ms" : "\(microseconds / 1000) ms"
     }
 }

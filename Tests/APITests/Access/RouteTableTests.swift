@@ -39,6 +39,7 @@ struct RouteTableTests {
     private static let accessKinds: Set<String> = ["roles", "rolebindings", "accesstokens"]
     private static let etcdKinds: Set<String> = [
         "etcdclusters", "etcdinspections", "etcdbackups", "etcdmigrations", "etcdgateways", "etcdtrafficpolicies",
+        "etcdrollouts",
     ]
 
     /// All valid requests, generated from the kinds of the server.

@@ -1,0 +1,41 @@
+import Model
+
+/// `lodestone rollout skip`: leaves clusters out of an EtcdRollout.
+struct FleetRolloutSkipCommand: Command {
+    var target: FleetRolloutTarget = FleetRolloutTarget()
+    var clusters: [String] = []
+
+    static let name: String = "rollout skip"
+    static let summary: String = "Leave clusters out of a rollout"
+    static let discussion: String = """
+        The rollout no longer changes these clusters, waits for them, or stops because of them. A cluster that has the
+        change already keeps it, also on the way back.
+        """
+    static let operands: [Operand<FleetRolloutSkipCommand>] = [
+        FleetRolloutTarget.operand.within(\.target),
+        Operand("CLUSTER", \.clusters, required: true, "Clusters, as NAME or NAMESPACE/NAME"),
+    ]
+    static let options: [CommandOption<FleetRolloutSkipCommand>] = FleetRolloutTarget.options.map {
+        $0.within(\.target)
+    }
+    static let examples: [CommandExample] = [
+        CommandExample("lodestone rollout skip to-3-5 orders shop/carts", "Continue without two clusters.")
+    ]
+    static let exitCodes: [ExitCode] = [.unreachable]
+
+    func run(in session: Session) async throws -> ExitCode {
+        try await target.change(in: session) { rollout in
+            let known = Set(rollout.status.clusters.map(\.name))
+            for cluster in clusters {
+                let name = cluster.contains("/") ? cluster : "\(rollout.metadata.namespace)/\(cluster)"
+                guard known.contains(name) else {
+                    let list = rollout.metadata.command("rollout status \(target.name) --all")
+                    throw CommandFailure("etcdrollout/\(target.name) has no cluster \"\(name)\"; see \(list)")
+                }
+                if !rollout.spec.skip.contains(name) { rollout.spec.skip.append(name) }
+            }
+            return "leaves out \(clusters.joined(separator: ", "))"
+        }
+        return .success
+    }
+}

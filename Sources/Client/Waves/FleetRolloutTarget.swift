@@ -1,0 +1,79 @@
+import Model
+
+/// The `EtcdRollout` of a command, with what all these commands do: read it, change it and follow it.
+struct FleetRolloutTarget: Sendable {
+    var name: String = ""
+    var connection: ConnectionOptions = ConnectionOptions()
+
+    static let operand: Operand<FleetRolloutTarget> = Operand(
+        "ROLLOUT", \.name, completing: .records(EtcdRollout.kind), "Name of the EtcdRollout")
+    static let options: [CommandOption<FleetRolloutTarget>] = ConnectionOptions.options.map { $0.within(\.connection) }
+
+    /// Reads the record.
+    ///
+    /// - Throws: `CommandFailure` if it does not exist.
+    func read(in session: Session) async throws -> (record: Value, connection: Connection) {
+        let connection = try await connection.connect(in: session)
+        guard let record = try await connection.client.find(query(connection)) else {
+            throw CommandFailure(
+                "there is no EtcdRollout \"\(name)\" in namespace \(connection.namespace); see "
+                    + connection.command("get er"))
+        }
+        return (record, connection)
+    }
+
+    private func query(_ connection: Connection) -> RecordQuery {
+        RecordQuery(EtcdRollout.kind, namespace: connection.namespace, name: name)
+    }
+
+    /// Changes the record and prints the sentence that `change` returns.
+    ///
+    /// - Throws: `CommandFailure` if the rollout has ended, unless `mayBeOver`.
+    @discardableResult
+    func change(
+        mayBeOver: Bool = false, in session: Session, _ change: (inout EtcdRollout) throws -> String
+    ) async throws -> (record: Value, connection: Connection) {
+        let connection = try await read(in: session).connection
+        var sentence = ""
+        let record = try await connection.client.change(query(connection)) { (rollout: inout EtcdRollout) in
+            guard mayBeOver || !rollout.status.phase.isFinal else {
+                throw CommandFailure("etcdrollout/\(name) has ended: it is \(rollout.status.phase.rawValue)")
+            }
+            sentence = try change(&rollout)
+        }
+        try session.console.print("etcdrollout/\(name) \(sentence)")
+        return (record, connection)
+    }
+
+    /// Shows the progress until the rollout ends or stops.
+    ///
+    /// - Throws: `CommandFailure` unless it has done what its spec asks for.
+    func follow(_ record: Value, _ connection: Connection, for limit: Duration, in session: Session) async throws {
+        let (name, seen) = (name, LastSeen())
+        let isFinished: @Sendable (Value) throws -> Bool = { document in
+            let rollout = try EtcdRollout(answer: document)
+            let status = rollout.status
+            guard status.observedGeneration == rollout.metadata.generation else { return false }
+            if status.phase.isFinal || status.phase == .stopped { return true }
+            if seen.replace(with: status.message) { try session.console.note(status.message.inert) }
+            return false
+        }
+        var last = record
+        if try !isFinished(record) {
+            last = try await FollowedRecord(
+                client: connection.client, query: query(connection), limit: limit,
+                late: { _ in
+                    "etcdrollout/\(name) has not ended after \(limit.goText) (\(seen.text.inert)). It continues"
+                },
+                gone: "etcdrollout/\(name) was deleted before its end"
+            ).follow(from: record) { _ in isFinished }
+        }
+        let rollout = try EtcdRollout(answer: last)
+        let end = "etcdrollout/\(name) is \(rollout.status.phase.rawValue): \(rollout.status.message.inert)"
+        guard ["Completed", "Reverted"].contains(rollout.status.reason) else {
+            let advice = FleetRolloutText(rollout, paint: session.console.paint).advice
+            throw CommandFailure(([end] + advice).joined(separator: "\n"))
+        }
+        try session.console.print(end)
+    }
+}

@@ -1,0 +1,123 @@
+import Inspectors
+import Members
+package import Model
+import Plans
+import Report
+package import Store
+import Synchronization
+
+/// Makes a write as its author, or only checks it; the last argument is whether it is a dry run.
+package typealias AuthoredWriter = @Sendable (AuthoredWrite, EtcdRollout, Bool) async -> AuthoredWrite.Answer
+
+/// Gathers the facts for an `EtcdRollout`.
+package final class WaveReader: Sendable {
+    /// How many dry runs are made at once.
+    private static let trialsAtOnce: Int = 8
+
+    private let store: RecordStore
+    private let observations: ObservationBoard
+    private let installed: InstalledEtcd
+    private let writer: AuthoredWriter
+    /// The last reads of clusters by their uid, and when a pass last needed them.
+    private let reads: Mutex<[String: (reads: RecentReads, used: Timestamp)]> = Mutex([:])
+
+    init(store: RecordStore, observations: ObservationBoard, installed: InstalledEtcd, writer: @escaping AuthoredWriter)
+    {
+        (self.store, self.observations, self.installed, self.writer) = (store, observations, installed, writer)
+    }
+
+    /// Takes the step of a rollout, and answers its questions until it has none.
+    func step(_ rollout: EtcdRollout) async throws(StoreError) -> Step<EtcdRollout, WaveEffect> {
+        var facts = rollout.isOver ? WaveFacts() : try await facts(for: rollout)
+        let now = Timestamp.now
+        while true {
+            let step = WaveStep(rollout, facts, now: now)
+            guard !step.questions.isEmpty else { return step.result }
+            await answer(step.questions, for: rollout, in: &facts)
+        }
+    }
+
+    /// The new record of a dry run with its status: the waves, each cluster's path, and every obstacle.
+    package func preview(_ record: Record) async throws(StoreError) -> Record {
+        guard let rollout = try? EtcdRollout(document: record.document) else { return record }
+        var document = record.document
+        document["status"] = try await plan(of: rollout).encoded
+        return Record(id: record.id, revision: record.revision, document: document)
+    }
+
+    private func plan(of rollout: EtcdRollout) async throws(StoreError) -> EtcdRolloutStatus {
+        var facts = try await facts(for: rollout)
+        await answer(WaveSelection(rollout, facts).questions, for: rollout, in: &facts)
+        for case .unavailable(let message) in facts.trials.values { throw .invalid(nil, reason: message) }
+        var status = WaveSelection(rollout, facts).preview(at: .now)
+        status.startTime = nil
+        guard let version = rollout.spec.change.version else { return status }
+        for (wave, own) in status.waves.enumerated() {
+            for (index, entry) in own.clusters.enumerated() where entry.state == .pending {
+                guard let old = facts.subjects[entry.name]?.cluster else { continue }
+                let outline = WaveOutline(old, to: version, installed: await installed.versions(for: old))
+                status.waves[wave].clusters[index].path = outline.path
+                status.waves[wave].clusters[index].warnings += outline.warnings
+            }
+        }
+        return status
+    }
+
+    private func answer(_ questions: [AuthoredWrite], for rollout: EtcdRollout, in facts: inout WaveFacts) async {
+        let answers = await withTaskGroup(of: (String, AuthoredWrite.Answer).self) { [writer] group in
+            var answers: [(String, AuthoredWrite.Answer)] = []
+            for (index, write) in questions.enumerated() {
+                if index >= Self.trialsAtOnce, let answer = await group.next() { answers.append(answer) }
+                group.addTask { (write.cluster, await writer(write, rollout, true)) }
+            }
+            for await answer in group { answers.append(answer) }
+            return answers
+        }
+        for (cluster, answer) in answers { facts.trials[cluster] = answer }
+    }
+
+    private func facts(for rollout: EtcdRollout) async throws(StoreError) -> WaveFacts {
+        let namespace = rollout.clusterNamespaces.flatMap { $0.count == 1 ? $0.first : nil }
+        let names = Set(rollout.status.clusters.map(\.name))
+        // A cluster whose record cannot be read must not count as deleted, so that fails the pass.
+        let clusters = try await store.list(EtcdCluster.self, in: namespace).filter {
+            rollout.status.startTime == nil || names.contains($0.displayName)
+        }
+        let inspections = try await store.list(EtcdInspection.self, in: namespace).filter { !$0.spec.suspend }
+        let now = Timestamp.now
+        let report = ReportBuilder(at: now).report(
+            clusters, inspections: inspections, backups: try await store.list(EtcdBackup.self, in: namespace),
+            gateways: try await store.list(EtcdGateway.self, in: namespace))
+        let requested = Set(
+            inspections.filter { $0.metadata.annotations[EtcdInspection.requestKey] != nil }.map(\.displayName))
+        var facts = WaveFacts()
+        for cluster in clusters {
+            var subject = WaveSubject(cluster)
+            subject.reads = noteReads(of: cluster, at: now)
+            facts.subjects[cluster.displayName] = subject
+        }
+        reads.withLock { all in all = all.filter { now - $0.value.used < .seconds(600) } }
+        for own in report.clusters {
+            let name = "\(own.namespace)/\(own.name)"
+            facts.subjects[name]?.isStale = own.isStale
+            facts.subjects[name]?.findings = own.findings.map(\.finding)
+            facts.subjects[name]?.runs = own.inspections.map { run in
+                WaveSubject.Run(
+                    name: run.name, type: run.type, time: run.isStale ? nil : run.time, verdict: run.verdict,
+                    isRequested: requested.contains("\(own.namespace)/\(run.name)"))
+            }
+        }
+        facts.yield(rollout, to: try await store.readable(EtcdRollout.self).objects)
+        return facts
+    }
+
+    private func noteReads(of cluster: EtcdCluster, at now: Timestamp) -> RecentReads {
+        let health = observations.health(of: cluster.displayName, notOlderThan: EtcdCluster.evidenceLimit)
+        return reads.withLock { all in
+            var own = all[cluster.metadata.uid]?.reads ?? RecentReads()
+            if let health { own.note(health) }
+            all[cluster.metadata.uid] = (own, now)
+            return own
+        }
+    }
+}

@@ -1,0 +1,82 @@
+package import Model
+
+/// What a pass over an `EtcdRollout` knows.
+package struct WaveFacts: Sendable {
+    /// The clusters in the rollout's namespaces, by `NAMESPACE/NAME`.
+    package var subjects: [String: WaveSubject] = [:]
+    /// The answers to dry runs of writes, by cluster; the step asks for those that it needs.
+    package var trials: [String: AuthoredWrite.Answer] = [:]
+    /// The clusters that an older rollout is working on, with its name.
+    package var taken: [String: String] = [:]
+
+    /// Creates facts without clusters.
+    package init() {}
+
+    /// Notes the clusters of the present waves of older rollouts.
+    ///
+    /// Only the younger of two rollouts waits, so they cannot wait for each other.
+    package mutating func yield(_ own: EtcdRollout, to others: [EtcdRollout]) {
+        func rank(_ rollout: EtcdRollout) -> (Int64, String) {
+            (rollout.metadata.creationTimestamp?.secondsSinceEpoch ?? 0, rollout.displayName)
+        }
+        for other in others where !other.status.phase.isFinal && rank(other) < rank(own) {
+            // A user of one namespace must not learn the names of records in another one.
+            let name = other.metadata.namespace == own.metadata.namespace ? other.metadata.name : ""
+            let wave = other.status.waves.first { $0.name == other.status.wave }
+            for entry in wave?.clusters ?? [] where [.changing, .changed, .reverting].contains(entry.state) {
+                taken[entry.name] = name
+            }
+        }
+    }
+
+    /// The cluster of an entry; nil if it was deleted, also if another one has its name now.
+    func subject(of entry: WaveCluster) -> WaveSubject? {
+        guard let subject = subjects[entry.name], subject.cluster.metadata.uid.hasPrefix(entry.uid),
+            subject.cluster.metadata.deletionTimestamp == nil
+        else { return nil }
+        return subject
+    }
+}
+
+/// A cluster with the evidence about it.
+package struct WaveSubject: Sendable {
+    /// The last run of one inspection.
+    package struct Run: Sendable {
+        /// The name of the EtcdInspection; empty if it has no record yet.
+        let name: String
+        let type: InspectionType
+        /// When it ran; nil if it never did, or too long ago.
+        let time: Timestamp?
+        let verdict: Verdict
+        /// Whether another run is requested already.
+        let isRequested: Bool
+
+        /// Describes a run.
+        package init(name: String, type: InspectionType, time: Timestamp?, verdict: Verdict, isRequested: Bool) {
+            (self.name, self.type, self.time) = (name, type, time)
+            (self.verdict, self.isRequested) = (verdict, isRequested)
+        }
+    }
+
+    /// The record.
+    package var cluster: EtcdCluster
+    /// Whether its members were not observed recently.
+    package var isStale: Bool = false
+    /// The findings of its report.
+    package var findings: [Finding] = []
+    /// Its inspections that are not suspended.
+    package var runs: [Run] = []
+    /// The times of its last reads.
+    package var reads: RecentReads = RecentReads()
+
+    /// Creates a cluster without evidence.
+    package init(_ cluster: EtcdCluster) { self.cluster = cluster }
+}
+
+/// What the executor does for an `EtcdRollout`.
+package enum WaveEffect: Sendable, Equatable {
+    /// Changes the spec of a cluster as the author; it changes nothing if the spec has changed since.
+    case write(AuthoredWrite)
+    /// Requests a run of an inspection.
+    case inspect(String, namespace: String)
+}

@@ -1,0 +1,349 @@
+package import Model
+
+/// One pass over an `EtcdRollout`: a pure function of its record, the facts and the time.
+///
+/// If ``questions`` is not empty, the result is void: the caller adds the answers to the facts and asks again.
+package struct WaveStep {
+    /// The longest time between two passes that counts for a soak; a longer one had no controller.
+    static let longestGap: Duration = .seconds(60)
+    /// How many clusters outside a wave are measured to compare it with.
+    private static let controls: Int = 20
+    /// How many clusters with an obstacle a pass tries beyond the free places.
+    private static let spare: Int = 8
+
+    /// The record with its next status, the effects and the events.
+    package private(set) var result: Step<EtcdRollout, WaveEffect>
+    private var turns: WaveTurns
+    private var judge: WaveJudge
+    private var selection: [AuthoredWrite] = []
+    /// Whether nothing but time or a person's decision is missing, so that the wait is no stall.
+    private var isPatient: Bool = false
+    private let now: Timestamp
+    private let spec: EtcdRolloutSpec
+
+    /// The dry runs whose answers the step needs.
+    package var questions: [AuthoredWrite] { selection + turns.questions }
+
+    private var status: EtcdRolloutStatus {
+        get { result.record.status }
+        _modify { yield &result.record.status }
+    }
+
+    /// Takes the step.
+    package init(_ rollout: EtcdRollout, _ facts: WaveFacts, now: Timestamp) {
+        (result, self.now, spec) = (Step(rollout), now, rollout.spec)
+        turns = WaveTurns(rollout, facts, at: now)
+        judge = WaveJudge(rules: rollout.spec.stopWhen, now: now)
+        if rollout.status.startTime == nil {
+            select(facts)
+        } else if !rollout.isOver {
+            proceed()
+        }
+        result.effects = turns.effects
+        WaveSummary(before: rollout.status, isPatient: isPatient, now: now).complete(&result)
+    }
+
+    private mutating func show(_ phase: FleetRolloutPhase, _ reason: String, _ message: String) {
+        (status.phase, status.reason, status.message) = (phase, reason, message)
+    }
+
+    private mutating func select(_ facts: WaveFacts) {
+        let plan = WaveSelection(result.record, facts)
+        selection = plan.questions
+        guard selection.isEmpty else { return }
+        // Without an answer, it is unknown whether the author may even see a cluster.
+        for answer in facts.trials.values {
+            switch answer {
+            case .unauthorized(let message): return show(.pending, "AuthorUnknown", message)
+            case .unavailable(let message): return show(.pending, "RecordsUnavailable", message)
+            default: continue
+            }
+        }
+        status = plan.status(at: now)
+        guard status.phase == .pending else { return }
+        status.wave = status.waves.first?.name ?? ""
+        show(.progressing, "Selected", "the clusters are selected: \(status.counts.text)")
+    }
+
+    private mutating func proceed() {
+        if let stop = status.stop, stop.acceptedTime == nil, spec.acceptedStop == stop.number { accept() }
+        var (status, turns) = (status, turns)
+        let isOpen = spec.waves.first { $0.name == status.wave }.map(isOpen) ?? false
+        let isHeld = spec.paused || spec.aborted || spec.revert || isStopped || !isOpen
+        status.update { [judge] in turns.follow(&$0, judge, mayWrite: !isHeld) }
+        let failed = zip(self.status.clusters, status.clusters).first { $0.state != .failed && $1.state == .failed }?.1
+        (self.status, self.turns) = (status, turns)
+        if spec.revert { return revert() }
+        guard !spec.aborted else {
+            return show(.aborted, "Aborted", "no further cluster is changed; \(WaveCounts(status.clusters).text)")
+        }
+        if let failed { stop("ChangeFailed", failed, "its change failed (\(failed.reason)): \(failed.message)") }
+        guard let wave = status.waves.firstIndex(where: { $0.completionTime == nil }), wave < spec.waves.count else {
+            return finish()
+        }
+        let doubts = observe(wave)
+        if isStopped, let stop = self.status.stop {
+            show(.stopped, stop.reason, "\(stop.cluster): \(stop.message)")
+        } else if spec.paused {
+            show(.paused, "Paused", "spec.paused is true; changes under way continue")
+        } else if let worse = doubts.first(where: { $0.worseTime != nil }) {
+            show(
+                .waiting, worse.reason,
+                "\(worse.name): \(worse.message.withoutFullStop). The rollout stops if this lasts \(spec.stopWhen.lasting.goText)"
+            )
+        } else {
+            return advance(wave, doubts)
+        }
+        self.status.waves[wave].observedTime = nil
+        self.turns.effects.removeAll { if case .write = $0 { true } else { false } }
+    }
+
+    private func isOpen(_ wave: Wave) -> Bool {
+        wave.windows.isEmpty || wave.windows.contains { $0.start(at: now) != nil }
+    }
+
+    // MARK: Stopping
+
+    private var isStopped: Bool { status.stop.map { $0.acceptedTime == nil } ?? false }
+
+    private mutating func stop(_ reason: String, _ entry: WaveCluster, _ message: String) {
+        guard !isStopped else { return }
+        var stop = WaveStop()
+        // No stop can be accepted before it is known.
+        stop.number = max(status.stop?.number ?? 0, spec.acceptedStop ?? 0) + 1
+        (stop.time, stop.reason, stop.cluster, stop.message) = (now.wholeSeconds, reason, entry.name, message)
+        status.stop = stop
+    }
+
+    /// Takes what is worse now as the state to compare with.
+    private mutating func accept() {
+        result.record.status.stop?.acceptedTime = now.wholeSeconds
+        let (facts, judge) = (turns.facts, judge)
+        status.update { entry in
+            guard entry.state == .changed, entry.worseTime != nil, let subject = facts.subject(of: entry) else {
+                return
+            }
+            entry.findings += judge.codes(of: subject).filter { !entry.findings.contains($0) }
+            (entry.restarts, entry.worseTime) = (subject.restarts, nil)
+            if entry.reason == "Slower" { entry.readMicroseconds = subject.reads.median(at: judge.now) }
+        }
+    }
+
+    /// Judges the changed clusters of all waves, and returns those that are not known to be well.
+    private mutating func observe(_ present: Int) -> [WaveCluster] {
+        let facts = turns.facts
+        let controls = status.waves.enumerated().flatMap { wave, own in
+            own.clusters.filter { $0.readMicroseconds != nil && ($0.state == .pending || wave < present) }
+        }
+        judge.calibrate(
+            by: controls.compactMap { own in facts.subject(of: own).map { (own.readMicroseconds ?? 0, $0) } })
+        var doubts: [WaveCluster] = []
+        for wave in 0...present {
+            for (index, var entry) in status.waves[wave].clusters.enumerated() where entry.state == .changed {
+                guard let subject = facts.subject(of: entry) else { continue }
+                // A member that is replaced takes its count along.
+                if subject.restarts < entry.restarts ?? 0 { entry.restarts = subject.restarts }
+                var judged = entry
+                // The reads of earlier waves were measured after their change, to compare the present wave with.
+                if wave < present { judged.readMicroseconds = nil }
+                switch judge.opinion(of: subject, judged) {
+                case .well:
+                    entry.note(nil)
+                    entry.worseTime = nil
+                case .unknown(let reason):
+                    entry.note(reason)
+                    entry.worseTime = nil
+                    turns.effects += judge.inspections(of: subject, missing: entry.changedTime)
+                        .filter { $0.type != .health && $0.time != nil && !$0.isRequested }
+                        .map { .inspect($0.name, namespace: subject.cluster.metadata.namespace) }
+                case .worse(let reason, let isCertain):
+                    entry.note(reason)
+                    let since = entry.worseTime ?? now.wholeSeconds
+                    entry.worseTime = since
+                    if isCertain || now - since >= spec.stopWhen.lasting { stop(reason.word, entry, reason.message) }
+                }
+                if !entry.reason.isEmpty { doubts.append(entry) }
+                status.waves[wave].clusters[index] = entry
+            }
+        }
+        return doubts
+    }
+
+    // MARK: Waves
+
+    private mutating func advance(_ index: Int, _ doubts: [WaveCluster]) {
+        let (wave, own) = (spec.waves[index], status.waves[index])
+        let pending = own.clusters.count { $0.state == .pending }
+        guard pending > 0 || own.clusters.contains(where: { $0.state == .changing }) else {
+            return soak(index, doubts)
+        }
+        status.waves[index].observedTime = nil
+        if pending > 0, wave.approval, !spec.approved.contains(wave.name) {
+            isPatient = true
+            let command = result.record.metadata.command("rollout approve \(result.record.metadata.name)")
+            return show(.waiting, "ApprovalNeeded", "wave \(wave.name) needs an approval; run \(command)")
+        }
+        let isOpen = isOpen(wave)
+        if isOpen, pending > 0 {
+            measure(index)
+            // A cluster keeps its place until it is seen to be well.
+            start(index, places: wave.atOnce - doubts.count - own.clusters.count { $0.state == .changing })
+        }
+        let clusters = status.waves[index].clusters
+        let changing = clusters.filter { $0.state == .changing }
+        if !changing.isEmpty {
+            if own.startTime == nil { status.waves[index].startTime = now.wholeSeconds }
+            let held = changing.count { $0.reason == ClusterDisruption.waitReason }
+            isPatient = held == changing.count
+            let names = changing.prefix(3).map(\.name).joined(separator: ", ")
+            show(
+                .progressing, isPatient ? ClusterDisruption.waitReason : "Changing",
+                "wave \(wave.name) changes \(names)\(changing.count > 3 ? " and \(changing.count - 3) more" : "")"
+                    + (held == 0 ? "" : "; \(held) \(held == 1 ? "waits" : "wait") for the budget of disruption"))
+        } else if !isOpen {
+            isPatient = true
+            let next = wave.windows.compactMap { (try? CronLine($0.schedule))?.next(after: now) }.min()
+            show(
+                .waiting, "WindowClosed",
+                "the next window of wave \(wave.name) opens \(next.map { "at \($0)" } ?? "never")")
+        } else if let first = doubts.first ?? clusters.first(where: { $0.state == .pending && !$0.reason.isEmpty }) {
+            wait(for: first, in: wave)
+        } else {
+            show(.progressing, "Changing", "wave \(wave.name) continues")
+        }
+    }
+
+    private mutating func wait(for entry: WaveCluster, in wave: Wave) {
+        show(.waiting, entry.reason, "wave \(wave.name) waits for \(entry.name): \(entry.message)")
+    }
+
+    /// Notes the time of reads before a wave: of its own clusters, and of some that it does not change.
+    private mutating func measure(_ present: Int) {
+        var wanted = Self.controls
+        // Clusters that never had the change are the better comparison.
+        for wave in Array(present..<status.waves.count) + (0..<present).reversed() {
+            for (index, entry) in status.waves[wave].clusters.enumerated()
+            where entry.state == (wave < present ? .changed : .pending) {
+                if wave != present { wanted -= 1 }
+                guard wanted >= 0 else { return }
+                guard entry.readMicroseconds == nil else { continue }
+                let reads = turns.facts.subject(of: entry)?.reads.median(after: entry.changedTime, at: now)
+                status.waves[wave].clusters[index].readMicroseconds = reads
+            }
+        }
+    }
+
+    private mutating func start(_ wave: Int, places: Int) {
+        let entries = status.waves[wave].clusters
+        var (fresh, refused): ([Int], [Int]) = ([], [])
+        for (index, entry) in entries.enumerated() where entry.state == .pending && places > 0 {
+            guard fresh.count < places + Self.spare, let subject = turns.facts.subject(of: entry) else { continue }
+            let obstacle =
+                judge.obstacle(to: subject, takenBy: turns.facts.taken[entry.name])
+                ?? (entry.readMicroseconds == nil ? WaveJudge.unmeasured : nil)
+            if let obstacle {
+                status.waves[wave].clusters[index].note(obstacle)
+            } else if ["Refused", "Forbidden", "AuthorUnknown"].contains(entry.reason) {
+                refused.append(index)
+            } else {
+                fresh.append(index)
+                status.waves[wave].clusters[index].note(nil)
+            }
+        }
+        // A dry run may start etcd to test flags, so refused clusters take turns.
+        let offset = Int(now.secondsSinceEpoch) % max(1, refused.count)
+        var free = places
+        for index in (fresh + (refused[offset...] + refused[..<offset]).prefix(Self.spare)).sorted() where free > 0 {
+            var entry = entries[index]
+            entry.note(nil)
+            let asked = turns.questions.count
+            turns.begin(&entry, judge)
+            if entry.state == .changing || turns.questions.count > asked && fresh.contains(index) { free -= 1 }
+            status.waves[wave].clusters[index] = entry
+        }
+    }
+
+    private mutating func soak(_ index: Int, _ doubts: [WaveCluster]) {
+        let (wave, own) = (spec.waves[index], status.waves[index])
+        if let first = doubts.first {
+            status.waves[index].observedTime = nil
+            return wait(for: first, in: wave)
+        }
+        if own.clusters.contains(where: { $0.state == .changed }) {
+            let gap = own.observedTime.map { now.wholeSeconds - $0 } ?? .zero
+            let soaked = (own.soaked ?? .zero) + (gap > .zero && gap <= Self.longestGap ? gap : .zero)
+            (status.waves[index].soaked, status.waves[index].observedTime) = (soaked, now.wholeSeconds)
+            guard soaked >= wave.soak else {
+                isPatient = true
+                return show(
+                    .soaking, "Soaking", "wave \(wave.name) is changed, and is observed for \(wave.soak.goText)")
+            }
+        }
+        (status.waves[index].completionTime, status.waves[index].observedTime) = (now.wholeSeconds, nil)
+        status.update { $0.readMicroseconds = nil }
+        guard status.waves.indices.contains(index + 1) else { return finish() }
+        status.wave = status.waves[index + 1].name
+        show(.progressing, "WavePassed", "wave \(wave.name) has passed")
+    }
+
+    private mutating func finish() {
+        status.wave = ""
+        status.update { entry in (entry.findings, entry.restarts, entry.changedTime) = ([], nil, nil) }
+        let counts = WaveCounts(status.clusters)
+        let reason =
+            counts.failed > 0
+            ? "ClustersFailed" : counts.changed + counts.unchanged == 0 ? "NothingChanged" : "Completed"
+        show(.completed, reason, "all waves have passed: \(counts.text)")
+    }
+
+    // MARK: The way back
+
+    /// Gives the clusters their former values, wave by wave from the last one.
+    private mutating func revert() {
+        func isOpen(_ entry: WaveCluster) -> Bool { entry.state == .reverting || WaveTurns.canReturn(entry) }
+        guard let wave = status.waves.lastIndex(where: { $0.clusters.contains(where: isOpen) }), wave < spec.waves.count
+        else {
+            status.wave = ""
+            let counts = WaveCounts(status.clusters)
+            let kept = counts.changed + counts.failed + counts.changing
+            guard kept > 0 else { return show(.reverted, "Reverted", "the change is undone: \(counts.text)") }
+            let clusters = kept == 1 ? "1 cluster has" : "\(kept) clusters have"
+            return show(.reverted, "PartlyReverted", "\(clusters) no way back: \(counts.text)")
+        }
+        status.wave = status.waves[wave].name
+        guard !spec.paused else { return show(.paused, "Paused", "spec.paused is true; changes under way continue") }
+        let entries = status.waves[wave].clusters
+        var free = spec.waves[wave].atOnce - entries.count { $0.state == .reverting }
+        // The clusters that are worse come first.
+        let open = entries.indices.filter { WaveTurns.canReturn(entries[$0]) }
+        let (worse, others) = (open.filter { entries[$0].isWorse }, open.filter { !entries[$0].isWorse })
+        for index in (worse + others).prefix(max(0, free) + Self.spare) where free > 0 {
+            var entry = entries[index]
+            let asked = turns.questions.count
+            turns.beginReturn(&entry)
+            if entry.state == .reverting || turns.questions.count > asked { free -= 1 }
+            status.waves[wave].clusters[index] = entry
+        }
+        let clusters = status.waves[wave].clusters
+        let first = clusters.first { $0.state == .reverting } ?? clusters.first(where: isOpen)
+        let detail = first.map { "; \($0.name)\($0.message.isEmpty ? "" : ": \($0.message)")" } ?? ""
+        show(.reverting, "Reverting", "wave \(status.wave) gets its former values\(detail)")
+    }
+}
+
+extension WaveCluster {
+    fileprivate var isWorse: Bool { state == .failed || worseTime != nil }
+}
+
+extension EtcdRollout {
+    /// Whether no pass can change the status until the spec changes.
+    package var isOver: Bool {
+        switch status.phase {
+        case _ where metadata.deletionTimestamp != nil: true
+        case .reverted: true
+        case .completed: !spec.revert
+        case .aborted: !spec.revert && status.counts.changing == 0
+        default: false
+        }
+    }
+}

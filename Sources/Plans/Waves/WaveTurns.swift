@@ -1,0 +1,162 @@
+import Model
+
+/// How single clusters of a rollout get the change, or their former values.
+///
+/// A write is stored in one pass, with the generation of the cluster, and made in a later one. The generation shows
+/// whether it was made, so a restarted controller never writes twice, and never over the edit of a user.
+struct WaveTurns {
+    /// The reason of a cluster that cannot get its former values.
+    static let noWayBack: String = "NoWayBack"
+    /// The reason of a cluster whose members could not follow its former values.
+    private static let returnFailed: String = "ReturnFailed"
+
+    let facts: WaveFacts
+    let now: Timestamp
+    private let rollout: EtcdRollout
+    private let change: SpecChange
+    private let skips: Set<String>
+    /// The dry runs whose answers were missing.
+    private(set) var questions: [AuthoredWrite] = []
+    var effects: [WaveEffect] = []
+
+    init(_ rollout: EtcdRollout, _ facts: WaveFacts, at now: Timestamp) {
+        (self.rollout, self.facts, self.now) = (rollout, facts, now)
+        (change, skips) = (SpecChange(patch: rollout.spec.change.specPatch), Set(rollout.skips))
+    }
+
+    private func former(of entry: WaveCluster) -> Value {
+        let all = rollout.status.formerValues
+        return entry.former.flatMap { all.indices.contains($0) ? all[$0] : nil } ?? [:]
+    }
+
+    /// The answer to the dry run of a write; nil if it must be asked for.
+    private mutating func trial(_ patch: Value, _ cluster: EtcdCluster) -> AuthoredWrite.Answer? {
+        if let answer = facts.trials[cluster.displayName] { return answer }
+        questions.append(AuthoredWrite(patch, of: cluster.metadata))
+        return nil
+    }
+
+    // MARK: Following
+
+    /// Notes what has become of a cluster; `mayWrite` is whether a stored change may still be made.
+    mutating func follow(_ entry: inout WaveCluster, _ judge: WaveJudge, mayWrite: Bool) {
+        guard ![.unchanged, .skipped, .edited, .reverted].contains(entry.state) else { return }
+        guard let subject = facts.subject(of: entry) else { return entry.end(as: .skipped, .deleted) }
+        let cluster = subject.cluster
+        guard !skips.contains(entry.name) else { return entry.end(as: .skipped, .skippedByUser) }
+        if let rest = WaveReason(restOf: cluster) { return entry.end(as: .skipped, rest) }
+        switch entry.state {
+        case .pending where !rollout.selects(cluster):
+            entry.end(as: .skipped, WaveReason("Relabelled", "it no longer has the labels of the selector"))
+        case .reverting: followReturn(&entry, cluster)
+        case .failed where entry.reason == Self.returnFailed: followReturn(&entry, cluster)
+        case .changing, .failed:
+            // A controller may have been down for long between the stored change and the write.
+            let isFit = rollout.selects(cluster) && judge.obstacle(to: subject, takenBy: nil) == nil
+            followChange(&entry, subject, mayWrite: mayWrite && isFit)
+        case .changed where entry.generation != cluster.metadata.generation:
+            guard change.isIntact(in: cluster.spec, former: former(of: entry)) else {
+                return entry.end(as: .edited, .edited)
+            }
+            entry.generation = cluster.metadata.generation
+        default: break
+        }
+    }
+
+    /// Whether a spec that lacks a stored write cannot have had it: the write would have been the next generation.
+    private func wasNeverWritten(_ entry: WaveCluster, _ cluster: EtcdCluster) -> Bool {
+        cluster.metadata.generation ?? 0 <= (entry.generation ?? 0) + 1
+    }
+
+    private mutating func followChange(_ entry: inout WaveCluster, _ subject: WaveSubject, mayWrite: Bool) {
+        let cluster = subject.cluster
+        guard change.isIntact(in: cluster.spec, former: former(of: entry)) else {
+            guard entry.state == .changing, wasNeverWritten(entry, cluster) else {
+                return entry.end(as: .edited, .edited)
+            }
+            if mayWrite, entry.generation == cluster.metadata.generation {
+                guard let answer = trial(change.patch, cluster) else { return }
+                entry.note(WaveReason(answer))
+                if case .accepted = answer {
+                    return effects.append(.write(AuthoredWrite(change.patch, of: cluster.metadata)))
+                }
+            }
+            (entry.state, entry.generation, entry.findings) = (.pending, nil, [])
+            return
+        }
+        let isKept = entry.reason == Self.noWayBack
+        if let failure = WaveReason(failureOf: cluster) {
+            entry.state = .failed
+            if !isKept { entry.note(failure) }
+        } else if let work = WaveReason(workOf: cluster) {
+            if entry.state == .changing, !isKept { entry.note(work) }
+        } else {
+            (entry.state, entry.changedTime) = (.changed, now.wholeSeconds)
+            entry.generation = cluster.metadata.generation
+            entry.restarts = subject.restarts == 0 ? nil : subject.restarts
+            if !isKept { entry.note(nil) }
+        }
+    }
+
+    private mutating func followReturn(_ entry: inout WaveCluster, _ cluster: EtcdCluster) {
+        let former = former(of: entry)
+        guard SpecChange(patch: former).isPart(of: cluster.spec) else {
+            guard entry.state == .reverting, wasNeverWritten(entry, cluster) else {
+                return entry.end(as: .edited, .edited)
+            }
+            if !rollout.spec.paused, entry.generation == cluster.metadata.generation {
+                guard let answer = trial(former, cluster) else { return }
+                if case .accepted = answer {
+                    return effects.append(.write(AuthoredWrite(former, of: cluster.metadata)))
+                }
+            }
+            // The next pass finds out how far the change itself has come.
+            (entry.state, entry.generation) = (.changing, 0)
+            return
+        }
+        if let failure = WaveReason(failureOf: cluster) {
+            entry.state = .failed
+            entry.note(WaveReason(Self.returnFailed, failure.message))
+        } else if let work = WaveReason(workOf: cluster) {
+            if entry.state == .reverting { entry.note(work) }
+        } else {
+            entry.end(as: .reverted, nil)
+        }
+    }
+
+    // MARK: Beginning
+
+    /// Stores the change of a pending cluster if nothing speaks against it, and otherwise notes what does.
+    mutating func begin(_ entry: inout WaveCluster, _ judge: WaveJudge) {
+        guard let subject = facts.subject(of: entry) else { return }
+        let cluster = subject.cluster
+        guard !change.isPart(of: cluster.spec) else { return entry.end(as: .unchanged, nil) }
+        guard change.undoing(for: cluster.spec) == former(of: entry) else { return entry.end(as: .edited, .edited) }
+        guard let answer = trial(change.patch, cluster) else { return }
+        entry.note(WaveReason(answer))
+        guard case .accepted = answer else { return }
+        (entry.state, entry.generation) = (.changing, cluster.metadata.generation)
+        entry.findings = judge.codes(of: subject)
+    }
+
+    /// Whether a cluster has the change, and may be able to get its former values.
+    static func canReturn(_ entry: WaveCluster) -> Bool {
+        [.changing, .changed, .failed].contains(entry.state) && ![noWayBack, returnFailed].contains(entry.reason)
+    }
+
+    /// Stores the return of a cluster to its former values, or notes why there is none.
+    mutating func beginReturn(_ entry: inout WaveCluster) {
+        guard let cluster = facts.subject(of: entry)?.cluster,
+            change.isIntact(in: cluster.spec, former: former(of: entry)),
+            let answer = trial(former(of: entry), cluster)
+        else { return }
+        switch answer {
+        case .accepted:
+            let former = entry.former
+            entry.end(as: .reverting, nil)
+            (entry.former, entry.generation) = (former, cluster.metadata.generation)
+        case .refused(let message): entry.note(WaveReason(Self.noWayBack, message))
+        default: entry.note(WaveReason(answer))
+        }
+    }
+}
