@@ -82,6 +82,22 @@ public enum FleetMetrics {
             ) { cluster in
                 cluster.status.conditions[.progressing].map { $0.status == .false && $0.reason != "UpToDate" ? 1 : 0 }
             },
+            perCluster(
+                "lodestone_cluster_resources_enforced", "Whether the kernel enforces spec.resources for all members.",
+                clusters
+            ) {
+                $0.status.conditions[.resourcesEnforced].flatMap {
+                    $0.status == .unknown ? nil : $0.status == .true ? 1 : 0
+                }
+            },
+            // Only the cgroup of a member shows why the kernel has killed it.
+            perCluster(
+                "lodestone_cluster_memory_kills", "How often the kernel has killed members for lack of memory.",
+                clusters
+            ) { cluster in
+                let isCounted = cluster.status.conditions[.resourcesEnforced]?.status == .true
+                return cluster.status.memoryKills.map { Double($0.count) } ?? (isCounted ? 0 : nil)
+            },
             perMember("lodestone_member_db_size_bytes", "The size of a member's database file.", clusters) {
                 $0.dbSize.map { Double($0.bytes) }
             },

@@ -23,6 +23,9 @@ extension RecordDescription {
             ("Alarms", status.alarms.map { "\($0.type) \($0.member)" }.joined(separator: ", ")),
             ("Operation", status.operation.map(text(of:))), ("Maintenance", status.maintenance.flatMap(text(of:))),
             ("Waiting", status.disruption?.message),
+            ("Limits", status.conditions[.resourcesEnforced].map(text(of:))),
+            ("Out of memory", status.memoryKills.map(text(of:))),
+            ("Storage", status.conditions[.storageApplied].map(text(of:))),
             ("Observed", status.observedTime.map { moment($0) }),
         ]
         rows += optional.compactMap { name, value in value.flatMap { $0.isEmpty ? nil : (name, $0) } }
@@ -48,6 +51,17 @@ extension RecordDescription {
     private func text(of operation: ClusterOperation) -> String {
         let time = (operation.completionTime ?? operation.startTime).map { ", \(age($0)) ago" } ?? ""
         return "\(operation.type.rawValue) \(operation.state.rawValue)\(time): \(operation.message)"
+    }
+
+    private func text(of condition: Condition) -> String {
+        condition.status == .true ? condition.message : "\(condition.reason): \(condition.message)"
+    }
+
+    private func text(of kills: MemoryKills) -> String {
+        let cause = kills.limit.map { "at its limit of \($0)" } ?? "because its machine ran out of memory"
+        let time = kills.time.map { " \(age($0)) ago" } ?? ""
+        return
+            "\(kills.count) \(kills.count == 1 ? "kill" : "kills"); the kernel last killed \(kills.member)\(time), \(cause)"
     }
 
     private func text(of maintenance: ClusterMaintenanceStatus) -> String? {

@@ -1,4 +1,3 @@
-import Glibc
 public import Model
 
 extension LocalHost {
@@ -17,7 +16,7 @@ extension LocalHost {
         facts.disk = HostCapacity(
             total: ByteCount(Int64(space.total)), available: ByteCount(Int64(space.available)))
         facts.memory = try MachineReading.memory()
-        facts.cpu = CPUCount(millicores: Int64(max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN)))) * 1000)
+        facts.cpu = MachineReading.cores
         facts.limits = supervisor.groups.obstacle?.message ?? "Enforced"
         let hugePages = MachineReading.text(of: "/sys/kernel/mm/transparent_hugepage/enabled")
         facts.transparentHugePages = hugePages.flatMap { KernelText.selected(in: $0) }

@@ -168,8 +168,7 @@ public final class LocalHost: MemberHost {
         var reports: [MemberReport] = []
         for member in members {
             let directory = try home(of: member.identity)
-            let seen = await supervisor.observe(directory)
-            reports.append(MemberReport(seen, of: member, in: directory, installed, supervisor.groups))
+            reports.append(await MemberReport(of: member, in: directory, under: supervisor, installed))
         }
         return reports
     }

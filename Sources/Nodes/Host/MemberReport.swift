@@ -31,11 +31,11 @@ public struct MemberLogPart: Sendable, Equatable {
 }
 
 extension MemberReport {
-    /// Compares what a supervisor has seen of a member with its spec.
-    init(
-        _ seen: MemberObservation, of member: MemberSpec, in home: MemberDirectory, _ installed: [EtcdBinary],
-        _ groups: ControlGroups
-    ) {
+    /// Compares what a supervisor sees of a member with its spec.
+    init(of member: MemberSpec, in home: MemberDirectory, under supervisor: MemberSupervisor, _ installed: [EtcdBinary])
+        async
+    {
+        let (seen, groups) = (await supervisor.observe(home), supervisor.groups)
         self.init(state: seen.state, process: nil, memoryKills: MemoryKillNote.read(home))
         guard seen.state.isRunning, let program = seen.commandLine.first else { return }
         let hasStorage = MemberStorage(home: home).layout == MemberStorage.Layout(of: member)
