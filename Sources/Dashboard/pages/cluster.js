@@ -146,7 +146,7 @@ function memberTable(cluster, compared, quota, isSilent) {
     // The cluster serves without its learners.
     const isLearner = learners.includes(member), own = isCurrent ? memberState(member.phase, cluster.phase) : "Unknown";
     const state = isLearner && own === "Critical" ? "Attention" : own, [sign, kind] = sameData(verdict);
-    const data = !hash ? h("span.unknown", "not compared")
+    const data = isLearner ? "–" : !hash ? h("span.unknown", "not compared")
       : h("span.hash", { class: kind, title: `HashKV ${hash} at revision ${num(comparedRevision)}, ${comparedAt ? stamp(comparedAt) : ""}` }, sign, " ", hash);
     return h("tr", { class: isLearner ? "learner" : "" }, h("th", { scope: "row" }, member.name, h("small", member.endpoint?.replace(/^https?:\/\//, ""))), h("td", member.role === "Leader" ? h("b", "Leader") : isLearner ? "Learner" : member.role),
       h("td", { title: member.message }, h("span.state", { class: state === "OK" ? "" : state.toLowerCase() }, mark(state), isCurrent ? words(member.phase) : "Unknown")),
