@@ -1,9 +1,31 @@
 import Model
-import Plans
+@testable import Plans
 import Testing
 
 /// What the answer of a host changes.
 struct HostStepTests {
+    @Test("The counters of a disk give one period a minute, and begin again after a restart or a silence")
+    func diskPeriods() {
+        let start = Timestamp(secondsSinceEpoch: 1_800_000_000)
+        func counters(_ seconds: Int64) -> HostDiskLoad {
+            var load = HostDiskLoad()
+            (load.device, load.bytes, load.operations) = ("sda", seconds * 5000, seconds * 10)
+            (load.busyMilliseconds, load.waitMilliseconds) = (seconds * 950, seconds * 200)
+            return load
+        }
+        var load: HostDiskLoad?
+        for second: Int64 in stride(from: 0, through: 600, by: 10) {
+            load = counters(second).following(load, at: start + .seconds(second))
+            #expect(load?.periods.count == min(Int(second / 60), 5))
+        }
+        let figures = load?.periods.last.map {
+            [$0.bytesPerSecond, $0.operationsPerSecond, $0.busyPercent, $0.waitMilliseconds]
+        }
+        #expect(figures == [5000, 10, 95, 20])
+        #expect(counters(5).following(load, at: start + .seconds(660)).periods == [])
+        #expect(counters(1000).following(load, at: start + .seconds(1000)).periods == [])
+    }
+
     @Test("Events and wake-ups follow only from changes")
     func changes() {
         var record = EtcdHost()

@@ -29,14 +29,34 @@ struct KernelTextTests {
             ("/home/members", "ext4"),
         ])
     func fileSystem(path: String, type: String) {
-        #expect(KernelText.fileSystem(of: path, in: Self.mounts) == type)
+        #expect(KernelText.mount(of: path, in: Self.mounts)?.type == type)
     }
 
     @Test(
         "Without a mount that contains the path, the type is unknown",
         arguments: ["", "\n", "30 27 8:17 / /var rw - xfs /dev/sdb1 rw"])
     func noFileSystem(mounts: String) {
-        #expect(KernelText.fileSystem(of: "/home", in: mounts) == nil)
+        #expect(KernelText.mount(of: "/home", in: mounts) == nil)
+    }
+
+    @Test("The options of a mount and the counters of its disk are read; paths are left out")
+    func optionsAndCounters() throws {
+        let mounts = """
+            27 1 8:1 / / rw,relatime - ext4 /dev/root rw,nobarrier
+            28 27 0:40 / /b rw - btrfs /dev/sdc1 rw,subvol=/secret
+            29 27 0:41 / /t rw - tmpfs tmpfs rw
+            """
+        let statistics = """
+               8       0 sda 9 9 9 9 9 9 9 9 9 9 9
+               8       1 sda1 10 1 100 30 20 2 300 50 0 70 80 0 0 0 0
+               8      33 sdc1 1 0 2 3 4 0 5 6 0 7 9
+            """
+        let found = try ["/a", "/b", "/t"].map { try #require(KernelText.mount(of: $0, in: mounts)) }
+        #expect(found.map(\.options) == [["nobarrier", "relatime", "rw"], ["rw"], ["rw"]])
+        let loads = found.map { KernelText.diskLoad(of: $0, in: statistics) }
+        #expect(loads.map { $0?.device } == ["sda1", "sdc1", nil])
+        let load = try #require(loads[0])
+        #expect([load.bytes, load.operations, load.busyMilliseconds, load.waitMilliseconds] == [204_800, 30, 70, 80])
     }
 
     @Test(

@@ -25,6 +25,7 @@ struct HostReconciler: Reconciler {
         var quiet = new
         Routine.keep(old.observedTime, in: &quiet.observedTime)
         Routine.keep(old.disk, in: &quiet.disk)
+        Routine.keep(old.diskLoad, in: &quiet.diskLoad)
         Routine.keep(old.memory, in: &quiet.memory)
         Routine.keep(old.fsyncDuration, in: &quiet.fsyncDuration)
         Routine.keep(old.clockOffset, in: &quiet.clockOffset)

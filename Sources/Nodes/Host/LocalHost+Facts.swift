@@ -22,7 +22,7 @@ extension LocalHost {
         facts.transparentHugePages = hugePages.flatMap { KernelText.selected(in: $0) }
         facts.fsyncDuration = try MachineReading.writeTime(in: root.path)
         // The data root exists now.
-        facts.fileSystem = MachineReading.fileSystem(of: root.path)
+        MachineReading.describeDisk(of: root.path, in: &facts)
         facts.observedTime = .now
         return facts
     }

@@ -34,12 +34,22 @@ enum MachineReading {
         return HostCapacity(total: ByteCount(total), available: ByteCount(available))
     }
 
-    /// The type of the file system that contains a path, also behind symbolic links; nil if it cannot be read.
-    static func fileSystem(of path: String) -> String? {
+    /// The type of the file system that contains a path; nil if it cannot be read.
+    static func fileSystem(of path: String) -> String? { mount(of: path)?.type }
+
+    /// Adds the type and the options of the file system that contains a path, and the counters of its disk.
+    static func describeDisk(of path: String, in facts: inout EtcdHostStatus) {
+        guard let mount = mount(of: path) else { return }
+        (facts.fileSystem, facts.mountOptions) = (mount.type, mount.options)
+        facts.diskLoad = text(of: "/proc/diskstats").flatMap { KernelText.diskLoad(of: mount, in: $0) }
+    }
+
+    /// The file system that contains a path, also behind symbolic links; nil if it cannot be read.
+    static func mount(of path: String) -> KernelText.Mount? {
         guard let real = realpath(path, nil) else { return nil }
         defer { free(real) }
         let resolved = String(cString: real)
-        return text(of: "/proc/self/mountinfo").flatMap { KernelText.fileSystem(of: resolved, in: $0) }
+        return text(of: "/proc/self/mountinfo").flatMap { KernelText.mount(of: resolved, in: $0) }
     }
 
     /// The text of a file of the kernel; nil if it cannot be read.

@@ -55,6 +55,7 @@ package enum HostStep {
             status.clockOffset = facts.isOwn ? nil : offset
             status.certificateExpires = status.certificateExpires ?? old.certificateExpires
             status.conditions = old.conditions
+            status.diskLoad = status.diskLoad?.following(old.diskLoad, at: now)
             step.record.status = status
             ready = readiness(isDrained: record.spec.drained, members)
             step.effects = [.publish()]
