@@ -29,9 +29,15 @@ public struct CheckupObserver: Sendable {
     public func observe(_ target: ClusterTarget, named name: String, timeout: Duration) async -> CheckupObservation {
         let deadline = ContinuousClock.now + timeout
         let membership = await finder.members(of: target, named: name, timeout: timeout / 3)
+        // Writes do not wait for learners, which may be far away. etcd also keeps the series of removed members.
+        let voters = membership.members.filter { !$0.isLearner }.map(\.id)
+        let peers = voters.contains(nil) ? nil : voters.compactMap(\.self)
         let members = await withTaskGroup(of: (Int, CheckupMember).self) { group in
             for (index, member) in membership.members.enumerated() {
-                group.addTask { (index, await observe(member, of: target, in: membership.clusterID, until: deadline)) }
+                let peers = member.isLearner ? [] : peers
+                group.addTask {
+                    (index, await observe(member, of: target, in: membership.clusterID, with: peers, until: deadline))
+                }
             }
             var found: [(Int, CheckupMember)] = []
             for await result in group { found.append(result) }
@@ -41,7 +47,7 @@ public struct CheckupObserver: Sendable {
     }
 
     private func observe(
-        _ dialled: DialledMember, of target: ClusterTarget, in clusterID: UInt64?,
+        _ dialled: DialledMember, of target: ClusterTarget, in clusterID: UInt64?, with peers: [UInt64]?,
         until deadline: ContinuousClock.Instant
     ) async -> CheckupMember {
         var member = CheckupMember(
@@ -63,7 +69,9 @@ public struct CheckupObserver: Sendable {
         case .unreachable, .timeout, .otherMember: return member
         default: break
         }
-        member.metrics = await finder.metrics(of: dialled, target, timeout: limit()).map { reader.read($0) }
+        member.metrics = await finder.metrics(of: dialled, target, timeout: limit()).map {
+            reader.read($0, peers: peers)
+        }
         member.list = await .asking { () async throws(EtcdError) in
             try await client.memberList(linearizable: false, timeout: limit()).members.map { listed in
                 ListedMember(

@@ -14,6 +14,8 @@ struct MetricsReader: Sendable {
     private struct Family: Sendable {
         var name: [UInt8]
         var series: [Wanted]
+        /// Whether it measures the round trips to other members.
+        var isRoundTrip: Bool
     }
 
     private let selection: MetricSelection
@@ -32,29 +34,33 @@ struct MetricsReader: Sendable {
         }
         var families: [[Family]] = Array(repeating: [], count: (byName.keys.map(\.utf8.count).max() ?? 0) + 1)
         for (name, series) in byName {
-            families[name.utf8.count].append(Family(name: Array(name.utf8), series: series))
+            let isRoundTrip = name.hasPrefix("etcd_network_peer_round_trip")
+            families[name.utf8.count].append(Family(name: Array(name.utf8), series: series, isRoundTrip: isRoundTrip))
         }
         self.families = families
     }
 
-    /// The selected numbers of a page.
-    func read(_ page: [UInt8]) -> MetricReading {
+    /// The selected numbers of a page; with `peers`, only the round trips to the members with these IDs count.
+    func read(_ page: [UInt8], peers: [UInt64]? = nil) -> MetricReading {
+        let peers = peers?.map { Array(String($0, radix: 16).utf8) }
         var reading = MetricReading(selection)
         page.withUnsafeBufferPointer { page in
             guard var start = page.baseAddress else { return }
             let last = start + page.count
             while start < last {
                 let end = Self.find(UInt8(ascii: "\n"), from: start, to: last)
-                if start.pointee != UInt8(ascii: "#") { read(from: start, to: end, into: &reading) }
+                if start.pointee != UInt8(ascii: "#") { read(from: start, to: end, peers, into: &reading) }
                 start = end == last ? last : end + 1
             }
         }
         return reading
     }
 
+    private static let peerLabel: [UInt8] = Array("To".utf8)
+
     private typealias Place = UnsafePointer<UInt8>
 
-    private func read(from start: Place, to last: Place, into reading: inout MetricReading) {
+    private func read(from start: Place, to last: Place, _ peers: [[UInt8]]?, into reading: inout MetricReading) {
         let end = Self.find(UInt8(ascii: "{"), from: start, to: Self.find(UInt8(ascii: " "), from: start, to: last))
         let length = end - start
         guard length > 0, length < families.count, end < last,
@@ -64,6 +70,7 @@ struct MetricsReader: Sendable {
         while space >= end, space.pointee != UInt8(ascii: " ") { space -= 1 }
         guard space >= end, let value = Self.number(UnsafeBufferPointer(start: space + 1, count: last - space - 1))
         else { return }
+        if family.isRoundTrip, let peers, !Self.has(Self.peerLabel, oneOf: peers, from: end, to: space) { return }
         // The labels of a sample of 0 count too: a missing series is unknown, and not 0.
         for series in family.series
         where series.labels.allSatisfy({ Self.has($0.name, oneOf: $0.values, from: end, to: space) }) {

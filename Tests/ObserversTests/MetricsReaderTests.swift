@@ -31,6 +31,16 @@ struct MetricsReaderTests {
         #expect(reading[series[5]] == nil)
     }
 
+    @Test("Only the round trips to the named peers count, so that a distant learner does not")
+    func peers() {
+        let name = "etcd_network_peer_round_trip_time_seconds_count"
+        let page = Array("\(name){To=\"a1\"} 2\n\(name){To=\"b2\"} 30\nother{To=\"b2\"} 5\n".utf8)
+        let series = [MetricSeries(name), MetricSeries("other")]
+        let reader = MetricsReader(MetricSelection(series))
+        let cases: [([UInt64]?, [Double?])] = [(nil, [32, 5]), ([0xa1, 0xc3], [2, 5]), ([], [nil, 5])]
+        for (peers, expected) in cases { #expect(series.map { reader.read(page, peers: peers)[$0] } == expected) }
+    }
+
     @Test("Labels select samples, whatever their order and content")
     func labels() {
         let page = """
