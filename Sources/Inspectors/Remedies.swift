@@ -27,6 +27,9 @@ struct Remedies {
         cluster.map { $0.metadata.command("\(verb) \($0.metadata.name) \(names)") }
     }
 
+    /// The command that changes fields in the spec of a Local cluster; nil for other clusters.
+    func patch(_ spec: Value) -> ShellCommand? { isLocal ? cluster?.metadata.patchCommand(["spec": spec]) : nil }
+
     /// Where the log of members is read.
     func readLog(of names: [String]) -> Remedy {
         let logs = names.compactMap { onMembers("logs", [$0]) }
@@ -260,4 +263,9 @@ struct Remedies {
         let (first, second) = (save("1.db", of: urls[0]), save("2.db", of: urls[1]))
         return "\(warning) List the keys that differ: \(first), \(second), then `lodestone snapshot diff 1.db 2.db`."
     }
+}
+
+extension ObjectMeta {
+    /// The command that applies a JSON merge patch to the cluster of this name.
+    func patchCommand(_ patch: Value) -> ShellCommand { command("patch ec \(name) -p \(patch.json)") }
 }

@@ -11,7 +11,8 @@ public struct Program: Sendable {
     static let clientCommands: [any Command.Type] = [
         ApplyCommand.self, ConvertCommand.self, GetCommand.self, DescribeCommand.self, DeleteCommand.self,
         WatchCommand.self,
-        EndpointsCommand.self, EditCommand.self, DiffCommand.self, ScaleCommand.self, UpgradeCommand.self,
+        EndpointsCommand.self, EditCommand.self, PatchCommand.self, DiffCommand.self, ScaleCommand.self,
+        UpgradeCommand.self,
         EventsCommand.self, ExplainCommand.self, LogsCommand.self, KeysCommand.self, ValueCommand.self,
         ChangesCommand.self,
         LogsAnalyzeCommand.self,
@@ -31,7 +32,7 @@ public struct Program: Sendable {
         SnapshotVerifyCommand.self, SnapshotDiffCommand.self, SnapshotExportCommand.self,
         ReportCommand.self, TopCommand.self,
         DashboardCommand.self, InspectCommand.self, WaitCommand.self, CheckCommand.self,
-        AdvisoriesCommand.self, DiagnoseCommand.self,
+        AdviseCommand.self, AdvisoriesCommand.self, DiagnoseCommand.self,
         LoadCommand.self, HostInviteCommand.self, HostRemoveCommand.self,
         HostListCommand.self, HostCordonCommand.self, HostUncordonCommand.self, HostDrainCommand.self,
         BudgetCommand.self, BudgetSetCommand.self,

@@ -3,6 +3,12 @@ import Model
 extension FindingCode {
     /// If one member fails, the others cannot take its clients.
     static let capacityShort: FindingCode = "CapacityShort"
+    /// If one member fails, the others get more requests than the limit of the check.
+    static let capacityRequestsShort: FindingCode = "CapacityRequestsShort"
+    /// If one member fails, the others may lack CPU time.
+    static let capacityCPUShort: FindingCode = "CapacityCPUShort"
+    /// If one member fails, the others may reach their memory limit.
+    static let capacityMemoryShort: FindingCode = "CapacityMemoryShort"
 }
 
 /// Reports whether the other members can take the clients of one that fails.
@@ -11,10 +17,22 @@ extension FindingCode {
 /// health check, and logs nothing.
 struct CapacityCheck: Check {
     let name = "capacity"
-    let summary = "too few open files to take the clients of a member that fails"
-    let causedByWork: Set<FindingCode> = [.capacityShort]
-    let series = [SkewCheck.files, Self.limit]
+    let summary = "too few open files, too many requests, or too little CPU or memory if one member fails"
+    let causedByWork: Set<FindingCode> = [
+        .capacityShort, .capacityRequestsShort, .capacityCPUShort, .capacityMemoryShort,
+    ]
+    let limits: [CheckLimit] = [
+        CheckLimit("requestsPerSecond", 25000, 1...10_000_000, "a finding if each member would get more requests"),
+        CheckLimit("cpuPercent", 90, 1...1000, "a finding if each member would need more of its CPU"),
+        CheckLimit("memoryPercent", 100, 1...1000, "a warning if each member would need more of its memory limit"),
+    ]
+    let series = [SkewCheck.files, Self.limit, SkewCheck.requests, Self.cpu, Self.processors, SkewCheck.memory]
+    /// Without an earlier round, the counters since the start of the members are judged.
+    let comparesCounters: Bool = false
 
+    static let cpu: MetricSeries = MetricSeries("process_cpu_seconds_total")
+    /// Only newer releases have this series.
+    static let processors: MetricSeries = MetricSeries("go_sched_gomaxprocs_threads")
     private static let limit = MetricSeries("process_max_fds")
     private static let reserve = 150.0
     /// About as many files are open without any client: the log, the database and connections to other members.
@@ -38,21 +56,97 @@ struct CapacityCheck: Check {
         }
         let rest = Double(max(members.count - 1, 1))
         let forecast = members.map(\.clients).reduce(0, +) / rest
-        let message =
-            members.count == 1
-            ? "\(Int64(forecast)) of \(Int64(tightest.limit)) connections"
-            : "\(Int64(forecast)) of \(Int64(tightest.limit)) connections for each member if one fails"
-        guard forecast > evidence.edge(tightest.limit, of: .capacityShort) else { return CheckOpinion(message) }
-        return CheckOpinion(
-            message,
-            [
+        let isAlone = members.count == 1
+        let loads = [requests(evidence, limits), processorTime(evidence, limits), heap(evidence, limits)]
+            .compactMap(\.self)
+        let figures = ["\(Int64(forecast)) of \(Int64(tightest.limit)) connections"] + loads.map(\.figure)
+        let message = figures.listed + (isAlone ? "" : " for each member if one fails")
+        var findings = loads.compactMap(\.finding)
+        if forecast > evidence.edge(tightest.limit, of: .capacityShort) {
+            let problem =
+                isAlone
+                ? "\(tightest.name) has \(Int64(forecast)) connections and accepts \(Int64(tightest.limit))"
+                : "if one member fails, each other one gets \(Int64(forecast)) connections, but "
+                    + "\(tightest.name) accepts \(Int64(tightest.limit))"
+            findings.insert(
                 Finding(
-                    .capacityShort, .warning, members: [tightest.name],
-                    members.count == 1
-                        ? "\(tightest.name) has \(Int64(forecast)) connections and accepts \(Int64(tightest.limit))"
-                        : "if one member fails, each other one gets \(Int64(forecast)) connections, but "
-                            + "\(tightest.name) accepts \(Int64(tightest.limit))",
-                    remedy: "Raise the limit of open files (ulimit -n) of the etcd processes.")
-            ])
+                    .capacityShort, .warning, members: [tightest.name], problem,
+                    remedy: "Raise the limit of open files (ulimit -n) of the etcd processes."), at: 0)
+        }
+        return CheckOpinion(message, findings)
+    }
+
+    private typealias Load = (figure: String, finding: Finding?)
+
+    /// The load of each voting member if one fails, with the start of a sentence about it; nil if a figure is missing.
+    ///
+    /// It is an upper bound for CPU and memory, because all members already apply the writes and hold the index.
+    private func forecast(
+        _ evidence: CheckupEvidence, _ load: (CheckupEvidence.Reading) -> Double?
+    ) -> (amount: Double, subject: String)? {
+        let voters = evidence.readings.filter { !$0.member.isLearner }
+        let loads = voters.compactMap(load)
+        guard loads.count == voters.count, let most = loads.max() else { return nil }
+        guard loads.count > 1 else { return (most, "\(voters[0].name) has") }
+        return (max(most, loads.reduce(0, +) / Double(loads.count - 1)), "if one member fails, another one has up to")
+    }
+
+    /// The smallest limit with which a voting member runs.
+    private func least<Amount: Comparable>(_ evidence: CheckupEvidence, _ limit: (ClusterResources) -> Amount?)
+        -> Amount?
+    {
+        evidence.cluster?.status.members.filter(\.isVoter).compactMap { $0.settings?.resources.flatMap(limit) }.min()
+    }
+
+    private func requests(_ evidence: CheckupEvidence, _ limits: CheckLimits) -> Load? {
+        guard let (rate, subject) = forecast(evidence, { evidence.rate(of: SkewCheck.requests, at: $0) }) else {
+            return nil
+        }
+        let (figure, limit) = ("\(Int64(rate)) requests a second", limits["requestsPerSecond"])
+        guard rate > evidence.edge(limit, of: .capacityRequestsShort) else { return (figure, nil) }
+        let finding = Finding(
+            .capacityRequestsShort, .info, "\(subject) \(figure); the limit of this check is \(Int64(limit))",
+            remedy: """
+                If most requests are reads, add members. Otherwise move a part of the keys to another cluster. If you \
+                have measured that a member answers more, raise the limit requestsPerSecond of the check capacity.
+                """)
+        return (figure, finding)
+    }
+
+    private func processorTime(_ evidence: CheckupEvidence, _ limits: CheckLimits) -> Load? {
+        guard let (cores, subject) = forecast(evidence, { evidence.rate(of: Self.cpu, at: $0) }) else { return nil }
+        let limit = least(evidence, \.cpu)
+        let machines = (evidence.cluster?.status.members ?? []).filter { $0.isVoter && !$0.host.isEmpty }.map(\.host)
+        let sizes =
+            evidence.readings.filter { !$0.member.isLearner }.compactMap { $0[Self.processors] }
+            + (evidence.hosts ?? []).filter { machines.contains($0.metadata.name) }.compactMap(\.status.cpu?.cores)
+        guard let available = limit?.cores ?? sizes.min() else { return ("\(cores.tenths) CPU", nil) }
+        let figure = "\(cores.tenths) of \(available.tenths) CPU"
+        guard cores > evidence.edge(available * limits["cpuPercent"] / 100, of: .capacityCPUShort) else {
+            return (figure, nil)
+        }
+        let raise = limit.flatMap { _ in
+            evidence.remedies.patch(["resources": ["cpu": CPUCount.step(above: cores * 1.5).encoded]])
+        }
+        // A machine that is busy for a while is no fault of the cluster's settings.
+        let finding = Finding(
+            .capacityCPUShort, limit == nil ? .info : .warning, "\(subject) \(figure) in use; requests then wait",
+            remedy: raise.map { "Run \($0)." } ?? "Give the members more processors, or reduce the requests.")
+        return (figure, finding)
+    }
+
+    private func heap(_ evidence: CheckupEvidence, _ limits: CheckLimits) -> Load? {
+        guard let (bytes, subject) = forecast(evidence, { $0[SkewCheck.memory] }), bytes < 1e18 else { return nil }
+        let amount = ByteCount(Int64(bytes)).rounded
+        // The check `host` judges the memory of machines.
+        guard let limit = least(evidence, \.memory) else { return ("\(amount) of heap", nil) }
+        let figure = "\(amount) of \(limit.rounded) of memory"
+        guard bytes > evidence.edge(Double(limit.bytes) * limits["memoryPercent"] / 100, of: .capacityMemoryShort)
+        else { return (figure, nil) }
+        let raise = evidence.remedies.patch(["resources": ["memory": ByteCount.step(above: bytes * 1.5).encoded]])
+        let finding = Finding(
+            .capacityMemoryShort, .warning, "\(subject) \(figure) in use; a member is killed at its limit",
+            remedy: raise.map { "Run \($0)." } ?? "Give the members more memory.")
+        return (figure, finding)
     }
 }

@@ -5,12 +5,14 @@ extension FindingCode {
     static let flagsDangerous: FindingCode = "FlagsDangerous"
     /// The members have different quotas.
     static let quotasDiffer: FindingCode = "QuotasDiffer"
+    /// The quota is above the 8 GiB that etcd recommends at most.
+    static let quotaVeryLarge: FindingCode = "QuotaVeryLarge"
 }
 
 /// Finds flags of members that endanger the cluster.
 struct ConfigurationCheck: Check {
     let name = "configuration"
-    let summary = "dangerous flags of members, and different quotas"
+    let summary = "dangerous flags of members, and different or very large quotas"
     let causedByWork: Set<FindingCode> = [.quotasDiffer]
     let series = [QuotaCheck.quota]
 
@@ -44,6 +46,7 @@ struct ConfigurationCheck: Check {
                         + "smallest quota stops the writes of the whole cluster",
                     remedy: Self.alignQuotas(evidence, least.0)))
         }
+        findings += Self.largeQuota(evidence)
         guard known > 0 else {
             let reason = "no member shows its command line at /debug/vars"
             // A port for metrics does not serve this page.
@@ -56,6 +59,25 @@ struct ConfigurationCheck: Check {
                 "settings from the environment or from a file are not visible", findings, clearsFindings: true)
         }
         return CheckOpinion(findings.isEmpty ? "no dangerous flag" : "\(findings.count) problems", findings)
+    }
+
+    /// The finding on a quota at which etcd itself warns when it starts.
+    private static func largeQuota(_ evidence: CheckupEvidence) -> [Finding] {
+        let most = QuotaAdvisor.recommendedMost
+        guard let quota = evidence.quota.flatMap({ Int64(exactly: $0) }), quota > most.bytes,
+            let size = evidence.samples.map(\.status.dbSize).max()
+        else { return [] }
+        let lower: Remedy =
+            evidence.remedies.patch(["storage": ["quota": most.encoded]]).map { "Run \($0)." }
+            ?? "Restart the members, one after the other, with --quota-backend-bytes=\(most.bytes)."
+        let split: Remedy = "Delete data that is not needed, or move a part of the keys to another cluster."
+        return [
+            Finding(
+                .quotaVeryLarge, .info,
+                "the quota is \(ByteCount(quota).rounded), and the database has \(ByteCount(size).rounded); above "
+                    + "\(most.rounded), starts, defragmentations and new members take minutes",
+                remedy: size < most.bytes / 2 ? lower : split)
+        ]
     }
 
     /// The remedy for different quotas; a Local cluster has no flag for them, but a field of its record.

@@ -13,6 +13,12 @@ extension FindingCode {
     static let hostFileSystemRemote: FindingCode = "HostFileSystemRemote"
     /// The members' data on a machine is in memory.
     static let hostDataInMemory: FindingCode = "HostDataInMemory"
+    /// A machine gives transparent huge pages to members that are large or have a memory limit.
+    static let hostHugePages: FindingCode = "HostHugePages"
+    /// The disk of a machine with members works at its limit.
+    static let hostDiskSaturated: FindingCode = "HostDiskSaturated"
+    /// The file system with the members' data has a mount option that endangers data or slows writes.
+    static let hostMountOptions: FindingCode = "HostMountOptions"
 }
 
 /// Finds machines that run out of disk space or memory, store writes slowly, have a wrong clock, or keep the members'
@@ -20,16 +26,19 @@ extension FindingCode {
 struct HostCheck: Check {
     let name = "host"
     let summary =
-        "little free disk space or memory, slow disks, wrong clocks and unsuitable file systems on the machines of "
-        + "Local clusters"
+        "little free disk space or memory, slow or saturated disks, wrong clocks, transparent huge pages, and unsuitable "
+        + "file systems or mount options on the machines of Local clusters"
     let limits = [
         CheckLimit("diskMebibytes", 1024, 1...1_000_000_000, "a warning if less disk space is free"),
         CheckLimit("memoryMebibytes", 128, 1...1_000_000_000, "a warning if less memory is available"),
         CheckLimit("fsyncMilliseconds", 1000, 1...60_000, "a warning if the disk takes longer for a small write"),
         CheckLimit(
             "clockMilliseconds", 5000, 1000...86_400_000, "a warning if the clock differs more from the controller's"),
+        CheckLimit(
+            "hugePagesMebibytes", 512, 0...1_000_000_000,
+            "a finding if a member with a larger heap, or with a memory limit, gets transparent huge pages"),
     ]
-    let series = LatencyCheck.fsync.series
+    let series = LatencyCheck.fsync.series + [SkewCheck.memory]
     /// The counters only show which disks the check `latency` judges.
     let comparesCounters = false
 
@@ -64,7 +73,7 @@ struct HostCheck: Check {
 
     /// The file systems, and the machines that use transparent huge pages for all memory.
     ///
-    /// That mode is the default of many distributions and seldom harms etcd, so it is no finding.
+    /// That mode is the default of many distributions and does not harm a small etcd, so it alone is no finding.
     private static func settings(of hosts: [EtcdHost]) -> String {
         let fileSystems = Set(hosts.compactMap(\.status.fileSystem)).sorted()
         let place = fileSystems.isEmpty ? "" : " on \(fileSystems.listed)"
@@ -95,7 +104,9 @@ private struct HostFindings {
     private static let memoryFileSystems: Set<String> = ["ramfs", "tmpfs"]
 
     /// All findings.
-    var all: [Finding] { shortages + slowDisks + wrongClocks + unsuitableFileSystems }
+    var all: [Finding] {
+        shortages + slowDisks + wrongClocks + unsuitableFileSystems + hugePages + saturatedDisks + mountOptions
+    }
 
     /// One finding that names all machines with the same problem; none if no machine has it.
     private func finding(
@@ -176,5 +187,83 @@ private struct HostFindings {
             effect: "a restart of the machine deletes it",
             remedy: { "Move the members' data on \($0) to a disk." })
         return remote + inMemory
+    }
+
+    // The following findings are for information. They name causes; `latency` warns if the members suffer.
+
+    /// The source is "A Guide to the Go Garbage Collector", section "Linux transparent huge pages".
+    private var hugePages: [Finding] {
+        let least = evidence.edge(limits["hugePagesMebibytes"], of: .hostHugePages) * 1_048_576
+        let large = evidence.readings.filter { $0[SkewCheck.memory] ?? -1 >= least }.map(\.name)
+        let machines = cluster.status.members.filter {
+            large.contains($0.name) || $0.settings?.resources?.memory != nil
+        }
+        .map { HostCheck.machine(of: $0) }
+        return finding(
+            .hostHugePages, .info,
+            on: hosts.filter { $0.status.transparentHugePages == "always" && machines.contains($0.metadata.name) },
+            { "\($0.metadata.name) uses transparent huge pages for all memory" },
+            effect: "etcd can then need much more memory, and pauses while the kernel collects such pages",
+            remedy: {
+                """
+                On \($0), write madvise to /sys/kernel/mm/transparent_hugepage/enabled. To keep this after a reboot, \
+                add transparent_hugepage=madvise to the command line of the kernel.
+                """
+            })
+    }
+
+    private var saturatedDisks: [Finding] {
+        finding(
+            .hostDiskSaturated, .info, on: hosts.filter { $0.status.diskLoad?.ceiling != nil },
+            { "the disk of \($0.metadata.name) stays at \($0.status.diskLoad?.ceiling ?? "?") while requests wait" },
+            effect: "this is probably its limit, and writes of etcd wait behind those of others",
+            remedy: {
+                """
+                Move other writers off the disk of \($0), or get a faster disk; the limits of cloud disks grow with \
+                their size. Or put the write-ahead log on another disk with spec.storage.walPath.
+                """
+            })
+    }
+
+    /// Mount options with their effects; the sources are mount(8), ext4(5) and the kernel's overlayfs.rst.
+    private static let harmfulOptions: [String: String] = [
+        "nobarrier": losesWrites, "barrier=0": losesWrites, "volatile": ignoresSync, "fsync=volatile": ignoresSync,
+        "sync": "every write waits for the disk", "data=journal": "all data is written twice",
+    ]
+    private static let losesWrites: String =
+        "a power failure loses confirmed writes unless the disk's cache has a battery"
+    private static let ignoresSync: String = "a power failure loses confirmed writes"
+
+    private var mountOptions: [Finding] {
+        func harmful(_ host: EtcdHost) -> [String] {
+            host.status.mountOptions.filter { Self.harmfulOptions[$0] != nil }
+        }
+        let options = Set(hosts.flatMap(harmful)).sorted()
+        return finding(
+            .hostMountOptions, .info, on: hosts.filter { !harmful($0).isEmpty },
+            { "\($0.metadata.name) has the members' data on a file system with \(harmful($0).listed)" },
+            effect: options.map { "with \($0), \(Self.harmfulOptions[$0] ?? "")" }.joined(separator: "; "),
+            remedy: {
+                "Remove \(options.listed) from the mount options on \($0), usually in /etc/fstab, and mount again."
+            })
+    }
+}
+
+extension HostDiskLoad {
+    /// The rate at which the disk has stayed in all periods while it was busy and requests waited; nil if there is none.
+    ///
+    /// A disk that serves many requests at once is always busy long before its limit, so that alone shows nothing.
+    fileprivate var ceiling: String? {
+        guard periods.count >= Self.keptPeriods,
+            periods.allSatisfy({ $0.busyPercent >= 90 && $0.waitMilliseconds >= 10 })
+        else { return nil }
+        func level(_ rates: [Int64]) -> Int64? {
+            rates.max().flatMap { most in most > 0 && rates.allSatisfy { $0 >= most - most / 10 } ? most : nil }
+        }
+        let rates = [
+            level(periods.map(\.bytesPerSecond)).map { ByteCount($0).rounded },
+            level(periods.map(\.operationsPerSecond)).map { "\($0) operations" },
+        ].compactMap(\.self)
+        return rates.isEmpty ? nil : "\(rates.listed) a second"
     }
 }

@@ -7,6 +7,8 @@ extension FindingCode {
     static let databaseSlow: FindingCode = "DatabaseSlow"
     /// Messages between members take long.
     static let networkSlow: FindingCode = "NetworkSlow"
+    /// The election timeout is shorter than ten round trips between the voting members.
+    static let heartbeatUnfit: FindingCode = "HeartbeatUnfit"
 }
 
 /// Finds the layer that makes a cluster slow: the disk of the log, the database, the network between members, or the
@@ -14,7 +16,7 @@ extension FindingCode {
 struct LatencyCheck: Check {
     let name = "latency"
     let summary = "slow disks, a slow network between members and busy CPUs; names the layer at fault"
-    let causedByWork: Set<FindingCode> = [.logDiskSlow, .databaseSlow, .networkSlow]
+    let causedByWork: Set<FindingCode> = [.logDiskSlow, .databaseSlow, .networkSlow, .heartbeatUnfit]
     let limits = [
         CheckLimit("fsyncMilliseconds", 128, 1...8192, "a warning if 1 % of the writes to the log take longer"),
         CheckLimit("commitMilliseconds", 256, 1...8192, "a warning if 1 % of the writes to the database take longer"),
@@ -111,7 +113,49 @@ struct LatencyCheck: Check {
             if heartbeats.isEmpty, evidence.cluster?.spec.provider != .local { late.severity = .info }
             findings.append(late)
         }
+        if log.isEmpty, database.isEmpty { findings += Self.unfitHeartbeat(evidence) }
         return CheckOpinion(message(readings), findings)
+    }
+
+    /// The finding on times that are too short for the distance; it is for information, because `NetworkSlow` warns.
+    ///
+    /// etcd's guide to tuning asks for an election timeout of at least ten round trips.
+    private static func unfitHeartbeat(_ evidence: CheckupEvidence) -> [Finding] {
+        let voters = evidence.readings.filter { !$0.member.isLearner }
+        func setting(_ name: String) -> Double? {
+            voters.compactMap { evidence.flags(of: $0.member)?[name].flatMap { Double($0) } }.min().map { $0 / 1000 }
+        }
+        let (beat, timeout) = (setting("heartbeat-interval") ?? 0.1, setting("election-timeout"))
+        let share = evidence.edge(0.5, of: .heartbeatUnfit)
+        // The longest edge that most samples of a member exceed; the round trip is between it and the next one.
+        let far = voters.compactMap { reading -> (name: String, seconds: Double)? in
+            guard let window = roundTrip.window(of: reading), window.samples >= fewestSlowRoundTrips,
+                let edge = roundTrip.edges.last(where: { window.share(above: $0.seconds) > share }),
+                edge.seconds * 10 > timeout ?? 1
+            else { return nil }
+            return (reading.name, edge.seconds)
+        }
+        guard let trip = far.map(\.seconds).max() else { return [] }
+        // Twice the upper edge also ends `NetworkSlow`; etcd accepts no timeout above 50 s.
+        let wanted = min(Int64((trip * 40).rounded(.up)) * 100, 5000)
+        let tuning: Value = [
+            "heartbeatInterval": Duration.milliseconds(wanted).encoded,
+            "electionTimeout": Duration.milliseconds(wanted * 10).encoded,
+        ]
+        let flags = "--heartbeat-interval=\(wanted) and --election-timeout=\(wanted * 10)"
+        let change: Remedy =
+            evidence.cluster.flatMap { evidence.remedies.patch($0.spec.patch(tuning: tuning)) }.map { "run \($0)" }
+            ?? "restart the members, one after the other, with \(flags)"
+        let isAssumed = timeout == nil && evidence.cluster?.spec.provider != .local
+        return [
+            Finding(
+                .heartbeatUnfit, .info, members: far.map(\.name),
+                "most round trips to other voting members take more than \(trip.secondsFigure), but the heartbeat "
+                    + "interval is \(beat.secondsFigure) and the election timeout \((timeout ?? 1).secondsFigure)"
+                    + (isAssumed ? ", unless the environment or a file sets them" : "")
+                    + "; a few lost messages cause an election",
+                remedy: "If the distance is the cause, \(change). A failed leader is then replaced later.")
+        ]
     }
 
     /// The only member that is slow, if it is slow in every layer: a disk delays no messages, and a network no writes.

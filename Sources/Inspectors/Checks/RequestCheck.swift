@@ -5,6 +5,8 @@ extension FindingCode {
     static let requestsFail: FindingCode = "RequestsFail"
     /// The keys with one prefix are written very often.
     static let prefixHot: FindingCode = "PrefixHot"
+    /// Clients log in with a password so often that this costs much CPU time.
+    static let loginsCostly: FindingCode = "LoginsCostly"
 }
 
 /// Finds members that cannot answer many requests, and keys that are written very often.
@@ -15,7 +17,8 @@ public struct RequestCheck: Check {
     /// The name.
     public let name = "requests"
     /// What the check finds.
-    public let summary = "members that fail to answer requests, and the prefixes of the keys that are written most"
+    public let summary =
+        "members that fail to answer requests, frequent password logins, and the prefixes that are written most"
     /// The findings that declared work can cause.
     public let causedByWork: Set<FindingCode> = [.requestsFail]
     /// The limits.
@@ -23,12 +26,14 @@ public struct RequestCheck: Check {
         CheckLimit("failedPercent", 5, 1...100, "a warning if more of the requests fail"),
         CheckLimit("writesPerSecond", 1000, 1...10_000_000, "a finding if the keys with one prefix get more writes"),
         CheckLimit("watchMinutes", 60, 0...10080, "the writes are watched for 10 seconds after this time; 0 for never"),
+        CheckLimit("loginsPerMinute", 200, 1...10_000_000, "a finding if a member checks more passwords"),
     ]
     /// The series.
-    public let series = [Self.all, Self.failed] + RequestKind.series
+    public let series = [Self.all, Self.failed] + RequestKind.series + [Self.logins]
 
     private static let all = SkewCheck.requests
     private static let failed = MetricSeries("grpc_server_handled_total", RequestKind.failures)
+    static let logins: MetricSeries = MetricSeries("grpc_server_handled_total", ["grpc_method": ["Authenticate"]])
     /// A few failures in an idle cluster say nothing.
     private static let fewestFailures = 20.0
     private static let fewestRequests = 200.0
@@ -48,7 +53,7 @@ public struct RequestCheck: Check {
             guard let all = reading.growth(of: Self.all) else { return nil }
             return (reading.name, all, reading.growth(of: Self.failed) ?? 0)
         }
-        let hot = hotPrefix(evidence, limits).map { [$0] } ?? []
+        let hot = [hotPrefix(evidence, limits), costlyLogins(evidence, limits)].compactMap(\.self)
         guard !counts.isEmpty else { return .unknown(evidence.metricsFailure, hot) }
         let edge = evidence.edge(limits["failedPercent"], of: .requestsFail)
         let failing = counts.filter {
@@ -66,6 +71,23 @@ public struct RequestCheck: Check {
                 + "(\(figures.joined(separator: "; "))\(kind))",
             remedy: evidence.remedies.readLog(of: [worst.name]))
         return CheckOpinion(message, [failure] + hot)
+    }
+
+    /// With etcd's default cost of bcrypt, a login takes about 60 ms of CPU time; 200 a minute are a fifth of a core.
+    private func costlyLogins(_ evidence: CheckupEvidence, _ limits: CheckLimits) -> Finding? {
+        let edge = evidence.edge(limits["loginsPerMinute"], of: .loginsCostly)
+        let busy = evidence.readings.compactMap { reading in
+            evidence.rate(of: Self.logins, at: reading).map { (name: reading.name, perMinute: $0 * 60) }
+        }.filter { $0.perMinute > edge }
+        guard let worst = busy.max(by: { $0.perMinute < $1.perMinute }) else { return nil }
+        return Finding(
+            .loginsCostly, .info, members: busy.map(\.name),
+            "\(worst.name) checks \(Int64(worst.perMinute)) passwords a minute; by default, each check takes about "
+                + "60 ms of CPU time, which other requests lack",
+            remedy: """
+                Let the clients keep their connection and their token instead of logging in for each request, or give \
+                them client certificates, which need no login.
+                """)
     }
 
     private func hotPrefix(_ evidence: CheckupEvidence, _ limits: CheckLimits) -> Finding? {

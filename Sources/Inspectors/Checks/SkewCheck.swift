@@ -92,7 +92,18 @@ struct SkewCheck: Check {
         let busiest = evidence.observation.connections.filter { members.contains($0.member) }.compactMap { member in
             member.clients.first.map { "; \($0.connections) connections to \(member.member) come from \($0.address)" }
         }
-        let cause = ": most clients use one member" + busiest.joined()
+        let isLeftBehind = isByClients && Self.wasRestartedInTurn(peers, before: members)
+        let cause =
+            (isLeftBehind
+                ? ": the members started one after the other, and most clients have stayed at one that started earlier"
+                : ": most clients use one member") + busiest.joined()
+        let spread: Remedy =
+            isLeftBehind
+            ? """
+            Give the clients the URLs of all members, and restart them one after the other: a client keeps its \
+            connection until it breaks. A restart of \(members.listed) only moves them all to another member.
+            """
+            : "Give the clients the URLs of all members."
         return CheckOpinion(
             message,
             [
@@ -100,10 +111,18 @@ struct SkewCheck: Check {
                     .loadUneven, .info, members: members,
                     problems.map(\.text).joined(separator: "; ") + (isByClients ? cause : ""),
                     remedy: isByClients
-                        ? "Give the clients the URLs of all members."
+                        ? spread
                         : "Find the clients of \(members.listed) that open many watches or read many keys at once, and "
                             + "give them the URLs of all members.")
             ])
+    }
+
+    /// Whether the members started in turn, as in a rolling restart, and none of the busy ones was the last.
+    private static func wasRestartedInTurn(_ peers: [CheckupEvidence.Reading], before busy: [String]) -> Bool {
+        let starts = peers.compactMap { peer in peer[.processStart].map { (name: peer.name, time: $0) } }
+            .sorted { $0.time < $1.time }
+        guard starts.count > 1, let last = starts.last, !busy.contains(last.name) else { return false }
+        return zip(starts, starts.dropFirst()).allSatisfy { (1...3600).contains($1.time - $0.time) }
     }
 
     private static func averageOfOthers(_ figures: [Double], without most: Double) -> Double {

@@ -6,6 +6,7 @@ public enum CheckCatalogue {
     public static let all: [any Check] = [
         QuotaCheck(),
         FragmentationCheck(),
+        CompactionCheck(),
         RaftCheck(),
         LatencyCheck(),
         RequestCheck(),

@@ -59,6 +59,22 @@ public struct CheckupEvidence: Sendable {
         }
     }
 
+    /// How long the process of a member has run, in seconds; nil if that is unknown.
+    func uptime(of reading: Reading) -> Double? {
+        reading[.processStart].map { Double(observation.takenAt.secondsSinceEpoch) - $0 }
+    }
+
+    /// How much a counter grew in a second: since the earlier round, or else since the process started.
+    ///
+    /// It is nil for a time that is so short that a burst would count as a load, such as the start of the process.
+    func rate(of series: MetricSeries, at reading: Reading) -> Double? {
+        guard let value = reading[series] else { return nil }
+        if let before = reading.earlier?[series], let earlier, observation.takenAt - earlier.takenAt >= .seconds(10) {
+            return (value - before) / (observation.takenAt - earlier.takenAt).seconds
+        }
+        return uptime(of: reading).flatMap { $0 >= 300 ? value / $0 : nil }
+    }
+
     /// Why figures of `/metrics` are missing.
     var metricsFailure: String {
         let reason = observation.members.lazy.compactMap { $0.metrics.failure?.message }.first
@@ -127,7 +143,7 @@ extension CheckupEvidence {
     var quota: Double? {
         let quotas = readings.compactMap { $0[QuotaCheck.quota] }
         return quotas.filter { $0 >= 0 }.min() ?? quotas.min()
-            ?? cluster?.spec.storage.quota.map { Double($0.bytes) }
+            ?? cluster?.appliedSpec.storage.quota.map { Double($0.bytes) }
     }
 }
 

@@ -17,6 +17,9 @@ struct CheckupSituations {
         var isIdle = false
         var hasMetrics = true
         var fileSystem = "nfs4"
+        var soaring: [String] = []
+        var quota = 2_147_483_648.0
+        var revision: Int64 = 5
     }
 
     private static let troubles = [
@@ -26,6 +29,9 @@ struct CheckupSituations {
         Trouble(values: ["open_fds": 900]), Trouble(version: "3.5.1"), Trouble(flags: ["--unsafe-no-fsync"]),
         Trouble(growth: 200 << 20), Trouble(size: 1800 << 20), Trouble(hasGhost: true), Trouble(voters: 4),
         Trouble(isIdle: true, fileSystem: "tmpfs"), Trouble(version: "3.4.23"), Trouble(hasMetrics: false),
+        Trouble(values: ["heap_inuse": 4e9]), Trouble(soaring: ["cpu_seconds", "handled_total"]),
+        Trouble(quota: 2e10), Trouble(flags: ["--auto-compaction-retention=1"], soaring: ["compact"]),
+        Trouble(revision: 1 << 20),
     ]
 
     /// All findings about a cluster.
@@ -35,6 +41,11 @@ struct CheckupSituations {
         cluster.spec.tls?.secretRef = LocalReference(name: "tls")
         cluster.status.tls = ClusterTLSStatus()
         cluster.status.tls?.expires = ReportFixtures.now + .seconds(86_400)
+        for index in cluster.status.members.indices {
+            cluster.status.members[index].settings = MemberSettings()
+            cluster.status.members[index].settings?.resources = ClusterResources(
+                cpu: CPUCount(millicores: 1000), memory: .gibibytes(1))
+        }
         return troubles.flatMap { findings(about: cluster, $0) }
     }
 
@@ -55,6 +66,11 @@ struct CheckupSituations {
             host.status.fsyncDuration = .seconds(9)
             host.status.clockOffset = 60_000
             host.status.fileSystem = trouble.fileSystem
+            (host.status.transparentHugePages, host.status.mountOptions) = ("always", ["nobarrier"])
+            var period = HostDiskLoad.Period()
+            (period.bytesPerSecond, period.busyPercent, period.waitMilliseconds) = (1 << 27, 100, 50)
+            host.status.diskLoad = HostDiskLoad()
+            host.status.diskLoad?.periods = Array(repeating: period, count: HostDiskLoad.keptPeriods)
             evidence.hosts = [host]
             (evidence.keyspace, evidence.writes) = (.answered(keyspace), .answered(writes))
             all += CheckupInspector().inspect(evidence, &memory, isRequested: true).findings
@@ -106,7 +122,8 @@ struct CheckupSituations {
                 StatusSample(
                     clusterID: 7, memberID: UInt64(number), version: number == 1 ? trouble.version : "3.5.33",
                     leader: 1,
-                    raftTerm: 2, raftIndex: 10, raftAppliedIndex: 10, revision: 5, dbSize: max(trouble.size, used),
+                    raftTerm: 2, raftIndex: 10, raftAppliedIndex: 10, revision: trouble.revision,
+                    dbSize: max(trouble.size, used),
                     dbSizeInUse: used, isLearner: false))
             var reading = MetricReading(CheckCatalogue.selection)
             for (place, series) in CheckCatalogue.selection.series.enumerated() {
@@ -128,10 +145,12 @@ struct CheckupSituations {
             let isSlow = !trouble.slow.isEmpty && series.name.contains(trouble.slow)
             return edge > (isSlow ? 2 : 0.004) ? 10_000 * round : 0
         }
+        if trouble.soaring.contains(where: series.name.contains) { return 1e8 * round }
+        if series.name.contains("compaction") { return 0 }
         if series.name.hasSuffix("_count") { return 10_000 * round }
         if trouble.rising.contains(where: series.name.contains) { return 1000 * round }
         // Only the first member differs from the others.
         if member == 1, let value = trouble.values.first(where: { series.name.contains($0.key) }) { return value.value }
-        return ["process_max_fds": 350, "etcd_server_quota_backend_bytes": 2_147_483_648][series.name] ?? 1
+        return ["process_max_fds": 350, "etcd_server_quota_backend_bytes": trouble.quota][series.name] ?? 1
     }
 }
