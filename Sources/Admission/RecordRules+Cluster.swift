@@ -81,14 +81,19 @@ extension RecordRules {
                     "etcd \(wanted) cannot read the data of etcd \(present); to copy the data to a new cluster, run "
                         + "\(command)"))
         }
-        let quota = new.spec.storage.quota ?? .gibibytes(2)
+        var next = new
+        next.status = old.status
+        let quota = next.appliedSpec.storage.quota ?? .gibibytes(2)
         let largest = old.status.members.compactMap(\.dbSize).max() ?? ByteCount(0)
-        if new.spec.storage.quota != old.spec.storage.quota, quota <= largest {
+        if next.appliedSpec.storage.quota != old.appliedSpec.storage.quota, quota <= largest {
             problems.append(
                 FieldProblem(
                     "spec.storage.quota", .invalid,
                     "\(quota) is not more than the present database size of \(largest.rounded); the cluster would reject "
-                        + "all writes"))
+                        + "all writes"
+                        + (old.autopilotSettings.quota.map {
+                            "; the autopilot has raised it to \($0), so give that value"
+                        } ?? "")))
         }
         return problems
     }
@@ -121,6 +126,11 @@ extension RecordRules {
             warnings.append(
                 "spec.backup.storage.s3.pathStyle: the certificates of most servers, also Amazon's, are not valid for "
                     + "the host name of a bucket with dots (\(s3.bucket)); set pathStyle: true")
+        }
+        if spec.autopilot == nil, let own = cluster.status.autopilot?.settings, own != AutopilotSettings() {
+            warnings.append(
+                "spec.autopilot: without it, the members lose its values \(own.encoded.json); to keep them, write them "
+                    + "into the spec, or set spec.autopilot.mode to Off")
         }
         if spec.size == 1 {
             warnings.append("spec.size: a cluster with 1 member does not serve while that member is down")

@@ -28,7 +28,7 @@ extension ClusterTarget {
                 knownMembers: cluster.status.members.filter { !$0.isJoining || !$0.id.isEmpty }.map {
                     KnownMember(name: $0.name, endpoint: $0.endpoint, peerURL: $0.peerURL)
                 },
-                quota: cluster.spec.storage.quota ?? .gibibytes(2))
+                quota: cluster.appliedSpec.storage.quota ?? .gibibytes(2))
         case .imported:
             let map = cluster.spec.endpointMap.map { ($0.advertised, $0.reachable) }
             self.init(

@@ -61,7 +61,7 @@ public struct ReportBuilder: Sendable {
         report.leader = status.leader
         report.revision = status.revision
         report.dbSize = status.members.compactMap(\.dbSize).max()
-        report.quota = cluster.spec.provider == .local ? cluster.spec.storage.quota ?? .gibibytes(2) : nil
+        report.quota = cluster.spec.provider == .local ? cluster.appliedSpec.storage.quota ?? .gibibytes(2) : nil
         report.votingMembers = status.members.count(where: \.isVoter)
         report.readyMembers = status.readyMembers
         report.observedTime = status.observedTime

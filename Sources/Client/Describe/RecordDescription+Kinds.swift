@@ -40,6 +40,7 @@ extension RecordDescription {
             + (trends.map { TrendText(trends: $0, now: now, paint: paint) }.map { section($0.title, $0.lines) } ?? [])
             + section("Inspections and backups", text.facts(report))
             + section("Trial restores", trialRestores(status.drill?.history ?? []))
+            + section("Autopilot", AutopilotText(cluster: cluster, paint: paint).lines)
             + [""] + text.findings(report.findings) + operations(status)
     }
 

@@ -164,7 +164,8 @@ public struct ControllerAssembly: Sendable {
         ClusterReader(
             store: store, access: access, finder: members, observer: observing, hosts: local.hosts,
             processes: local.processes, planner: local.planner, installed: installedEtcd, oldClients: oldClients,
-            restores: restores, changes: changes, users: users, budget: budget)
+            restores: restores, changes: changes, users: users, budget: budget,
+            autopilot: AutopilotReader(store: store, hosts: local.hosts) { [trends] in await trends.read($0, $1) })
     }
 
     private var clusterExecutor: ClusterExecutor {

@@ -21,6 +21,7 @@ struct ClusterReader: Sendable {
     let changes: JobBoard<Never, ChangeResult>
     let users: UserKeeper
     let budget: DisruptionKeeper
+    let autopilot: AutopilotReader
 
     func facts(for stage: ClusterStage, of cluster: EtcdCluster, in pass: ClusterPass) async throws -> ClusterFacts {
         switch stage {
@@ -39,6 +40,7 @@ struct ClusterReader: Sendable {
             return .evidence(
                 evidence, processes: cluster.spec.provider == .local ? try await processes.views(of: cluster) : [:])
         case .placement: return .placement(hosts.placement(for: cluster, at: pass.now))
+        case .autopilot: return .autopilot(try await autopilot.facts(of: cluster, in: pass))
         case .operation:
             return .operation(backups: cluster.waitingRequest == nil ? [] : try await backups(near: cluster))
         case .action:

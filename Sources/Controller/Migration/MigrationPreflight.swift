@@ -50,7 +50,7 @@ struct MigrationPreflight: MigrationJob {
             try requireNew(record)
             try await requireVersion(record.spec.version, from: source)
             try await requireRoom(source, in: record)
-            try requireQuota(record.spec.storage.quota, source)
+            try requireQuota(record.appliedSpec.storage.quota, source)
             warnOfLimits(await source.flags().args, record.spec.args, Self.changeFlags(of: record))
             return .fit(source: source.clusterID, destination: "")
         case .copy, .v2ToV3:

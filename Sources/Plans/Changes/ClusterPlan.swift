@@ -76,8 +76,8 @@ package struct ClusterPlan {
         if let change = changes.first(where: { !$0.isBlocked }) { return operation.step(before: change) ?? change }
         if let blocked = changes.first { return bypass(of: blocked) }
         let wish =
-            operation.next ?? members.resize ?? moves.relocation ?? rollout.unfitQuota ?? rollout.unfitLimits
-            ?? rollout.next
+            GrowthPlan(situation: situation).next ?? operation.next ?? members.resize ?? moves.relocation
+            ?? rollout.unfitQuota ?? rollout.unfitLimits ?? rollout.next
         // A wish that waits for a person does not hold up the maintenance.
         let upkeep = wish?.isBlocked ?? false ? maintenance.next : nil
         if let work = space.relief(before: wish) ?? upkeep ?? wish { return work }

@@ -15,6 +15,8 @@ package enum ClusterFacts {
     /// What is known about the members; the processes are not read while the evidence is `running`.
     case evidence(ClusterEvidence, processes: [String: ProcessView] = [:])
     case placement(Placement)
+    /// Nil without `spec.autopilot`.
+    case autopilot(AutopilotFacts?)
     /// The backups of the cluster's namespace; they are read only if an operation is requested.
     case operation(backups: [EtcdBackup])
     /// The job of the stored change, which stays on its board, and when it was read.

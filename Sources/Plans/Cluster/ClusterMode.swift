@@ -50,6 +50,8 @@ package enum ClusterStage: Comparable, Sendable {
     /// Counts the clients that a change of `spec.tls` concerns.
     case oldClients
     case users
+    /// Renews the advice, and decides on quota, memory and CPU.
+    case autopilot
     /// Begins an operation that a user requested.
     case operation
     /// Follows the job of the stored change.
@@ -127,5 +129,5 @@ package enum ClusterMode: Equatable, Sendable {
         .connections, .recovery, .settings, .undeletion, .succession, .certificates,
     ]
     private static let observation: [ClusterStage] = [.drill, .inspections, .evidence, .backups, .status]
-    private static let changes: [ClusterStage] = [.operation, .action, .decision, .budget, .change]
+    private static let changes: [ClusterStage] = [.autopilot, .operation, .action, .decision, .budget, .change]
 }

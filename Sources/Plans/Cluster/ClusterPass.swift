@@ -29,13 +29,20 @@ package struct ClusterPass {
     /// The phase when the pass began.
     let formerPhase: ClusterPhase
     private let declaredTLS: ClusterTLS?
+    /// Quota, memory and CPU in the stored spec.
+    let declaredSizes: AutopilotSettings
+    /// The values of the autopilot that replace them in this pass.
+    private let appliedSizes: AutopilotSettings
     private var stages: [ClusterStage] = []
 
     /// Begins a pass.
     ///
-    /// Only the pass sees the TLS that other hosts need; ``end(_:)`` gives the record its own spec back.
+    /// Only the pass sees the TLS that other hosts need, and the values of the autopilot; ``end(_:)`` gives the record
+    /// its own spec back.
     package init(over cluster: inout EtcdCluster, at now: Timestamp) {
         (formerPhase, declaredTLS) = (cluster.status.phase, cluster.spec.tls)
+        (declaredSizes, appliedSizes) = (AutopilotSettings(of: cluster.spec), cluster.autopilotSettings)
+        if cluster.spec.autopilot != nil { cluster.spec = cluster.appliedSpec }
         if cluster.metadata.deletionTimestamp == nil { cluster.spec.tls = cluster.appliedTLS }
         observed = ClusterStatusBuilder(now: now)
     }
@@ -62,5 +69,8 @@ package struct ClusterPass {
         cluster.spec.tls = declaredTLS
         // Only a serving cluster has planned work.
         if cluster.status.disruption != nil, ClusterMode(of: cluster) != .serving { cluster.status.disruption = nil }
+        if appliedSizes.quota != nil { cluster.spec.storage.quota = declaredSizes.quota }
+        if appliedSizes.memory != nil { cluster.spec.resources?.memory = declaredSizes.memory }
+        if appliedSizes.cpu != nil { cluster.spec.resources?.cpu = declaredSizes.cpu }
     }
 }

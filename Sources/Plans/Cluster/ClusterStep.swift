@@ -31,6 +31,10 @@ package enum ClusterStep {
             note(placement, &step.record, at: now)
             ResourceStep.follow(pass.observed.processes, placement, &step, at: now)
         case (_, .operation), (_, .action), (_, .decision), (_, .budget), (_, .change): change(facts, &step, &pass)
+        case (_, .autopilot(let facts)):
+            var own = AutopilotStep.Result(cluster)
+            AutopilotStep.take(&own, facts, declared: pass.declaredSizes)
+            (step.record, step.events, step.next) = (own.record, own.events, own.next)
         case (_, .hibernation(let backup)): HibernationStep.follow(backup, &step, &pass)
         case (.report, _): ReportStep.report(&step, pass)
         default: break

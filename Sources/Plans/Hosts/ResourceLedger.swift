@@ -17,7 +17,7 @@ package struct ResourceLedger: Sendable {
     ///   - cluster: The cluster.
     ///   - planned: The hosts of new members that the record does not have yet.
     package mutating func note(_ cluster: EtcdCluster, planned: [String] = []) {
-        let wanted = cluster.spec.resources ?? ClusterResources()
+        let wanted = cluster.appliedSpec.resources ?? ClusterResources()
         let present = cluster.hostedMembers.map { ($0.hostName, wanted.covering($0.settings?.resources)) }
         let all = (present + planned.map { ($0, wanted) }).filter { !$0.1.isEmpty }
         replace(cluster.metadata.uid, with: Dictionary(all) { $0.adding($1) })

@@ -212,7 +212,7 @@ package struct KeyRestorer: Sendable {
         if let status = try? await client.status(timeout: .seconds(5)) {
             var quota = status.databaseQuota
             if quota == nil { quota = try? await EtcdPages(client).quota(timeout: .seconds(5)) }
-            space = (quota ?? cluster.spec.storage.quota?.bytes).map {
+            space = (quota ?? cluster.appliedSpec.storage.quota?.bytes).map {
                 RestoreObstacle.Space(size: status.databaseSize, inUse: status.databaseSizeInUse, quota: $0)
             }
         }
