@@ -153,6 +153,18 @@ import Testing
         #expect(bench.written == ["c0"])
     }
 
+    @Test("A wave does not pass by itself when a user has undone its only change")
+    func withoutWitness() throws {
+        var bench = Bench(2)
+        try bench.runUntil(.soaking)
+        try bench.patch("c0", ["args": nil])
+        try bench.run(30)
+        #expect(bench.status.phase == .stopped && bench.status.reason == "NothingObserved" && bench.written == ["c0"])
+        bench.rollout.spec.acceptedStop = 1
+        try bench.runUntil(.completed)
+        #expect(bench.written == ["c0", "c1"])
+    }
+
     @Test("A wave waits for its approval, its window, a refused cluster and an older rollout")
     func waiting() throws {
         var bench = Bench(2, percents: [100])

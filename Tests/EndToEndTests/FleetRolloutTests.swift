@@ -18,7 +18,7 @@ struct FleetRolloutTests {
         kind: EtcdRollout
         metadata: {name: \(name)}
         spec:
-          stopWhen: {lasting: 5m}
+          stopWhen: {lasting: 5m, slowerBy: 30s}
         \(spec)
         """
     }

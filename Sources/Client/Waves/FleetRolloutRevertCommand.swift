@@ -41,7 +41,8 @@ struct FleetRolloutRevertCommand: Command {
 
     private func preview(in session: Session) async throws -> ExitCode {
         let (record, connection) = try await target.read(in: session)
-        let status = try EtcdRollout(answer: record).status
+        let rollout = try EtcdRollout(answer: record)
+        let status = rollout.status
         let client = connection.client.warning { _ in }
         var (table, code) = (TextTable(["CLUSTER", "FORMER VALUES", "NOTE"]), ExitCode.success)
         let changed = status.waves.reversed().flatMap(\.clusters).filter {
@@ -53,7 +54,12 @@ struct FleetRolloutRevertCommand: Command {
             var note = ""
             do {
                 let query = RecordQuery(EtcdCluster.kind, namespace: parts.first, name: parts.last)
-                _ = try await client.patch(["spec": former], query, dryRun: true)
+                let again = try await client.patch(["spec": rollout.spec.change.specPatch], query, dryRun: true)
+                if try await client.get(query)["spec"] == again["spec"] {
+                    _ = try await client.patch(["spec": former], query, dryRun: true)
+                } else {
+                    note = "a user has changed the same fields, and that edit stays"
+                }
             } catch APIError.refused(let refusal) {
                 (note, code) = ("no way back: \(refusal.message)", .findings)
             }

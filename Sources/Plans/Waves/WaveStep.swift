@@ -82,6 +82,7 @@ package struct WaveStep {
             return finish()
         }
         let doubts = observe(wave)
+        requireWitness(wave)
         if isStopped, let stop = self.status.stop {
             show(.stopped, stop.reason, "\(stop.cluster): \(stop.message)")
         } else if spec.paused {
@@ -113,6 +114,18 @@ package struct WaveStep {
         stop.number = max(status.stop?.number ?? 0, spec.acceptedStop ?? 0) + 1
         (stop.time, stop.reason, stop.cluster, stop.message) = (now.wholeSeconds, reason, entry.name, message)
         status.stop = stop
+    }
+
+    /// Stops if a wave has lost all its changed clusters: their users may have undone the change for a good reason.
+    private mutating func requireWitness(_ index: Int) {
+        let wave = status.waves[index]
+        guard let start = wave.startTime, status.stop?.acceptedTime.map({ $0 < start }) ?? true,
+            status.counts.pending > 0,
+            !wave.clusters.contains(where: { [.pending, .changing, .changed].contains($0.state) }),
+            let lost = wave.clusters.first(where: { $0.state == .edited || $0.reason == WaveReason.deleted.word })
+        else { return }
+        let cause = lost.state == .edited ? "a user has edited it" : "it was deleted"
+        stop("NothingObserved", lost, "\(cause), and wave \(wave.name) has no other changed cluster to observe")
     }
 
     /// Takes what is worse now as the state to compare with.

@@ -46,6 +46,11 @@ final class WaveWorld {
             let isSilent =
                 rollout.status.reason == "NoEvidence"
                 && rollout.status.stalledTime.map { life.now - $0 > .seconds(900) } ?? false
+            if let stop = rollout.status.stop, rollout.status.reason == "NothingObserved" {
+                life.require(edited.contains(Self.index(stop.cluster)), .stopsForHarm, stop.message)
+                edit { $0.acceptedStop = stop.number }
+                continue
+            }
             guard !isStopped, rollout.status.phase == .stopped || isSilent else { continue }
             isStopped = true
             life.count("stop \(rollout.status.reason)", rollout.status.message)
