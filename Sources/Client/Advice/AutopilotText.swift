@@ -18,7 +18,7 @@ struct AutopilotText {
         let decisions = state.decisions.prefix(Self.shownDecisions).map {
             "\($0.time): \($0.subject.rawValue) from \($0.from) to \($0.to): \($0.reason): \($0.message)"
         }
-        return [head] + (state.obstacle.isEmpty ? [] : ["\(state.obstacle): \(state.message)"]) + decisions
+        return [head] + (state.message.isEmpty ? [] : [state.message]) + decisions
             + state.advice.flatMap { $0.lines(after: "Advice: ", paint) }
     }
 }

@@ -78,13 +78,23 @@ struct AutopilotStep {
         var hindrance: Hindrance?
         if mode == .apply, !takeBackFailure() { hindrance = apply(sizings) }
         // Only a review knows everything that is hindered; between two of them, a message keeps its figures.
-        guard facts.isReview || mode != .apply || hindrance.map({ $0.reason != state.obstacle }) ?? false else {
+        guard facts.isReview || hindrance.map({ $0.reason != state.obstacle }) ?? false else {
             return
         }
         if let hindrance, hindrance.isLasting, hindrance.reason != state.obstacle {
             step.warning("AutopilotLimited", hindrance.message)
         }
-        (state.obstacle, state.message) = (hindrance?.reason ?? "", hindrance?.message ?? "")
+        (state.obstacle, state.message) = (hindrance?.reason ?? "", hindrance?.message ?? unknown)
+    }
+
+    /// Names the subjects that this review could not judge, so that no advice does not look like no need.
+    private var unknown: String {
+        let advisor = Advisor(facts.evidence)
+        let subjects = Advice.Subject.allCases.filter {
+            if case .unknown = advisor.opinion(on: $0) { true } else { false }
+        }
+        guard !subjects.isEmpty else { return "" }
+        return "too little history or evidence for advice on \(subjects.map(\.rawValue).joined(separator: ", "))"
     }
 
     // MARK: Changes
