@@ -50,6 +50,9 @@ struct SeveralControllersTests {
             return next.metadata.resourceVersion == last.metadata.resourceVersion
                 && next.status.observedTime != last.status.observedTime
         }
+        try await eventually("a follower shows the leader's trends", timeout: .seconds(90), poll: .seconds(1)) {
+            try await others[0].succeed("describe", "ec", "old").contains("Read latency")
+        }
 
         // The lease never runs out now, so another controller leads only if the witness ends it.
         let renewal = Task { await keepLeaseOfOne(at: endpoint) }
