@@ -14,7 +14,7 @@ extension RecordAdmission {
         // A lost machine can be given up with the members that are still on it.
         if host.spec.drained, host.status.conditions[.ready]?.status != .true { return nil }
         let members = try await store.list(EtcdCluster.self).flatMap { cluster in
-            cluster.plannedMembers.filter { $0.hostName == name }.map { "\($0.name) of \(cluster.displayName)" }
+            cluster.hostedMembers.filter { $0.hostName == name }.map { "\($0.name) of \(cluster.displayName)" }
         }
         guard let first = members.first else {
             return try await GatewayRules(store: store).objection(toRemovingHost: name)

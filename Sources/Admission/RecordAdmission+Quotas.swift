@@ -45,7 +45,8 @@ extension RecordAdmission {
     /// The number of members that Lodestone runs for a cluster.
     private static func members(_ cluster: Value) -> Int {
         guard cluster[path: "spec", "provider"]?.string == Provider.local.rawValue else { return 0 }
-        return Int(cluster[path: "spec", "size"]?.integer ?? 0)
+        let learners = cluster[path: "spec", "learners"].map { $0["count"]?.integer ?? 1 } ?? 0
+        return Int((cluster[path: "spec", "size"]?.integer ?? 0) + learners)
     }
 
     private static func exceeded(

@@ -42,7 +42,7 @@ public enum FleetMetrics {
         let reported = reports.filter { names.contains([$0.namespace, $0.name]) }
         return [phaseFamily(clusters, at: now)] + clusterFamilies(awake) + servingFamilies(awake, at: now)
             + backupFamilies(awake) + drillFamilies(awake) + inspectionFamilies(inspected, at: now)
-            + [findingFamily(inspected, reported)]
+            + LearnerMetrics.families(awake, at: now) + [findingFamily(inspected, reported)]
     }
 
     private static func phaseFamily(_ clusters: [EtcdCluster], at now: Timestamp) -> MetricFamily {

@@ -53,6 +53,8 @@ public struct ConsistencyInspector: Inspector {
             }
         }
         let verdict = verdict(findings)
+        // The verdict is about the voting members: it decides whether they may be changed.
+        findings += comparison.findings(onLearnersIn: observation.rounds.last, of: cluster)
         // Whatever explains a missing member, its data is unknown.
         let work = PlannedWork(on: cluster, at: observation.takenAt)
         return Judgement(

@@ -49,6 +49,7 @@ public struct HealthInspector: Inspector {
         findings += clusterFindings(observation, voters: voters, serving: serving, work, remedies)
         findings += cluster.map { HistoryJudge(observation, of: $0).findings } ?? []
         findings += alarmFindings(observation, remedies)
+        findings += cluster.map { LearnerJudge(observation, of: $0).findings } ?? []
         let verdict: Verdict =
             observation.isUndecided ? .unknown : verdict(voters, serving: serving, findings: findings)
         return Judgement(

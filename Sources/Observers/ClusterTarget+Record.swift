@@ -35,6 +35,9 @@ extension ClusterTarget {
                 endpoints: cluster.spec.endpoints, endpointMap: Dictionary(map) { first, _ in first },
                 tls: try Self.tls(of: cluster, secrets), credentials: try Self.credentials(of: cluster, secrets))
         }
+        learners = cluster.status.learners.map {
+            KnownMember(name: $0.name, endpoint: $0.endpoint, peerURL: $0.peerURL)
+        }
         metricsURLs = cluster.spec.metricsURLs
         lagLimit = cluster.spec.inspections.consistency.thresholds.lag
         let accepted = cluster.metadata.annotations[EtcdCluster.acceptedClusterID]

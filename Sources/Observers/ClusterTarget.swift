@@ -33,6 +33,8 @@ public struct ClusterTarget: Sendable, Equatable {
     public var credentials: EtcdCredentials?
     /// The members known in advance; they are probed even if no member list contains them.
     public var knownMembers: [KnownMember]
+    /// The members of `spec.learners`, which are kept apart from the others.
+    public var learners: [KnownMember] = []
     /// The quota of the database, at which etcd rejects writes; nil if it is unknown.
     public var quota: ByteCount?
     /// The largest lag of a member in raft entries that the consistency inspection accepts.

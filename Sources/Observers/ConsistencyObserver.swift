@@ -62,6 +62,9 @@ public struct ConsistencyObserver: Sendable {
             observation.comparedAt = nil
             observation.pendingRevision = nil
             await compareContent(&observation, probe, &budget)
+            let learners = Probe(
+                target: target, members: membership.learners, clusterID: membership.clusterID, deadline: deadline)
+            await countKeys(of: learners, &observation)
         }
         observation.takenAt = .now
         return observation
@@ -88,6 +91,9 @@ public struct ConsistencyObserver: Sendable {
             })
         else { return }
         observation.rounds = earlier.rounds
+        for round in observation.rounds.indices {
+            for name in started { observation.rounds[round].learnerKeys[name] = nil }
+        }
         observation.comparedAt = earlier.comparedAt
         observation.pendingRevision = earlier.pendingRevision
         for index in observation.members.indices {
@@ -205,6 +211,18 @@ public struct ConsistencyObserver: Sendable {
             if observation.rounds.count == 2 || !Self.differs(comparison.round) { break }
         }
         budget.spend(longest, fastest: fastest, endingAt: .now)
+    }
+
+    /// Counts the keys of the members of `spec.learners` at the revision of the last round, if they have reached it.
+    private func countKeys(of learners: Probe, _ observation: inout ConsistencyObservation) async {
+        guard let last = observation.rounds.indices.last else { return }
+        let request = RangeRequest(
+            .all, content: .countOnly, revision: observation.rounds[last].revision, isSerializable: true)
+        for (index, learner) in learners.members.enumerated() {
+            observation.rounds[last].learnerKeys[learner.name] = await learners.one(index) { client, timeout in
+                await .asking { () async throws(EtcdError) in try await client.range(request, timeout: timeout).count }
+            }.answer
+        }
     }
 
     /// One round, with the answers and durations of the members.

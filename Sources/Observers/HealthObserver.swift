@@ -18,8 +18,12 @@ public struct HealthObserver: Sendable {
     }
 
     /// Observes a cluster; returns after `timeout` at the latest, with the evidence so far.
-    public func observe(_ target: ClusterTarget, named name: String, timeout: Duration) async -> HealthObservation {
-        let deadline = ContinuousClock.now + timeout
+    ///
+    /// The members of `spec.learners` are probed only `withLearners`, because one that is far away may take long.
+    public func observe(
+        _ target: ClusterTarget, named name: String, timeout: Duration, withLearners: Bool = false
+    ) async -> HealthObservation {
+        let (start, deadline) = (Timestamp.now, ContinuousClock.now + timeout)
         var membership = await finder.members(of: target, named: name, timeout: timeout / 3)
         var members = await climbAll(membership, until: deadline)
         if members.contains(where: { $0.status.failure?.failureClass == .otherMember }) {
@@ -38,6 +42,7 @@ public struct HealthObserver: Sendable {
             }
             members = await climbAll(membership, until: deadline)
         }
+        let learners = withLearners ? await climbLearners(membership, after: members, until: deadline) : []
         var observation = HealthObservation(
             takenAt: .now, members: members, membershipProblem: membership.problem, quota: target.quota,
             expectedClusterID: target.expectedClusterID, strangers: membership.strangers)
@@ -47,6 +52,7 @@ public struct HealthObserver: Sendable {
                 of: own, target, named: name, timeout: min(timeout / 3, deadline - ContinuousClock.now))
         }
         observation.removedMembers = membership.removed
+        (observation.startedAt, observation.learners) = (start, learners)
         observation.lagLimit = target.lagLimit
         return observation
     }
@@ -77,6 +83,21 @@ public struct HealthObserver: Sendable {
             }
             return found.sorted { $0.0 < $1.0 }.map(\.1)
         }
+    }
+
+    /// Probes the members of `spec.learners`, and gives them a moment to apply what the others had committed.
+    private func climbLearners(
+        _ membership: MemberFinder.Membership, after members: [MemberHealth], until deadline: ContinuousClock.Instant
+    ) async -> [MemberHealth] {
+        guard !membership.learners.isEmpty else { return [] }
+        var own = membership
+        own.members = membership.learners
+        let committed = members.compactMap { $0.status.answer?.answer.raftIndex }.max() ?? 0
+        let first = await climbAll(own, until: deadline)
+        guard first.contains(where: { $0.status.answer?.answer.raftAppliedIndex ?? .max < committed }),
+            deadline - ContinuousClock.now > Self.electionPause, (try? await Task.sleep(for: .milliseconds(150))) != nil
+        else { return first }
+        return zip(first, await climbAll(own, until: deadline)).map { $1.isServing ? $1 : $0 }
     }
 
     private func climb(_ member: DialledMember, in clusterID: UInt64?, rung: Duration) async -> MemberHealth {

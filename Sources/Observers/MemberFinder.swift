@@ -9,6 +9,8 @@ public final class MemberFinder: Sendable {
     public struct Membership: Sendable {
         /// The members, by name.
         public var members: [DialledMember]
+        /// The members of `spec.learners` in the list; `members` does not contain them.
+        public var learners: [DialledMember] = []
         /// Why the list may be incomplete; nil if it is complete.
         public var problem: EvidenceFailure?
         /// The endpoints that belong to another cluster.
@@ -67,7 +69,8 @@ public final class MemberFinder: Sendable {
 
     /// The client for a URL of a cluster.
     public func client(for url: String, of target: ClusterTarget) throws(EndpointError) -> EtcdClient {
-        guard target.knownMembers.contains(where: { $0.endpoint == url }) || !target.barred.contains(url) else {
+        let isOwn = (target.knownMembers + target.learners).contains { $0.endpoint == url }
+        guard isOwn || !target.barred.contains(url) else {
             throw .barred(url)
         }
         var client = try sharedClient(for: url, of: target)
@@ -282,11 +285,18 @@ public final class MemberFinder: Sendable {
 
     /// The membership by one list.
     private func membership(_ known: KnownList) -> Membership {
-        let members = dial(known.list, of: known.target)
+        let all = dial(known.list, of: known.target)
+        // One that a person has given a vote counts for the quorum.
+        func isLasting(_ member: DialledMember) -> Bool {
+            member.isLearner && known.target.learners.contains { member.peerURLs.contains($0.peerURL) }
+        }
+        let members = all.filter { !isLasting($0) }
         let removed = known.target.knownMembers.filter { old in
             !known.list.isEmpty && !members.contains { $0.name == old.name || $0.endpoint == old.endpoint }
         }
-        return Membership(members: members, problem: nil, removed: removed.map(\.name), clusterID: known.clusterID)
+        return Membership(
+            members: members, learners: all.filter(isLasting), problem: nil, removed: removed.map(\.name),
+            clusterID: known.clusterID)
     }
 
     private func dial(_ list: [EtcdMember], of target: ClusterTarget) -> [DialledMember] {
@@ -302,9 +312,10 @@ public final class MemberFinder: Sendable {
         var members = list.map { member -> DialledMember in
             let preferred = member.clientURLs.first.map { target.reachable($0) }
             // A member that was added but never started has neither a name nor a client URL.
-            let known = target.knownMembers.first {
-                $0.name == member.name || $0.endpoint == preferred || member.peerURLs.contains($0.peerURL)
-            }
+            let known =
+                target.knownMembers.first {
+                    $0.name == member.name || $0.endpoint == preferred || member.peerURLs.contains($0.peerURL)
+                } ?? target.learners.first { member.peerURLs.contains($0.peerURL) }
             let url = known?.endpoint ?? preferred ?? ""
             let name = member.name.isEmpty ? (known?.name ?? (url.isEmpty ? member.idText : url)) : member.name
             return DialledMember(

@@ -36,6 +36,8 @@ public struct ClusterReport: Structure {
     public var isStale = false
     /// The members.
     public var members: [MemberReport] = []
+    /// The members of `spec.learners`.
+    public var learners: [MemberReport] = []
     /// The inspections with their verdicts.
     public var inspections: [InspectionReport] = []
     /// The state of backups.
@@ -72,6 +74,7 @@ public struct ClusterReport: Structure {
         Field("observedTime", \.observedTime, "When the members were last observed."),
         Field("stale", \.isStale, "Whether the last observation is too old to rely on."),
         Field("members", \.members, "The members."),
+        Field("learners", \.learners, "The members of spec.learners; a lag that is unknown is missing."),
         Field("inspections", \.inspections, "The inspections with their verdicts."),
         Field("backup", \.backup, "The state of backups."),
         Field(
@@ -98,6 +101,9 @@ public struct MemberReport: Structure {
         guard status.phase == .running else { return }
         lag = newest.flatMap { newest in status.raftAppliedIndex.map { max(0, newest - $0) } }
     }
+
+    /// Creates the report of a member of `spec.learners`; its lag counts only if the status is recent.
+    init(learner: MemberStatus, isCurrent: Bool) { (status, lag) = (learner, isCurrent ? learner.lag?.entries : nil) }
 
     /// The fields: those of the member's status, and the lag.
     public static let fields: [Field<MemberReport>] = [

@@ -74,6 +74,7 @@ public struct ReportBuilder: Sendable {
         report.message = status.conditions[.ready]?.message ?? ""
         let newest = status.members.compactMap(\.raftIndex).max()
         report.members = status.members.map { MemberReport($0, newest: newest) }
+        report.learners = status.learners.map { MemberReport(learner: $0, isCurrent: !cluster.isStale(at: now)) }
         let inspected = inspectionReports(cluster, inspections)
         report.inspections = inspected.map(\.report)
         let backup = backupReport(cluster, backups)
@@ -101,6 +102,7 @@ public struct ReportBuilder: Sendable {
         (report.state, report.phase) = (.hibernated, .hibernated)
         report.message = cluster.status.conditions[.ready]?.message ?? ""
         report.members = cluster.status.members.map { MemberReport($0, newest: nil) }
+        report.learners = cluster.status.learners.map { MemberReport(learner: $0, isCurrent: false) }
         report.backup = backupReport(cluster, backups).report
         report.backup.isOverdue = false
         return report

@@ -28,7 +28,9 @@ struct PrometheusTargets {
     }
 
     private func groups(of cluster: EtcdCluster) -> [Value] {
-        let members = cluster.status.members.filter { !$0.endpoint.isEmpty }.map { (name: $0.name, url: $0.endpoint) }
+        let members = (cluster.status.members + cluster.status.learners).filter { !$0.endpoint.isEmpty }.map {
+            (name: $0.name, url: $0.endpoint)
+        }
         let endpoints = cluster.spec.endpoints.map { (name: $0, url: $0) }
         let (kind, metadata) = (EtcdCluster.kind, cluster.metadata)
         return (members.isEmpty ? endpoints : members).compactMap { member in

@@ -30,7 +30,7 @@ struct ManagedClusters: Sendable {
                 namespace: metadata.namespace, name: metadata.name, isLocal: isLocal,
                 importTime: isLimited ? metadata.creationTimestamp : nil)
             // etcd serves its clients' API at the peer URL too.
-            let members = isLocal ? cluster.plannedMembers : cluster.status.members.filter { $0.phase == .running }
+            let members = isLocal ? cluster.hostedMembers : cluster.status.members.filter { $0.phase == .running }
             add(
                 members.flatMap { [$0.endpoint, $0.peerURL, $0.otherPeerURL] } + cluster.spec.endpoints
                     + cluster.spec.endpointMap.map(\.reachable) + (cluster.status.restore?.fence.map(\.value) ?? []),

@@ -27,8 +27,10 @@ public struct SurvivingDatabase: Sendable {
 
     /// Marks all entries of the write-ahead log as committed; see `WriteAheadLog.commitAll`.
     ///
+    /// - Parameter isLearner: Whether the member has no vote, so that it needs one to run alone.
     /// - Returns: the end of the log.
-    public func commitLog() async throws -> WriteAheadLog {
+    /// - Throws: `ArchiveError` if the log is damaged or cannot be written.
+    public func commitLog(isLearner: Bool = false) async throws -> WriteAheadLog {
         try await read {
             var log = try WriteAheadLog(files: logFiles)
             // A hole in the log looks like its end. The summary reports a database that cannot be read.
@@ -36,6 +38,7 @@ public struct SurvivingDatabase: Sendable {
                 throw ArchiveError(.damaged, subject, "it has entry \(applied), but its log ends at \(log.index)")
             }
             try log.commitAll()
+            if isLearner, let own = logFiles.last.flatMap(RaftIdentity.init(logFile:)) { try log.promote(own.member) }
             return log
         }
     }

@@ -34,7 +34,9 @@ extension RecordDescription {
             own($0.metadata, $0.spec.clusterRef) && !$0.spec.suspend && !$0.status.connections.isEmpty
         }
         let members =
-            section("Members", text.members(report.members) + memberNotes(status.members))
+            section(
+                "Members",
+                text.members(report.members + report.learners) + memberNotes(status.members + status.learners))
             + (checkup.map { connections($0.status) } ?? [])
         return facts(rows) + members
             + (trends.map { TrendText(trends: $0, now: now, paint: paint) }.map { section($0.title, $0.lines) } ?? [])
@@ -78,6 +80,7 @@ extension RecordDescription {
             if !member.id.isEmpty { notes.append("ID \(member.id)") }
             if let pid = member.pid { notes.append("process \(pid)") }
             if let time = member.defragmentationTime { notes.append("defragmented \(age(time)) ago") }
+            if let time = member.lag?.syncedTime { notes.append("has every write up to \(age(time)) ago") }
             if member.restarts > 0 { notes.append("restarts: \(member.restarts)") }
             if !member.message.isEmpty { notes.append(member.message) }
             return notes.isEmpty ? nil : "\(member.name): \(notes.joined(separator: ", "))"

@@ -45,7 +45,8 @@ struct ClusterLogs {
         if let member { return [member] }
         // The right to read logs does not include the record. The request for the logs reports other errors.
         let record = try? EtcdCluster(answer: await connection.client.get(query))
-        let names = record?.status.members.filter { !$0.peerURL.isEmpty }.map(\.name) ?? []
+        let names =
+            record.map { ($0.status.members + $0.status.learners).filter { !$0.peerURL.isEmpty }.map(\.name) } ?? []
         return names.isEmpty ? [nil] : names
     }
 }

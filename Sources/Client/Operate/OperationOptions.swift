@@ -129,8 +129,9 @@ struct OperationOptions: Sendable {
 
 extension EtcdCluster {
     /// The members that an operation concerns, in the order in which the controller takes them: the leader last.
-    func inTurn(_ names: [String]) -> [MemberStatus] {
-        let members = status.members.filter { names.isEmpty || names.contains($0.name) }
+    func inTurn(_ names: [String], withLearners: Bool = false) -> [MemberStatus] {
+        let learners = status.learners.filter { withLearners && (!names.isEmpty || $0.phase == .running) }
+        let members = (status.members + learners).filter { names.isEmpty || names.contains($0.name) }
         return members.filter { $0.role != .leader } + members.filter { $0.role == .leader }
     }
 }

@@ -12,6 +12,9 @@ struct RemoveMemberCommand: Command {
         The member leaves the member list of etcd; its files stay where they are. A voting member is removed only if the
         others keep the quorum. Members that the controller runs leave with "lodestone scale".
 
+        A member of spec.learners joins again, with a new copy of the data. Use this if its file is much larger than those
+        of the other members: etcd does not defragment a learner.
+
         \(OperationOptions.discussion)
         """
     static let operands: [Operand<RemoveMemberCommand>] = [

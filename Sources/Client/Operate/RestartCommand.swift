@@ -31,9 +31,9 @@ struct RestartCommand: Command {
         (operation.type, operation.members) = (.restart, members)
         return try await request.carryOut(operation, of: cluster, in: session) { cluster in
             let isAlone = cluster.status.members.count == 1
-            return cluster.inTurn(members).map { member in
+            return cluster.inTurn(members, withLearners: true).map { member in
                 let effect =
-                    isAlone
+                    isAlone && member.role != .learner
                     ? "the cluster does not serve until it is back"
                     : member.role == .leader ? "hands over the leadership first" : "the others continue to serve"
                 return "would restart \(member.name): \(effect)"

@@ -30,6 +30,10 @@ struct RecoverCommand: Command {
         The members that still run are stopped while their data is compared. The request is refused while a quorum
         serves, or can serve again without any loss.
 
+        The members of spec.learners are choices too, and have the users and the leases. No write waits for a learner, so
+        its loss is a minimum or unknown unless enough voting members are left. Remove machines that are lost with
+        "lodestone host remove --force". If no other machine fits, the voting members are created on the learners' machines.
+
         The controller does not run the members of an Imported cluster. For such a cluster, the command prints a
         "lodestone restore member" for each member's machine, and waits. When the restored cluster answers, the record
         accepts it, and the command waits for its members, its first backup and its change log. You can also run the

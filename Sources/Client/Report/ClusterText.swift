@@ -8,7 +8,8 @@ struct ClusterText {
 
     /// Returns the lines of a cluster.
     func lines(_ cluster: ClusterReport) -> [String] {
-        [headline(cluster)] + members(cluster.members).map { "  \($0)" } + facts(cluster).map { "  \($0)" }
+        [headline(cluster)] + members(cluster.members + cluster.learners).map { "  \($0)" }
+            + facts(cluster).map { "  \($0)" }
             + findings(cluster.findings).map { "  \($0)" }
     }
 

@@ -34,7 +34,7 @@ extension ControllerAssembly {
         for record in try await store.list(EtcdHost.self) {
             let name = record.metadata.name
             if HostName.isController(name), name != own.metadata.name,
-                !clusters.contains(where: { $0.plannedMembers.contains { $0.hostName == name } })
+                !clusters.contains(where: { $0.hostedMembers.contains { $0.hostName == name } })
             {
                 // A former leader has created it for its own host, which no other controller can use.
                 try await store.delete(record)

@@ -45,7 +45,8 @@ struct BackupTransfer: Job {
     private func make(_ handle: JobHandle<TransferProgress>) async throws -> BackupManifest {
         // Later revisions that are stored before the snapshot is taken belong to data that was replaced.
         let stored = try await to.archive.newestRevisions(of: id.cluster)
-        let origin = try await origins.find(for: to.cluster, incarnation: to.cluster.status.incarnation)
+        let origin = try await origins.find(
+            for: to.cluster, incarnation: to.cluster.status.incarnation, forSnapshot: true)
         try origins.requireHistory(of: id.cluster.incarnation, at: origin, to.cluster)
         var description = origin.description
         description.stored = stored

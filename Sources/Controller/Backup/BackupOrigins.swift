@@ -30,9 +30,13 @@ struct BackupOrigins: Sendable {
     ///
     /// Only members of the requested incarnation are considered. If another cluster answers at the same addresses, its
     /// data must not be stored among the backups of this one.
-    func find(for cluster: EtcdCluster, incarnation: String) async throws -> BackupOrigin {
+    ///
+    /// A learner can send a snapshot and nothing else, so it is considered only `forSnapshot`.
+    func find(for cluster: EtcdCluster, incarnation: String, forSnapshot: Bool = false) async throws -> BackupOrigin {
         let target = try await access.target(for: cluster)
-        var health = await observer.observe(target, named: cluster.displayName, timeout: .seconds(6))
+        var health = await observer.observe(
+            target, named: cluster.displayName, timeout: .seconds(6),
+            withLearners: forSnapshot && cluster.spec.learners?.backups ?? false)
         let foreign = health.members.compactMap { $0.status.answer?.answer }.first {
             !ClusterIdentity.isMember($0, of: cluster, incarnation: incarnation)
         }
@@ -48,7 +52,10 @@ struct BackupOrigins: Sendable {
                     + "\(cluster.metadata.command("describe ec \(cluster.metadata.name)")) and follow the remedy "
                     + "of ClusterReplaced")
         }
-        let choice = try BackupSource.choose(from: health, against: try await suspicion(of: cluster)).get()
+        let suspicion = try await suspicion(of: cluster)
+        let choice =
+            try BackupSource.learner(of: cluster, in: health, against: suspicion)
+            ?? BackupSource.choose(from: health, against: suspicion).get()
         let member = choice.member
         guard let sample = member.status.answer?.answer else {
             throw EvidenceFailure(.other, "\(member.name) did not report its version")

@@ -69,12 +69,12 @@ struct ClusterReader: Sendable {
 
     /// The members with which a new one is started; empty if none joins, or if they are unknown.
     private func peers(of cluster: EtcdCluster) async -> [MemberPeer] {
-        guard cluster.plannedMembers.contains(where: { $0.isJoining && $0.mayRun }),
+        guard cluster.hostedMembers.contains(where: { $0.isJoining && $0.mayRun }),
             let target = try? await access.target(for: cluster)
         else { return [] }
         // Mostly the list of the last observation.
         let membership = await finder.members(of: target, named: cluster.displayName, timeout: .milliseconds(500))
-        return cluster.peers(in: membership.members.map { (id: $0.id, peerURLs: $0.peerURLs) })
+        return cluster.peers(in: (membership.members + membership.learners).map { (id: $0.id, peerURLs: $0.peerURLs) })
     }
 
     private func inspections(of cluster: EtcdCluster) async throws -> [InspectionType: EtcdInspection] {
@@ -135,6 +135,7 @@ struct ClusterReader: Sendable {
         case .extend:
             facts.newMember = try await planner.planMember(
                 of: cluster, for: .size, among: try await store.readable(EtcdCluster.self).objects)
+        case .learner(.extend): facts.newMember = try await planner.planLearner(of: cluster)
         case .configure: facts.areUsersChanging = await users.isWorking(on: cluster)
         case .act(let action) where action.type == .defragment:
             facts.backups = try await backups(near: cluster)

@@ -57,7 +57,7 @@ struct GatewayReader: Sendable {
         }
         guard let port else { return objections }
         // The members of a hibernated cluster do not listen, and keep their ports.
-        let members = try await store.readable(EtcdCluster.self).objects.flatMap(\.plannedMembers)
+        let members = try await store.readable(EtcdCluster.self).objects.flatMap(\.hostedMembers)
         let others = try await store.readable(EtcdGateway.self).objects.filter {
             $0.metadata.uid != gateway.metadata.uid
         }

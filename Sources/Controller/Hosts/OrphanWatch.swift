@@ -193,7 +193,7 @@ struct OrphanWatch: Component {
     /// The places of the members that a record has.
     static func claims(of cluster: EtcdCluster) -> [[String]] {
         guard cluster.spec.provider == .local else { return [] }
-        return cluster.plannedMembers.map {
+        return cluster.hostedMembers.map {
             [cluster.metadata.namespace, cluster.metadata.name, cluster.status.incarnation, $0.name]
         }
     }

@@ -38,7 +38,7 @@ struct ClusterObserver: Sendable {
     ) async -> Bool {
         await background.observe(Self.health(key), for: record) { [self] in
             let start = board.begin(key)
-            var seen = await health.observe(target, named: key, timeout: timeout)
+            var seen = await health.observe(target, named: key, timeout: timeout, withLearners: true)
             let freezes = seen.freezes
             if !freezes.isEmpty { seen.knownFreezes = await knownFreezes() }
             // An observation that was cancelled because the controller stops is incomplete and is discarded.

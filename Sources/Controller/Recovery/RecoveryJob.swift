@@ -23,7 +23,7 @@ struct RecoveryJob: Job {
         if work == .survey { return try await survey(remains) }
         // The restore checks the size of a backup.
         if let choice = cluster.recoveredChoice, !choice.isBackup {
-            let size = cluster.plannedMembers.first { $0.name == choice.name }?.dbSize
+            let size = cluster.hostedMembers.first { $0.name == choice.name }?.dbSize
             try await local.staging.requireRoom(for: cluster, backupSize: Int(size?.bytes ?? 0), isReplayed: true)
         }
         return RestoreResult()
@@ -80,7 +80,7 @@ struct RecoveryJob: Job {
         let served = try await local.remains.servedIncarnations(of: cluster)
         var evidence = RecoveryEvidence(of: cluster, findings, found: try await foundHomes(), silentHosts: silent)
         evidence.add(backups, of: cluster, served: served, at: .now)
-        if let best = evidence.fullest, let member = cluster.plannedMembers.first(where: { $0.name == best.name }) {
+        if let best = evidence.fullest, let member = cluster.hostedMembers.first(where: { $0.name == best.name }) {
             let revisions = evidence.comparedRevisions.sorted()
             let counts = try await local.remains.changedKeys(
                 of: member, in: cluster, after: revisions, through: best.data.revision)
@@ -91,7 +91,7 @@ struct RecoveryJob: Job {
     }
 
     private func examine(_ remains: MemberRemains) async throws -> RecoveryEvidence.Finding {
-        guard remains.hasData, let member = cluster.plannedMembers.first(where: { $0.name == remains.name }) else {
+        guard remains.hasData, let member = cluster.hostedMembers.first(where: { $0.name == remains.name }) else {
             return .loss(of: remains)
         }
         do {

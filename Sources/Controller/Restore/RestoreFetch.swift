@@ -163,7 +163,7 @@ struct RestoreFetch {
     ///
     /// - Throws: `RestoreFailure` if the data is not what the user approved.
     private func extract(_ choice: RecoveryChoice, _ report: Report) async throws -> RestoreResult {
-        guard let member = cluster.plannedMembers.first(where: { $0.name == choice.name }) else {
+        guard let member = cluster.hostedMembers.first(where: { $0.name == choice.name }) else {
             throw RestoreFailure("MemberMissing", "the record has no member \(choice.name)", .over)
         }
         report(0, "applying the write-ahead log to a copy of the data of \(choice.name), and making a snapshot")

@@ -49,7 +49,7 @@ struct CertificateKeeper: EffectExecutor {
         case .forget: local.processes.use([:], for: cluster)
         case .give(let own, let trusted):
             var certificates: [String: MemberCertificates] = [:]
-            for member in cluster.plannedMembers where member.usesTLS {
+            for member in cluster.hostedMembers where member.usesTLS {
                 guard let settings = member.settings else { continue }
                 certificates[member.name] = MemberCertificates(
                     own: own[member.name] ?? "",

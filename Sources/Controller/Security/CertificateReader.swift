@@ -62,7 +62,7 @@ struct CertificateReader {
 
     private func peerSources(of cluster: EtcdCluster) async -> PeerSources {
         var sources: [String: [String]] = [:]
-        for host in Set(cluster.plannedMembers.map(\.hostName)) {
+        for host in Set(cluster.hostedMembers.map(\.hostName)) {
             // A record that cannot be read must not stop the renewal of certificates.
             sources[host] = (try? await store.find(EtcdHost.self, named: host))?.status.sourceAddresses
         }

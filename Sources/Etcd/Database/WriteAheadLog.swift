@@ -44,12 +44,38 @@ public struct WriteAheadLog: Sendable, Equatable {
     /// - Throws: `DatabaseError` if the file cannot be written.
     public mutating func commitAll() throws(DatabaseError) {
         guard committed < index, isWhole else { return }
+        try commit(through: index, after: nil)
+    }
+
+    /// Adds a committed entry that gives a learner a vote; `index` and `term` stay those of the cluster's last entry.
+    ///
+    /// `etcd --force-new-cluster` removes all other members, and panics if no voting one is left. A log that does not end
+    /// with a whole record stays unchanged.
+    ///
+    /// - Throws: `DatabaseError` if the file cannot be written.
+    public mutating func promote(_ member: UInt64) throws(DatabaseError) {
+        guard isWhole else { return }
+        var entry = ProtobufWriter()  // `raftpb.Entry` of the type ConfChange
+        entry.uint64(1, 1)
+        entry.uint64(2, max(currentTerm, term))
+        entry.uint64(3, index + 1)
+        entry.message(4) { change in  // `raftpb.ConfChange` of the type AddNode
+            change.uint64(1, 0, isRequired: true)
+            change.uint64(2, 0, isRequired: true)
+            change.uint64(3, member)
+            change.string(4, #"{"id":\#(member),"isPromote":true}"#)
+        }
+        try commit(through: index + 1, after: entry.bytes)
+    }
+
+    private mutating func commit(through index: UInt64, after entry: [UInt8]?) throws(DatabaseError) {
         var state = ProtobufWriter()  // `raftpb.HardState`
         state.uint64(1, max(currentTerm, term), isRequired: true)
         state.uint64(2, vote, isRequired: true)
         state.uint64(3, index, isRequired: true)
         var sum = CRC32C(continuing: checksum)
-        let frame = LogRecord.frame(LogRecord.state, state.bytes, &sum)
+        var frame = entry.map { LogRecord.frame(LogRecord.entry, $0, &sum) } ?? []
+        frame += LogRecord.frame(LogRecord.state, state.bytes, &sum)
         let descriptor = open(path, O_WRONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw .unreadable(path: path, doing: "opening the file", errno: errno) }
         defer { close(descriptor) }

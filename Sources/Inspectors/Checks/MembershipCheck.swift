@@ -20,7 +20,11 @@ struct MembershipCheck: Check {
             return .unknown("no member sent its member list")
         }
         var findings: [Finding] = []
-        let ghosts = list.filter { $0.name.isEmpty && $0.clientURLs.isEmpty }
+        // A member of `spec.learners` has no name while it copies the data, and has findings of its own.
+        let learnerURLs = evidence.cluster?.status.learners.map(\.peerURL) ?? []
+        let ghosts = list.filter {
+            $0.name.isEmpty && $0.clientURLs.isEmpty && !$0.peerURLs.contains(where: learnerURLs.contains)
+        }
         let voters = list.count { !$0.isLearner }
         if !ghosts.isEmpty {
             let names = ghosts.map { String($0.id, radix: 16) }

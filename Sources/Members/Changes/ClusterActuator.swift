@@ -68,7 +68,7 @@ package struct ClusterActuator: Job {
                     if case .restart(let member, _) = effect { try await confirmBothWays(member) }
                     return outcome
                 }
-                if case .retire = effect { result.message = outcome }
+                if case .retire = effect, action.type == .retire { result.message = outcome }
             } else if let membership, let added = try await send(call, to: membership, drain) {
                 result.memberID = added
             }

@@ -24,7 +24,8 @@ struct GatewayDrain: Sendable {
 
     /// Begins the drain that an action needs, and returns when the member has no calls.
     init(for action: ClusterAction, of cluster: EtcdCluster, through instances: GatewayInstances) async throws {
-        need = DrainNeed(action)
+        // No gateway sends calls to a member of `spec.learners`.
+        need = action.type != .join && cluster.status.hasLearner(named: action.member) ? nil : DrainNeed(action)
         (self.instances, order) = (instances, GatewayOrder(.drain, id: "change-\(UInt64.random(in: 0...(.max)))"))
         (order.duration, order.patience, order.members) = (Self.life, Self.patience, need?.members ?? [])
         gateways = need == nil ? [] : try await instances.gateways(of: cluster)

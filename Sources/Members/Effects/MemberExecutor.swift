@@ -31,7 +31,8 @@ package struct MemberExecutor: EffectExecutor {
         case .restart(let member, let isCapturing): try await restart(member, of: cluster, capturingStack: isCapturing)
         case .leaveAlone: try await leaveAlone(cluster)
         case .stop(let grace): try await stop(cluster, grace: grace)
-        case .stopReachable: try await stopReachable(cluster)
+        case .stopReachable: try await stopIfReachable(cluster.hostedMembers, of: cluster)
+        case .stopLearner(let learner): try await stopIfReachable([learner], of: cluster)
         case .retire(let member, let cause, let reason):
             return try await retire(member, of: cluster, for: cause, reason: reason)
         case .retireFormer(let member): return try await retire(member, of: cluster)
@@ -68,7 +69,8 @@ package struct MemberExecutor: EffectExecutor {
                 if isFenced { _ = try hosts.host(of: launch.member) }
                 try await hosts.reach(launch.member.hostName) { try await start(spec, on: $0) }
             } catch  where !(error is CancellationError) {
-                problem = problem ?? error
+                // A learner that does not start has a finding, and must not hold up the voting members.
+                if !cluster.status.hasLearner(named: launch.member.name) { problem = problem ?? error }
             }
         }
         if let problem { throw problem }
@@ -91,7 +93,7 @@ package struct MemberExecutor: EffectExecutor {
 
     private func leaveAlone(_ cluster: EtcdCluster) async throws {
         try await reserve(cluster)
-        for member in cluster.plannedMembers {
+        for member in cluster.hostedMembers {
             let spec = processes.spec(of: member, in: cluster)
             try await hosts.reach(member.hostName) { try await $0.leaveAlone(spec) }
         }
@@ -106,10 +108,11 @@ package struct MemberExecutor: EffectExecutor {
             }
             try await group.waitForAll()
         }
+        try await stopIfReachable(cluster.status.learners, of: cluster)
     }
 
-    private func stopReachable(_ cluster: EtcdCluster) async throws {
-        for member in cluster.plannedMembers {
+    private func stopIfReachable(_ members: [MemberStatus], of cluster: EtcdCluster) async throws {
+        for member in members {
             let identity = cluster.identity(of: member)
             try await hosts.reach(member.hostName) { try await $0.stop(identity, grace: MemberEffect.stopGrace) }
         }
@@ -121,9 +124,11 @@ package struct MemberExecutor: EffectExecutor {
         _ member: MemberStatus, of cluster: EtcdCluster, for cause: ClusterAction.Cause, reason: String
     ) async throws -> String {
         let identity = cluster.identity(of: member)
+        // Of these only the newest is kept, and no recovery prefers it to an older, complete copy.
+        let copy: Quarantine.Copy? = member.isIncompleteLearner(of: cluster) ? .partial : nil
         let place = try await hosts.reach(member.hostName) { host in
             try await host.stop(identity, grace: MemberEffect.stopGrace)
-            return try await host.quarantine(identity, reason: reason, copy: nil, record: nil)?.path
+            return try await host.quarantine(identity, reason: reason, copy: copy, record: nil)?.path
         }
         guard let place else {
             guard cause != .repair else {
@@ -195,13 +200,15 @@ package struct MemberExecutor: EffectExecutor {
 
     private func handOver(_ cluster: EtcdCluster) async throws {
         if cluster.plannedMembers.contains(where: \.usesTLS) { try await stop(cluster) }
-        for member in cluster.plannedMembers {
+        for member in cluster.hostedMembers {
             try await hosts.host(of: member).handOver(to: cluster.identity(of: member))
         }
     }
 
     private func takeBack(_ cluster: EtcdCluster, from uid: String) async throws {
-        for member in cluster.plannedMembers {
+        // A learner whose data stays away copies it again.
+        let learners = cluster.status.learners.filter { hosts[$0.hostName] != nil && !hosts.isSilent($0.hostName) }
+        for member in cluster.plannedMembers + learners {
             let host = try hosts.host(of: member)
             let entries = try await host.quarantined().filter { entry in
                 entry.owner?.clusterUID == uid && entry.owner?.member == member.name && entry.record != nil
@@ -214,7 +221,7 @@ package struct MemberExecutor: EffectExecutor {
 
     private func reserve(_ cluster: EtcdCluster) async throws {
         hosts.ledger.withLock { $0.note(cluster) }
-        for (name, members) in cluster.plannedMembers.byHost {
+        for (name, members) in cluster.hostedMembers.byHost {
             let ports = members.ports(with: cluster.status.restore?.fence)
             try await hosts.reach(name) { try await $0.reservePorts(ports) }
         }

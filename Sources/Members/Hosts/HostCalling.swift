@@ -53,12 +53,13 @@ extension HostBoard {
         }
     }
 
-    /// The planned members of a cluster, by host.
+    /// The planned members of a cluster, by host; with the learners if the cluster is being deleted.
     func placed(
         _ cluster: EtcdCluster
     ) throws(AccessProblem) -> [(host: any MemberHost, members: [MemberStatus])] {
         var placed: [(host: any MemberHost, members: [MemberStatus])] = []
-        for (name, members) in cluster.plannedMembers.byHost {
+        let all = cluster.metadata.deletionTimestamp == nil ? cluster.plannedMembers : cluster.hostedMembers
+        for (name, members) in all.byHost {
             guard let first = members.first else { continue }
             // Nothing leads to the members of a deleted cluster on a host whose record was deleted too.
             if cluster.metadata.deletionTimestamp != nil, self[name] == nil { continue }

@@ -170,14 +170,29 @@ package actor MemberPlanner {
         return member
     }
 
+    /// Plans the host, the name and the addresses of another member of `spec.learners`.
+    ///
+    /// - Throws: `AccessProblem` if no host fits or no ports are free.
+    package func planLearner(of cluster: EtcdCluster) async throws -> MemberStatus {
+        let host = try host(for: cluster) { placement throws(ChangeRefusal) in
+            try placement.nextForLearner(of: cluster.status)
+        }
+        return MemberStatus(learnerOf: cluster, on: host.name, at: host.address, ports: try await allocate(2, on: host))
+    }
+
     /// Plans other hosts for members whose host does not answer or was removed.
     ///
     /// - Throws: `AccessProblem` if no host fits or no ports are free.
     package func replaceSilentHosts(of cluster: inout EtcdCluster) async throws {
         for index in cluster.status.members.indices where !cluster.status.members[index].peerURL.isEmpty {
             let former = cluster.status.members[index]
-            guard hosts[former.hostName] == nil || hosts.isSilent(former.hostName) else { continue }
-            let host = try nextHost(for: cluster)
+            // An adopted member whose host is gone is listed on the controller's host, with its former address.
+            let hasMoved = hosts.placement(for: cluster).hasNewAddress(former)
+            guard hosts[former.hostName] == nil || hosts.isSilent(former.hostName) || hasMoved else { continue }
+            let members = cluster.plannedMembers
+            let host = try host(for: cluster) { placement throws(ChangeRefusal) in
+                try placement.refuge(besides: members)
+            }
             let ports = try await allocate(2, on: host)
             var member = try await planMember(former.ordinal, of: cluster, on: host, ports: ports[...])
             (member.name, member.settings) = (former.name, former.settings)
@@ -219,7 +234,7 @@ package actor MemberPlanner {
         var adopted = cluster
         adopted.status.incarnation = adoption.incarnation
         var versions: [String: String] = [:]
-        for member in adoption.members {
+        for member in adoption.members + adoption.learners {
             let spec = executor.processes.spec(of: member, in: adopted)
             let reports = try await hosts.reach(member.hostName) { try await $0.observe([spec]) }
             versions[member.name] = reports?.first?.process?.version
@@ -280,9 +295,16 @@ package actor MemberPlanner {
     ///
     /// - Throws: `AccessProblem` with the rule that each host fails.
     private func nextHost(for cluster: EtcdCluster) throws(AccessProblem) -> any MemberHost {
-        let name = try place(cluster) { placement throws(ChangeRefusal) in
-            try placement.next(besides: placement.staying(cluster.plannedMembers)).name
+        try host(for: cluster) { placement throws(ChangeRefusal) in
+            try placement.next(besides: placement.staying(cluster.plannedMembers))
         }
+    }
+
+    /// Chooses one host, and notes that it gets a member.
+    private func host(
+        for cluster: EtcdCluster, _ choose: (Placement) throws(ChangeRefusal) -> HostView
+    ) throws(AccessProblem) -> any MemberHost {
+        let name = try place(cluster, choose).name
         hosts.notePlan(on: [name])
         hosts.ledger.withLock { $0.note(cluster, planned: [name]) }
         return try hosts.named(name)

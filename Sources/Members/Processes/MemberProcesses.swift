@@ -53,9 +53,15 @@ package final class MemberProcesses: Sendable {
     /// The state of every member's process, by name.
     package func views(of cluster: EtcdCluster) async throws -> [String: ProcessView] {
         var views: [String: ProcessView] = [:]
-        for (name, members) in cluster.plannedMembers.byHost {
+        for (name, members) in cluster.hostedMembers.byHost {
             let specs = members.map { spec(of: $0, in: cluster) }
-            guard let reports = try await hosts.reach(name, { try await $0.observe(specs) }) else {
+            let reports: [MemberReport]?
+            do {
+                reports = try await hosts.reach(name) { try await $0.observe(specs) }
+            } catch is NodeError where members.allSatisfy({ cluster.status.hasLearner(named: $0.name) }) {
+                reports = nil  // The voting members must still be observed.
+            }
+            guard let reports else {
                 for member in members {
                     views[member.name] = ProcessView(
                         newRestarts: 0, message: "its machine \(name) does not answer", isUnknown: true)

@@ -9,17 +9,18 @@ package struct RemainsFinder: Sendable {
     let processes: MemberProcesses
     let staging: SnapshotStaging
 
-    /// Finds the data of all voting members, at their places and in quarantine.
+    /// Finds the data of all voting members and learners, at their places and in quarantine.
     package func remains(of cluster: EtcdCluster) async throws -> [MemberRemains] {
         let stored = try await storedData(of: cluster)
         var all: [MemberRemains] = []
-        for (name, members) in cluster.plannedMembers.filter({ !$0.isJoining }).byHost {
+        for (name, members) in (cluster.plannedMembers.filter { !$0.isJoining } + cluster.status.learners).byHost {
             let specs = members.map { processes.spec(of: $0, in: cluster) }
             let seen = try await hosts.reach(name) { host in
                 (reports: try await host.observe(specs), homes: try await host.homes())
             }
             for (index, member) in members.enumerated() {
                 var remains = MemberRemains(name: member.name)
+                remains.isLearner = cluster.status.hasLearner(named: member.name)
                 let identity = cluster.identity(of: member)
                 if let seen {
                     let state = seen.reports[index].state
@@ -32,7 +33,8 @@ package struct RemainsFinder: Sendable {
                 } else if hosts[name] != nil {
                     remains.silentHost = name
                 }
-                if !remains.hasData, let entry = stored[member.name]?.entry {
+                // A learner that copies the data again has its last complete copy in quarantine.
+                if !remains.hasData || member.isIncompleteLearner(of: cluster), let entry = stored[member.name]?.entry {
                     (remains.quarantineTime, remains.lastWrite) = (entry.at, entry.lastWrite)
                 }
                 all.append(remains)
@@ -92,7 +94,8 @@ package struct RemainsFinder: Sendable {
             cluster.identity(of: member), member.settings?.version ?? cluster.spec.version ?? ""
         )
         // While the cluster is created again, its homes contain copies.
-        if cluster.status.recovery?.phase != .recovering, let host = hosts[member.hostName] {
+        let hasBetter = member.isIncompleteLearner(of: cluster) ? try await storedData(of: cluster)[member.name] : nil
+        if cluster.status.recovery?.phase != .recovering, hasBetter == nil, let host = hosts[member.hostName] {
             let homes = try await hosts.reach(member.hostName) { try await $0.homes() } ?? []
             if homes.contains(where: { $0.place == identity.place && $0.lastWrite != nil }) {
                 return (host, identity, nil, version)
@@ -109,7 +112,12 @@ package struct RemainsFinder: Sendable {
         let homes = try await storedHomes()
         let last = Self.servedIncarnations(of: cluster, besides: homes).first
         var newest: [String: StoredHome] = [:]
-        for (host, entry) in homes {
+        // The incomplete copy of a learner reaches quarantine after the one that was approved.
+        let approved = cluster.recoveredChoice.flatMap { $0.isLearner == true ? $0 : nil }
+        let exact = homes.filter {
+            $0.entry.owner?.member == approved?.name && $0.entry.lastWrite?.wholeSeconds == approved?.time?.wholeSeconds
+        }
+        for (host, entry) in exact + homes {
             guard let owner = entry.owner, owner.clusterUID == cluster.metadata.uid, owner.incarnation == last,
                 entry.copy == nil, entry.lastWrite != nil, newest[owner.member] == nil
             else { continue }
@@ -190,7 +198,7 @@ package struct RemainsFinder: Sendable {
         for member in former.plannedMembers {
             let ports = [member].ports()
             let planned = others.flatMap { other in
-                other.plannedMembers.filter { $0.hostName == member.hostName }.ports(with: other.status.restore?.fence)
+                other.hostedMembers.filter { $0.hostName == member.hostName }.ports(with: other.status.restore?.fence)
             }
             let used = try await hosts.host(of: member).portsInUse(among: ports) + planned
             let taken = ports.filter { used.contains($0) }

@@ -61,7 +61,8 @@ extension LocalHost {
             var database = SurvivingDatabase(
                 of: member.member, at: replay.database, logFiles: replay.logFiles, etcdVersion: binary.version)
             do {
-                let log = try await database.commitLog()
+                let cluster = String(member.cluster.split(separator: "/").last ?? "")
+                let log = try await database.commitLog(isLearner: ClusterLearners.isName(member.member, of: cluster))
                 let endpoint = try Endpoint(url: urls[0])
                 database.revision = try await replay.run { await self.revision(at: endpoint) }
                 return (database, log)
@@ -81,7 +82,7 @@ extension LocalHost {
             return (error as? ArchiveError)?.code == .damaged
         }
         // etcd also reports a damaged database if the raft snapshot beside it is missing.
-        return [.logCorrupt, .databaseCorrupt, .panicked, .unexplained].contains(reason)
+        return [.logCorrupt, .databaseCorrupt, .panicked, .unexplained, .removedFromCluster].contains(reason)
     }
 
     /// The home of a member, or the one that was moved to quarantine under the name `entry`.

@@ -35,6 +35,29 @@ package enum BackupSource {
                 "every member that serves holds other data than the majority; start the other members again"))
     }
 
+    /// The member of `spec.learners` from which to take a snapshot; nil if a voting member has to send it.
+    ///
+    /// It qualifies if it has applied everything that the leader had just committed. After a failed backup, the next one
+    /// does not depend on the long way to it.
+    package static func learner(
+        of cluster: EtcdCluster, in health: HealthObservation, against suspicion: Suspicion
+    ) -> Choice? {
+        let serving = health.members.filter { $0.linearizableRead.answer != nil }.compactMap {
+            $0.status.answer?.answer
+        }
+        guard cluster.spec.learners?.backups ?? false, cluster.status.backup?.failures ?? 0 == 0,
+            suspicion.culprits.isEmpty, suspicion.doubt == nil,
+            let leader = serving.first(where: { $0.leader == $0.memberID })
+        else { return nil }
+        return health.learners.first { learner in
+            guard learner.isServing, let own = learner.status.answer?.answer, let version = EtcdVersion(own.version)
+            else { return false }
+            // Earlier releases answer "rpc not supported for learner".
+            return version >= EtcdVersion(3, 4, 28) && own.clusterID == leader.clusterID
+                && own.raftAppliedIndex >= leader.raftIndex && !suspicion.learners.contains(learner.name)
+        }.map { Choice(member: $0) }
+    }
+
     private static func best(of members: [MemberHealth]) -> MemberHealth? {
         members.max { left, right in rank(left) < rank(right) }
     }

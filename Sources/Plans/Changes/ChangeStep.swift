@@ -80,6 +80,7 @@ struct ChangeStep {
         step.normal((action.member.isEmpty ? "" : "Member") + action.type.event, result.message)
         OperationProgress.note(action, result.message, &cluster)
         MaintenanceProgress.note(action, &cluster, at: time)
+        LearnerProgress.note(action, result, &step)
         guard let index = cluster.status.members.firstIndex(where: { $0.name == action.member }) else { return }
         let member = cluster.status.members[index]
         switch action.type {
@@ -106,8 +107,9 @@ struct ChangeStep {
         let suspicion = Suspicion(of: observed.inspections.filter { $0.spec.type == .consistency })
         // An accusation from before the last start may be about data that was replaced.
         let compared = observed.inspections.first { $0.spec.type == .consistency }?.status.lastRunTime
-        let accused = cluster.status.members.filter { member in
+        let accused = (cluster.status.members + cluster.status.learners).filter { member in
             guard let compared, let start = member.startTime, compared > start else { return false }
+            if suspicion.learners.contains(member.name) { return true }
             return suspicion.doubt == nil
                 && suspicion.culprits.contains {
                     $0.isAbout(id: member.id, name: member.name, endpoint: member.endpoint)
@@ -117,6 +119,7 @@ struct ChangeStep {
             spec: cluster.spec, generation: cluster.metadata.generation, status: cluster.status,
             health: observed.health, installed: facts.installed, now: now)
         (situation.processes, situation.accused) = (observed.processes, Set(accused.map(\.name)))
+        situation.learnerProcesses = observed.learnerProcesses
         situation.isUndecided = situation.voters.count > 1 && situation.voters.allSatisfy(suspicion.accuses)
         (situation.upgrade, situation.oldClients) = (facts.upgrade, facts.oldClients)
         (situation.placement, situation.metadata) = (facts.placement, cluster.metadata)
@@ -154,6 +157,7 @@ struct ChangeStep {
             member.settings = cluster.settingsOfNewMember(member.settings)
             cluster.status.members.append(member)
             cluster.beginChange(.size, "adding \(member.name): \(reason)", at: now)
+        case .learner(let next): LearnerProgress.carryOut(next, facts.newMember, &cluster, at: now)
         case .requireTLS(let reason):
             cluster.requireTLS()
             cluster.beginChange(

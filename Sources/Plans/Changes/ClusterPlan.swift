@@ -22,6 +22,8 @@ package struct ClusterPlan {
         case revert(String, reason: String, String)
         /// Take a step of a change of settings that concerns no single member.
         case rollout(RolloutStep)
+        /// Note something about a member of `spec.learners`.
+        case learner(LearnerStep)
         /// Change a member.
         case act(ClusterAction)
         /// End the operation that a user requested.
@@ -60,7 +62,9 @@ package struct ClusterPlan {
     package init(situation: ClusterSituation) { self.situation = situation }
 
     /// The next decision.
-    package func next() -> Decision {
+    package func next() -> Decision { LearnerPlan(situation: situation).next(besides: nextForVoters()) }
+
+    private func nextForVoters() -> Decision {
         guard situation.spec.provider == .local else { return care }
         guard situation.health != nil else { return .wait(reason: "NotObserved", "the members are being observed") }
         guard situation.voters.contains(where: \.isServing) else {

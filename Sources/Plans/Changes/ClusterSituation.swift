@@ -12,6 +12,8 @@ package struct ClusterSituation {
     package var health: HealthObservation?
     /// The processes of the members, by name.
     package var processes: [String: ProcessView] = [:]
+    /// The processes of the members of `spec.learners`, by name.
+    package var learnerProcesses: [String: ProcessView] = [:]
     /// The names of the members whose data differs from the majority.
     package var accused: Set<String> = []
     /// Whether all voting members are accused, so that nothing shows which data is right.
@@ -48,6 +50,9 @@ package struct ClusterSituation {
     /// The voting members of the observation.
     package var voters: [MemberHealth] { (health?.members ?? []).filter { !$0.isLearner } }
 
+    /// All members of the observation, with those of `spec.learners`.
+    var listed: [MemberHealth] { health.map { $0.members + $0.learners } ?? [] }
+
     /// The name of the leader; empty if it is unknown.
     package var leader: String {
         let leader = voters.lazy.compactMap { $0.status.answer?.answer.leader }.first { $0 != 0 }
@@ -62,11 +67,11 @@ package struct ClusterSituation {
     /// A member that copied a snapshot announces itself through the raft log, and etcd accepts that only after the member
     /// has applied another entry. If no client writes and the first attempt is lost, it waits forever.
     package var needsProposal: Bool {
-        planned.contains { member in
-            guard let process = processes[member.name], process.pid != nil, let start = process.startTime else {
-                return false
-            }
-            let answer = health?.members.first { $0.name == member.name }?.status.answer
+        (planned + status.learners.filter(\.isJoining)).contains { member in
+            guard let process = processes[member.name] ?? learnerProcesses[member.name], process.pid != nil,
+                let start = process.startTime
+            else { return false }
+            let answer = listed.first { $0.name == member.name }?.status.answer
             return answer == nil && now - start > .seconds(8)
         }
     }

@@ -120,8 +120,7 @@ struct MembershipPlan {
         let process = situation.processes[member.name]
         let problem = process?.trouble == nil ? "" : process?.message ?? ""
         // A learner answers only after it has copied the whole database, even over a slow network.
-        let size = situation.voters.compactMap { $0.status.answer?.answer.dbSize }.max() ?? 0
-        let limit = max(MemberLimits.start, .seconds(size / Self.slowestCopy))
+        let limit = situation.copyLimit
         let hasFailed =
             switch process?.trouble {
             case .settingsRefused: true

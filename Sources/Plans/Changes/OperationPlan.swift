@@ -45,7 +45,7 @@ struct OperationPlan {
             return .complete(.failed, action.message)
         }
         guard let name = operation.members.first else { return .complete(.succeeded, operation.message) }
-        guard let id = situation.health?.members.first(where: { $0.name == name })?.id else {
+        guard let id = situation.listed.first(where: { $0.name == name })?.id else {
             return .complete(.succeeded, "\(name) is no longer a member of the cluster")
         }
         let (hex, why) = (String(id, radix: 16), "a user requested the removal of \(name)")
@@ -76,7 +76,7 @@ struct OperationPlan {
         let isRestart = operation.type == .restart
         let order = situation.leaderLast(operation.members)
         // A member that has left cannot be restarted, and one that does not serve cannot be defragmented.
-        let able = (situation.health?.members ?? []).filter { isRestart || $0.isServing }.map(\.name)
+        let able = situation.listed.filter { isRestart || $0.isServing }.map(\.name)
         let name = order.first { able.contains($0) } ?? order.first
         // It may be restarted, but no other one meanwhile, unless it stays away and the quorum does not need the other.
         let missing = situation.voters.filter { !$0.isServing && !(isRestart && $0.name == name) }.map(\.name)
@@ -87,7 +87,7 @@ struct OperationPlan {
             let names = operation.done.joined(separator: ", ")
             return .complete(.succeeded, "\(isRestart ? "restarted" : "defragmented") \(names)")
         }
-        guard let id = situation.health?.members.first(where: { $0.name == name })?.id else {
+        guard let id = situation.listed.first(where: { $0.name == name })?.id else {
             return .complete(.failed, "\(name) is no longer a member of the cluster")
         }
         return .act(

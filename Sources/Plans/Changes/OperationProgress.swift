@@ -31,7 +31,9 @@ enum OperationProgress {
         if operation.members.isEmpty, [.restart, .defragment].contains(operation.type) {
             // Lodestone cannot restart members that others run.
             let members = operation.type == .restart ? step.record.plannedMembers : step.record.status.members
-            operation.members = members.filter { !$0.isJoining }.map(\.name)
+            // A learner that is down must not fail the restart of the others, and etcd defragments none.
+            let learners = step.record.status.learners.filter { operation.type == .restart && $0.phase == .running }
+            operation.members = (members + learners).filter { !$0.isJoining }.map(\.name)
         }
         step.record.status.operation = operation
         if let problem {

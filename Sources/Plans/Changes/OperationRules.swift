@@ -14,11 +14,15 @@ extension ClusterOperation {
         if type == .restart, spec.provider == .imported {
             return "Lodestone does not run the members of an Imported cluster; restart them where they run"
         }
-        let names = cluster.status.members.map(\.name)
+        let names = (cluster.status.members + cluster.status.learners).map(\.name)
         let takesMembers = [.restart, .moveLeader, .defragment, .removeMember].contains(type)
         if !takesMembers, !members.isEmpty { return "\(type.rawValue) applies to the cluster; remove members" }
         if let unknown = members.first(where: { !names.contains($0) }) {
             return "the cluster has no member \"\(unknown)\"; its members are \(names.joined(separator: ", "))"
+        }
+        if type == .defragment, let learner = members.first(where: cluster.status.hasLearner(named:)) {
+            let removal = cluster.metadata.command("remove-member \(cluster.metadata.name) \(learner)")
+            return "etcd does not defragment a learner; to give \(learner) a new copy of the data, run \(removal)"
         }
         if type != .compact, revision != nil || keep != nil { return "revision and keep apply only to Compact" }
         if revisionBump != nil { return "revisionBump applies only to Recover" }

@@ -86,7 +86,9 @@ struct RepairPlan {
     }
 
     /// What comes before a member joins or gets a vote: with a copy of wrong data, the majority would be wrong.
-    var correction: Decision? { situation.accused.isEmpty ? doubt : next }
+    var correction: Decision? {
+        situation.accused.allSatisfy(situation.status.hasLearner(named:)) ? doubt : next
+    }
 
     /// Says that members neither join nor leave, because chance would decide which data is right.
     var doubt: Decision? {

@@ -36,6 +36,8 @@ package enum ClusterEvidence: Equatable {
         if case .none(let problem) = self {
             pass.observed.obstacle = .init(reason: problem.reason, message: problem.description)
         }
+        pass.observed.learnerProcesses = processes.filter { cluster.status.hasLearner(named: $0.key) }
+        let processes = processes.filter { !cluster.status.hasLearner(named: $0.key) }
         pass.observed.processes = processes
         let failed = processes.sorted { $0.key < $1.key }.filter { $0.value.phase == .failed }
         // If one member fails while others serve, the cluster is degraded. Before the cluster has formed, the failure

@@ -130,6 +130,12 @@ extension EtcdCluster {
             status.members[index].settings = settings
             if member.host.isEmpty { status.members[index].host = HostName.own }
         }
+        // An adopted learner.
+        for (index, learner) in status.learners.enumerated() where learner.settings == nil {
+            var settings = MemberSettings(of: spec).forLearner(usingTLS: learner.isMoved(toTLS: true))
+            if EtcdVersion(learner.version) != nil { settings.version = learner.version }
+            status.learners[index].settings = settings
+        }
     }
 
     /// Replaces flags that etcd rejects with those of the spec, in members that have no former settings to return to.

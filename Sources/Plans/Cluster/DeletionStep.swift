@@ -31,7 +31,7 @@ enum DeletionStep {
     static func show(_ error: any Error, _ step: inout ClusterStep.Result, _ pass: ClusterPass) {
         let now = pass.now
         var message = "EtcdCluster \(step.record.displayName) cannot be deleted: \(error)"
-        for host in step.record.plannedMembers.byHost.map(\.name) where pass.silentHosts.contains(host) {
+        for host in step.record.hostedMembers.byHost.map(\.name) where pass.silentHosts.contains(host) {
             message =
                 "\(message.withoutFullStop). The deletion waits for machine \(host), which may hold data. If it never "
                 + "returns, run `lodestone host remove \(host) --force`"

@@ -69,6 +69,11 @@ extension EtcdClusterStatus {
             (members[index].phase, members[index].role) = (.stopped, .unknown)
             (members[index].pid, members[index].unhealthyTime, members[index].message) = (nil, nil, "")
         }
+        for index in learners.indices {
+            (learners[index].phase, learners[index].pid, learners[index].unhealthyTime) = (.stopped, nil, nil)
+            learners[index].lag?.entries = nil
+            learners[index].lag?.revisions = nil
+        }
         let since = hibernation?.time.map { " since \($0)" } ?? ""
         let message = "the members are stopped\(since) because spec.hibernated is true"
         conditions.removeAll { $0.type != .ready && $0.type != .restored }

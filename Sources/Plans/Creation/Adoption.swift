@@ -11,6 +11,8 @@ package struct Adoption: Equatable, Sendable {
     package var clusterID: String
     /// The members with their URLs; a client URL is empty if it is unknown.
     package var members: [MemberStatus]
+    /// The members that stay learners, whose homes were found.
+    package var learners: [MemberStatus]
     /// The names of the members without data.
     package var missing: [String]
 
@@ -63,7 +65,9 @@ package struct Adoption: Equatable, Sendable {
         }
         self.incarnation = incarnation
         self.clusterID = String(clusterID, radix: 16)
-        members = Self.members(own, of: metadata.name)
+        let all = Self.members(own, of: metadata.name)
+        members = all.filter { !ClusterLearners.isName($0.name, of: metadata.name) }
+        learners = all.filter { ClusterLearners.isName($0.name, of: metadata.name) && !$0.endpoint.isEmpty }
         missing = members.map(\.name).filter { name in !own.contains { $0.name == name && $0.holdsData } }
         guard !members.isEmpty else {
             throw refuse("the members of \(incarnation) were removed from their cluster")
@@ -77,6 +81,7 @@ package struct Adoption: Equatable, Sendable {
     package mutating func note(_ versions: [String: String]) {
         let newest = versions.values.compactMap { EtcdVersion($0) }.max()?.description ?? ""
         for index in members.indices { members[index].version = versions[members[index].name] ?? newest }
+        for index in learners.indices { learners[index].version = versions[learners[index].name] ?? newest }
     }
 
     private static let oldest: Timestamp = Timestamp(secondsSinceEpoch: 0)

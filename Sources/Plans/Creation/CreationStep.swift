@@ -128,7 +128,7 @@ package enum CreationStep {
         status.hibernation = former.status.hibernation
         // If restored data requires users, the controller needs a certificate of root.
         if former.status.restore?.phase == .succeeded { status.restore = former.status.restore }
-        status.members = former.plannedMembers.map { member in
+        func returning(_ member: MemberStatus) -> MemberStatus {
             var fresh = member
             (fresh.pid, fresh.startTime, fresh.unhealthyTime, fresh.restarts) = (nil, nil, nil, 0)
             (fresh.phase, fresh.role, fresh.message) = (.pending, .unknown, "")
@@ -136,6 +136,9 @@ package enum CreationStep {
             fresh.settings?.trust = ""
             return fresh
         }
+        (status.members, status.learners) = (
+            former.plannedMembers.map(returning), former.status.learners.map(returning)
+        )
         status.phase = .creating
         let message = "\(count(status.members)) of \(former.displayName) with their data"
         status.lastOperation = LastOperation(type: "Undelete", state: "Processing", description: message, at: now)
@@ -149,6 +152,7 @@ package enum CreationStep {
         (status.incarnation, status.members, status.clusterID) = (
             adoption.incarnation, adoption.members, adoption.clusterID
         )
+        status.learners = adoption.learners
         if step.record.spec.restore != nil {
             // The members have the restored data already.
             var restore = status.restore ?? ClusterRestoreStatus()

@@ -28,7 +28,7 @@ package struct ClientPorts: Equatable, Sendable {
         let own = all.filter { $0.hasPrefix("\(host):") && !present.contains($0) }
         guard !own.isEmpty else { return [] }
         let taken = clusters.flatMap { cluster in
-            cluster.plannedMembers.filter { $0.hostName == host }.ports(with: cluster.status.restore?.fence)
+            cluster.hostedMembers.filter { $0.hostName == host }.ports(with: cluster.status.restore?.fence)
         }
         return own.compactMap { Int($0.dropFirst(host.count + 1)) }.filter { !taken.contains($0) }
     }

@@ -32,6 +32,14 @@ package struct DrainOutline {
             }
             cluster.status.members = members
             ledger.note(cluster)
+            for learner in cluster.status.learners where learner.hostName == name {
+                let member = "\(learner.name) of \(cluster.displayName)"
+                do throws(ChangeRefusal) {
+                    lines.append("\(member) moves to \(try placement.nextForLearner(of: cluster.status).name)")
+                } catch {
+                    lines.append("\(member) stays: \(error.description)")
+                }
+            }
         }
         guard lines.count > Self.limit else { return }
         lines = lines.prefix(Self.limit) + ["\(lines.count - Self.limit) more members"]

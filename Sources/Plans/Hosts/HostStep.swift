@@ -95,7 +95,7 @@ package enum HostStep {
             let obstacle = cluster.status.conditions[.placed].flatMap {
                 $0.reason == "NoMachineFits" ? $0.message : nil
             }
-            return cluster.plannedMembers.filter { $0.hostName == name }.map { member in
+            return cluster.hostedMembers.filter { $0.hostName == name }.map { member in
                 "\(member.name) of \(cluster.displayName)" + (obstacle.map { " (\($0))" } ?? "")
             }
         }

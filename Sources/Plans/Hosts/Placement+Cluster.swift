@@ -5,6 +5,7 @@ extension Placement {
     package init(for cluster: EtcdCluster, on hosts: [HostView]) {
         self.hosts = hosts
         selector = cluster.spec.placement?.hostSelector ?? [:]
+        learnerSelector = cluster.spec.learners?.hostSelector ?? [:]
         let versions = cluster.plannedMembers.compactMap { $0.settings.flatMap { EtcdVersion($0.version) } }
         version = versions.min()?.description ?? cluster.spec.version ?? ""
         dataSize = cluster.status.members.compactMap(\.dbSize?.bytes).max() ?? 0
@@ -69,6 +70,46 @@ extension Placement {
 
     /// Whether a host has the labels that the cluster asks for.
     private func matches(_ host: HostView) -> Bool { selector.allSatisfy { host.labels[$0.key] == $0.value } }
+
+    // MARK: Learners
+
+    /// What decides where the members of `spec.learners` run.
+    package var forLearners: Placement {
+        var placement = self
+        (placement.selector, placement.learnerSelector, placement.clientPorts) = (learnerSelector, [:], ClientPorts())
+        if !learnerSelector.isEmpty { placement.isHomebound = false }
+        return placement
+    }
+
+    /// Whether a host gets no new voting member, because it may be far away and the cluster has another one.
+    func isMeantForLearners(_ host: HostView) -> Bool {
+        func isFar(_ host: HostView) -> Bool { learnerSelector.allSatisfy { host.labels[$0.key] == $0.value } }
+        return !learnerSelector.isEmpty && !isHomebound && isFar(host)
+            && hosts.contains { !isFar($0) && matches($0) && !isLeft($0) }
+    }
+
+    /// The host for one more learner of a cluster.
+    ///
+    /// - Throws: `ChangeRefusal` that names the rule which each host fails.
+    package func nextForLearner(of status: EtcdClusterStatus) throws(ChangeRefusal) -> HostView {
+        let voters = status.members.filter { !$0.peerURL.isEmpty }.map(\.hostName)
+        return try forLearners.next(besides: voters + forLearners.staying(status.learners))
+    }
+
+    /// The host for a voting member that a recovery creates again; one of the learners' hosts if no other one is left.
+    ///
+    /// - Throws: `ChangeRefusal` that names the rule which each host fails.
+    package func refuge(besides members: [MemberStatus]) throws(ChangeRefusal) -> HostView {
+        do {
+            return try next(besides: staying(members))
+        } catch {
+            guard !learnerSelector.isEmpty, let far = try? forLearners.next(besides: forLearners.staying(members))
+            else {
+                throw error
+            }
+            return far
+        }
+    }
 
     // MARK: Moves
 

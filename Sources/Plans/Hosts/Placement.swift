@@ -12,6 +12,8 @@ package struct Placement: Equatable, Sendable {
     package var hosts: [HostView] = []
     /// The labels that a host must have.
     package var selector: [String: String] = [:]
+    /// The labels of the hosts that are meant for the learners.
+    package var learnerSelector: [String: String] = [:]
     /// The etcd version that must be installed.
     package var version = ""
     /// The size of the cluster's database, for which a host needs room.
@@ -120,6 +122,7 @@ package struct Placement: Equatable, Sendable {
             return "does not have the label \(label.key)=\(label.value)"
         }
         if let shortage = shortage(of: host, []) { return shortage }
+        if isMeantForLearners(host) { return "has the labels of spec.learners.hostSelector" }
         // A cluster on the only host is checked when its members start.
         guard hosts.count > 1 else { return nil }
         if host.silentSince != nil { return "does not answer" }

@@ -30,7 +30,10 @@ package struct ChangeCalls: Equatable, Sendable {
     ///
     /// The only member has no others to ask, and may not serve because of the settings that it loses now.
     package static func needsList(for action: ClusterAction, in cluster: EtcdCluster) -> Bool {
-        action.type != .restart || cluster.status.members.count > 1 && !isRestartRepeated(action, in: cluster)
+        guard action.type == .restart else { return true }
+        // No quorum needs a member of `spec.learners`.
+        return cluster.status.members.count > 1 && !cluster.status.hasLearner(named: action.member)
+            && !isRestartRepeated(action, in: cluster)
     }
 
     /// Decides the calls.
@@ -60,6 +63,9 @@ package struct ChangeCalls: Equatable, Sendable {
         case .join: try join(try Self.planned(action, in: cluster), cluster, list, culprits: culprits)
         case .promote:
             let member = try Self.listed(action, in: list)
+            guard !ClusterLearners.isName(member.name, of: cluster.metadata.name) else {
+                throw ChangeRefusal(reason: "NotSupported", description: "\(member.name) stays a learner")
+            }
             guard !member.isLearner || list.leaderAnswers else {
                 throw ChangeRefusal(reason: "NoLeader", description: "the leader does not answer")
             }
@@ -76,7 +82,9 @@ package struct ChangeCalls: Equatable, Sendable {
         case .remove:
             if let member = list.members.first(where: { $0.idText == action.memberID }) {
                 if !member.isLearner { try QuorumGuard.checkRemoval(of: member.id, among: list.voters) }
-                calls = [.remove(member.id)]
+                // A log that contains the member's own removal is of no use for a recovery.
+                let own = cluster.status.learners.filter { member.isLearner && member.peerURLs.contains($0.peerURL) }
+                calls = own.map { .member(.stopLearner($0)) } + [.remove(member.id)]
             }
             result.message = "removed \(action.member) from the member list"
         case .retire: try retire(try Self.planned(action, in: cluster), for: action, list)
@@ -125,6 +133,9 @@ package struct ChangeCalls: Equatable, Sendable {
                 reason: "MembersDiffer",
                 description: "no member is added, because the leader has wrong data and no other member can lead")
         }
+        if cluster.status.hasLearner(named: member.name) {
+            calls.append(.member(.retire(member, for: .repair, reason: "\(member.name) copies the data again")))
+        }
         calls.append(.add(peerURL: member.peerURL))
         result.message = "added \(member.name) as a learner"
     }
@@ -133,16 +144,15 @@ package struct ChangeCalls: Equatable, Sendable {
     ///
     /// That member joins again later. Any other learner stays: a user may have added it, and be about to start it.
     private mutating func makeRoomForLearner(in cluster: EtcdCluster, _ list: ConfirmedMembers) throws(ChangeRefusal) {
-        let waiting = cluster.plannedMembers.filter { !$0.mayRun }.map(\.peerURL)
+        let waiting = cluster.hostedMembers.filter { !$0.mayRun }.map(\.peerURL)
         var others: [ConfirmedMembers.Entry] = []
         for learner in list.members where learner.isLearner {
             let isLeft = learner.name.isEmpty && learner.peerURLs.contains(where: waiting.contains)
             if isLeft { calls.append(.remove(learner.id)) } else { others.append(learner) }
         }
         // etcd 3.6 can allow more.
-        let limit = cluster.spec.args["max-learners"] ?? cluster.spec.args["experimental-max-learners"]
-        let stray = others.first { other in !cluster.plannedMembers.contains { other.peerURLs.contains($0.peerURL) } }
-        guard let stray, others.count >= limit.flatMap({ Int($0) }) ?? 1 else { return }
+        let stray = others.first { other in !cluster.hostedMembers.contains { other.peerURLs.contains($0.peerURL) } }
+        guard let stray, others.count >= ClusterLearners.limit(with: cluster.spec.args) else { return }
         let name = stray.name.isEmpty ? stray.idText : stray.name
         let removal = cluster.metadata.command("remove-member \(cluster.metadata.name) \(name)")
         throw ChangeRefusal(
@@ -183,14 +193,14 @@ package struct ChangeCalls: Equatable, Sendable {
     /// Whether the member was already restarted for this action, before the controller itself was restarted.
     private static func isRestartRepeated(_ action: ClusterAction, in cluster: EtcdCluster) -> Bool {
         guard action.cause == .operation, let decided = action.startTime,
-            let start = cluster.plannedMembers.first(where: { $0.name == action.member })?.startTime
+            let start = cluster.hostedMembers.first(where: { $0.name == action.member })?.startTime
         else { return false }
         return start > decided
     }
 
     private static func planned(_ action: ClusterAction, in cluster: EtcdCluster) throws(ChangeRefusal) -> MemberStatus
     {
-        guard let member = cluster.plannedMembers.first(where: { $0.name == action.member }) else {
+        guard let member = cluster.hostedMembers.first(where: { $0.name == action.member }) else {
             throw ChangeRefusal(reason: "MemberMissing", description: "the record has no member \(action.member)")
         }
         return member

@@ -20,13 +20,15 @@ package enum MemberEffect: Equatable, Sendable {
 
     // MARK: Stopping
 
-    /// Stops all members at once, and fails if a host does not answer.
+    /// Stops all members at once, and fails if a host does not answer; that of a learner counts only for a deletion.
     ///
     /// A process that takes longer than `grace` is killed: a leader tries for seconds to hand over to members that also
     /// stop.
     case stop(grace: Duration = MemberEffect.stopGrace)
     /// Stops the members on all hosts that answer.
     case stopReachable
+    /// Stops a member of `spec.learners` if its host answers.
+    case stopLearner(MemberStatus)
 
     // MARK: Data
 
@@ -89,7 +91,7 @@ package struct FormerMember: Equatable, Sendable {
     package static func isUnrecorded(_ owner: FoundHome.Owner, in cluster: EtcdCluster, on host: String) -> Bool {
         guard owner.clusterUID == cluster.metadata.uid else { return false }
         return owner.incarnation != cluster.status.incarnation
-            || !cluster.plannedMembers.contains { $0.name == owner.member && $0.host == host }
+            || !cluster.hostedMembers.contains { $0.name == owner.member && $0.host == host }
     }
 
     /// The member of a home if it may be retired; everything else belongs to a person.

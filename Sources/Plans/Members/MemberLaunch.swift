@@ -22,7 +22,10 @@ package struct MemberLaunch: Sendable {
     package init(of member: MemberStatus, in cluster: EtcdCluster, joining peers: [MemberPeer] = []) {
         let planned = cluster.plannedMembers.filter(\.mayRun).map { MemberPeer(name: $0.name, url: $0.peerURL) }
         self.member = member
-        self.peers = member.isJoining && !peers.isEmpty ? peers : planned
+        let others = member.isJoining && !peers.isEmpty ? peers : planned
+        let own =
+            cluster.status.hasLearner(named: member.name) ? [MemberPeer(name: member.name, url: member.peerURL)] : []
+        self.peers = others.filter { $0.url != own.first?.url } + own
         settings = member.settings ?? MemberSettings(of: cluster.spec)
         // After the cluster has formed, an empty directory means lost data. A restored cluster never starts with one.
         mustHoldData = !member.isJoining && (!cluster.status.clusterID.isEmpty || cluster.spec.restore != nil)
@@ -31,7 +34,7 @@ package struct MemberLaunch: Sendable {
 
     /// What ``MemberEffect/run(joining:)`` starts.
     package static func all(in cluster: EtcdCluster, joining peers: [MemberPeer]) -> [MemberLaunch] {
-        cluster.plannedMembers.filter { $0.mayRun && !cluster.isRetiring($0) }.map {
+        cluster.hostedMembers.filter { $0.mayRun && !cluster.isRetiring($0) }.map {
             MemberLaunch(of: $0, in: cluster, joining: peers)
         }
     }

@@ -1,9 +1,11 @@
 package import Model
 
-/// What is left of a voting member whose cluster has no quorum.
+/// What is left of a member whose cluster has no quorum.
 package struct MemberRemains: Equatable, Sendable {
     /// The name of the member.
     package var name: String
+    /// Whether it is one of `spec.learners`, so that it counts for no quorum.
+    package var isLearner: Bool = false
     /// Whether its home contains a write-ahead log and a database.
     package var isInPlace: Bool = false
     /// Whether a process uses its home.
@@ -42,7 +44,7 @@ package struct MemberRemains: Equatable, Sendable {
     ///
     /// - Throws: `ChangeRefusal` with the hosts.
     package static func requireNoSuccessor(of members: [MemberRemains], on silent: [String]) throws(ChangeRefusal) {
-        let retired = members.filter { $0.quarantineTime != nil }.map(\.name)
+        let retired = members.filter { $0.quarantineTime != nil && !$0.isLearner }.map(\.name)
         guard !retired.isEmpty, let first = silent.first else { return }
         throw ChangeRefusal(
             reason: "MachinesSilent",
@@ -57,6 +59,7 @@ package struct MemberRemains: Equatable, Sendable {
     package static func requireLostQuorum(
         _ members: [MemberRemains], of cluster: ObjectMeta
     ) throws(ChangeRefusal) {
+        let members = members.filter { !$0.isLearner }
         let hopeful = members.filter(\.canReturn)
         let quorum = members.count / 2 + 1
         guard hopeful.count >= quorum else { return }

@@ -12,7 +12,7 @@ package struct DeclaredWork: Sendable, Equatable {
     private static let disturbed = CheckCatalogue.causedByWork.union([
         .clusterDegraded, .memberUnreachable, .memberSilent, .memberReadFails, .memberWithoutQuorum, .quorumAtRisk,
         .readsTimeOut, .slowProbe, .memberLags, .notCompared, .membershipUncertain, .memberListsDiffer,
-        .frozenByMigration,
+        .frozenByMigration, .learnerMissing,
     ])
     /// The problems that the work explains.
     private var explained = DeclaredWork.disturbed

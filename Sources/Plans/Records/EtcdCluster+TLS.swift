@@ -5,7 +5,7 @@ extension EtcdCluster {
     /// How connections to the members are encrypted: by `spec.tls`, or automatically if other hosts reach them.
     package var appliedTLS: ClusterTLS? {
         guard spec.provider == .local, spec.tls == nil,
-            status.tls?.required ?? false || plannedMembers.contains(where: \.isReachable)
+            status.tls?.required ?? false || hostedMembers.contains(where: \.isReachable)
         else { return spec.tls }
         var tls = ClusterTLS()
         tls.automatic = true

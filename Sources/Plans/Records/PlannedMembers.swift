@@ -9,7 +9,10 @@ extension EtcdCluster {
 
     /// Whether the member's data is being moved away, so that its process must not be started.
     package func isRetiring(_ member: MemberStatus) -> Bool {
-        status.action?.type == .retire && status.action?.member == member.name
+        guard let action = status.action, action.member == member.name else { return false }
+        // A learner is stopped before it is removed.
+        return action.type == .retire
+            || action.type == .remove && action.memberID == member.id && status.hasLearner(named: member.name)
     }
 }
 

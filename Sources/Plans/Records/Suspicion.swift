@@ -8,12 +8,15 @@ package struct Suspicion {
     package var culprits: [MemberEvidence] = []
     /// Why the members' data may be wrong, if they differ without a majority.
     package var doubt: String?
+    /// The names of the members of `spec.learners` whose data differs from that of the voting members.
+    package var learners: Set<String> = []
 
     /// Creates a value without accusations.
     package init() {}
 
     /// Collects the accusations of inspections.
     package init(of inspections: [EtcdInspection]) {
+        learners = Set(inspections.flatMap(\.status.findings).filter { $0.code == .learnerDiffers }.flatMap(\.members))
         let refuted = inspections.filter { $0.status.verdict == .consistent }.compactMap(\.status.lastRunTime).max()
         for inspection in inspections where inspection.status.verdict == .diverged {
             if let refuted, let run = inspection.status.lastRunTime, run < refuted { continue }

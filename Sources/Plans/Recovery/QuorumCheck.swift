@@ -72,7 +72,8 @@ package struct QuorumCheck: Sendable {
             return .lost(remains)
         } catch {
             let open = remains.filter {
-                $0.canReturn && $0.isInPlace && !seen.answering.contains($0.name) && !examined.contains($0.name)
+                !$0.isLearner && $0.canReturn && $0.isInPlace && !seen.answering.contains($0.name)
+                    && !examined.contains($0.name)
             }
             let down = open.filter { !$0.isRunning }
             if down.isEmpty, open.isEmpty || time >= Self.patience { throw error }

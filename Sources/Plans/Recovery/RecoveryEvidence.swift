@@ -66,6 +66,8 @@ package struct RecoveryEvidence: Equatable, Sendable {
     var silentHosts: [String] = []
     /// The number of voting members.
     var voters: Int = 3
+    /// The members of `spec.learners`; no write waits for their logs.
+    var learners: [MemberStatus] = []
     /// The newest revision that the controller has seen in the cluster.
     var seenRevision: Int64?
     /// When the cluster last had that revision.
@@ -100,10 +102,12 @@ package struct RecoveryEvidence: Equatable, Sendable {
     ///
     /// Each such write is in the logs of a majority, so one of these logs is left if the lost ones are no majority.
     private var isComplete: Bool {
-        let logs = survivors.count { !$0.data.isLogDamaged && $0.quarantineTime == nil }
+        let logs = survivors.count { !$0.data.isLogDamaged && $0.quarantineTime == nil && learner($0.name) == nil }
         return voters - logs <= voters / 2 && fullest?.data.revision == newestRevision && unrecorded.isEmpty
             && silentHosts.isEmpty
     }
+
+    private func learner(_ name: String) -> MemberStatus? { learners.first { $0.name == name } }
 
     /// The revisions at which `changedKeys` is needed.
     package var comparedRevisions: Set<Int64> {
@@ -146,7 +150,14 @@ package struct RecoveryEvidence: Equatable, Sendable {
         let doubt = other.map { "its data differs from that of \($0.name) at the same revision" }
         let place = survivor.quarantineTime.map { "in quarantine since \($0.wholeSeconds)" }
         let damage = data.isLogDamaged ? "only its database is used, because its write-ahead log is damaged" : nil
-        choice.message = [place, damage, doubt].compactMap(\.self).joined(separator: "; ")
+        var notes = [place, damage, doubt]
+        if let learner = learner(survivor.name) {
+            let copy = learner.lag?.syncedTime.map { " that had every write up to \($0)" } ?? ""
+            // The agent of an earlier release cannot apply the log of a learner.
+            (choice.isLearner, notes[1]) = (true, damage.map { _ in "its write-ahead log could not be used" })
+            notes.insert("a learner\(copy)", at: 0)
+        }
+        choice.message = notes.compactMap(\.self).joined(separator: "; ")
         return choice
     }
 
@@ -186,7 +197,7 @@ package struct RecoveryEvidence: Equatable, Sendable {
 }
 
 extension RecoveryEvidence {
-    /// Collects the findings about all voting members.
+    /// Collects the findings about all voting members and learners.
     ///
     /// `found` has the homes with the name of the cluster; it is not needed after its members were given up.
     package init(of cluster: EtcdCluster, _ findings: [Finding], found: [FoundHome], silentHosts: [String]) {
@@ -196,7 +207,8 @@ extension RecoveryEvidence {
             case .loss(let loss): losses.append(loss)
             }
         }
-        (voters, self.silentHosts) = (findings.count, silentHosts)
+        (learners, self.silentHosts) = (cluster.status.learners, silentHosts)
+        voters = (survivors.map(\.name) + losses.map(\.name)).count { !cluster.status.hasLearner(named: $0) }
         unrecorded = UnrecordedMembers(of: cluster, among: cluster.isRecoveryBegun ? [] : found).all.map { member in
             Loss(
                 name: "\(member.host)/\(member.name)",

@@ -93,7 +93,8 @@ package enum RecoveryStep {
             isBegun
             ? ("Recovering", "the members are created again")
             : ("EvidenceOld", "the members are not observed while their data is compared")
-        for type in [ConditionType.ready, .available] where cluster.status.conditions[type]?.status == .true {
+        for type in [ConditionType.ready, .available, .learnersReady]
+        where cluster.status.conditions[type]?.status == .true {
             cluster.status.conditions.set(
                 Condition(type, isBegun ? .false : .unknown, reason: reason, message: message), at: now,
                 generation: cluster.metadata.generation)
@@ -289,6 +290,8 @@ package enum RecoveryStep {
             fresh.settings = newest ?? member.settings
             return fresh
         }
+        // They join the new cluster when it serves.
+        status.learners = status.learners.map(\.awaitingReturn)
         status.incarnation = incarnation
         (status.clusterID, status.leader, status.readyMembers) = ("", "", 0)
         (status.action, status.rollout, status.restore) = (nil, nil, ClusterRestoreStatus())

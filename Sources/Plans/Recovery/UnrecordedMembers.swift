@@ -33,7 +33,8 @@ package struct UnrecordedMembers {
         guard let present = listed ?? newest else { return [] }
         // A record from before the change to TLS does not have the authority of the members.
         let usesTLS = cluster.plannedMembers.contains(where: \.usesTLS)
-        return own.filter { member in
+        // A learner that the record lacks is replaced.
+        return own.filter { !ClusterLearners.isName($0.name, of: cluster.metadata.name) }.filter { member in
             !isRecorded(member) && member.identity.map { present.contains($0.member) } ?? false
                 && member.peerURL?.hasPrefix("https://") == usesTLS
         }
@@ -92,7 +93,7 @@ package struct UnrecordedMembers {
 
     private func isRecorded(_ member: FoundHome) -> Bool {
         member.incarnation == cluster.status.incarnation
-            && cluster.plannedMembers.contains { $0.name == member.name && $0.hostName == member.host }
+            && cluster.hostedMembers.contains { $0.name == member.name && $0.hostName == member.host }
     }
 
     private static func newestList(_ members: [FoundHome]) -> FoundHome.MemberList? {

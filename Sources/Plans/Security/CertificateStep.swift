@@ -102,6 +102,10 @@ package enum CertificateStep {
                 }
                 step.record.status.members[index].otherPeerURL = url
             }
+            for (index, learner) in cluster.status.learners.enumerated()
+            where learner.usesTLS && learner.settings?.trust.isEmpty ?? false {
+                step.record.status.learners[index].settings?.trust = facts.trust
+            }
             step.failure = otherPeerURLs.failure
             guard step.failure == nil else { return step }
             step.effects = [.give(facts.members, trusted: facts.trusted)]
@@ -164,7 +168,7 @@ package enum CertificateStep {
 
     /// Whether the cluster needs certificates.
     package static func isEncrypted(_ cluster: EtcdCluster) -> Bool {
-        cluster.spec.tls != nil || cluster.plannedMembers.contains(where: \.usesTLS)
+        cluster.spec.tls != nil || cluster.hostedMembers.contains(where: \.usesTLS)
     }
 
     /// Whether a member will accept both ways of connecting, and has no peer URL for the second one yet.
@@ -175,7 +179,7 @@ package enum CertificateStep {
     /// The members that need a certificate.
     package static func subjects(of cluster: EtcdCluster, _ peers: PeerSources = PeerSources()) -> [CertificateSubject]
     {
-        cluster.plannedMembers.map { member in
+        cluster.hostedMembers.map { member in
             let urls = [member.endpoint, member.peerURL, member.otherPeerURL].filter { !$0.isEmpty }
             let hosts = urls.compactMap { MemberStatus.host(of: $0) } + peers[member] + ["localhost"]
             // Until it serves with new settings, a member may still run with the former ones.

@@ -11,6 +11,8 @@ package struct ClusterStatusBuilder {
     package var judgement: Judgement?
     /// The state of the members' processes, by name; empty if Lodestone does not run them.
     package var processes: [String: ProcessView] = [:]
+    /// The same for the members of `spec.learners`.
+    package var learnerProcesses: [String: ProcessView] = [:]
     /// The inspections of the cluster.
     package var inspections: [EtcdInspection] = []
     /// What a person must change before the controller can continue, if anything.
@@ -31,6 +33,7 @@ package struct ClusterStatusBuilder {
     package mutating func update(_ cluster: inout EtcdCluster) {
         let generation = cluster.metadata.generation
         updateMembers(&cluster.status)
+        updateLearners(&cluster)
         for (name, process) in processes.sorted(by: { $0.key < $1.key }) where !process.lastExit.isEmpty {
             // A member that is restarted within a second would otherwise leave no trace in the status.
             cluster.status.lastErrors.record(
@@ -99,6 +102,26 @@ package struct ClusterStatusBuilder {
         status.version = samples.compactMap { EtcdVersion($0.version) }.min()?.description ?? status.version
         status.alarms = health.alarms
         status.observedTime = health.takenAt.wholeSeconds
+    }
+
+    private func updateLearners(_ cluster: inout EtcdCluster) {
+        // Without an observation, the judge finds no quorum, and so no lag.
+        let seen = health ?? HealthObservation(takenAt: now, members: [])
+        for (index, var entry) in cluster.status.learners.enumerated() {
+            if let probes = seen.learners.first(where: { $0.name == entry.name }), entry.mayRun {
+                entry.update(from: probes)
+                if probes.isServing { entry.joiningFor = nil }
+            } else if entry.phase == .running {
+                (entry.phase, entry.message) = (.unreachable, "it was not observed")
+            }
+            apply(learnerProcesses[entry.name], to: &entry)
+            (entry.role, entry.lag) = (.learner, LearnerJudge(seen, of: cluster).lag(of: entry))
+            cluster.status.learners[index] = entry
+        }
+        guard let condition = LearnerJudge(seen, of: cluster).condition else {
+            return cluster.status.conditions.removeAll { $0.type == .learnersReady }
+        }
+        cluster.status.conditions.set(condition, at: now, generation: cluster.metadata.generation)
     }
 
     /// Adds the state of the process to that of the probes: it can show why a member does not serve.

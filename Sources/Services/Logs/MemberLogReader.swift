@@ -42,7 +42,7 @@ public final class MemberLogReader: Sendable {
                 "Lodestone does not run the members of the Imported cluster \"\(name)\"; read their logs where they run"
             )
         }
-        let feeds = cluster.plannedMembers.map { member in
+        let feeds = cluster.hostedMembers.map { member in
             Feed(name: member.name) { [hosts] in try await hosts.log(of: member, in: cluster, from: $0, limit: $1) }
         }
         return answer(selection, from: feeds, "member", of: "EtcdCluster \"\(name)\"")

@@ -55,7 +55,7 @@ public final class MemberPageReader: Sendable {
     private func ask(
         _ name: String, of cluster: EtcdCluster, for profile: MemberProfile?
     ) async throws -> MemberPageAnswer {
-        let members = cluster.status.members
+        let members = cluster.status.members + cluster.status.learners
         guard let member = members.first(where: { $0.name == name }) else {
             let known = members.isEmpty ? "none is known yet" : "it has \(members.map(\.name).joined(separator: ", "))"
             return .unknown("EtcdCluster \"\(cluster.metadata.name)\" has no member \"\(name.inert)\"; \(known)")

@@ -107,7 +107,9 @@ struct StoreMoveCommand: Command {
             throw CommandFailure(StoreChoice.objection(to: cluster, at: log.name))
         }
         let here = clusters.filter { cluster in
-            cluster.status.members.contains { !$0.peerURL.isEmpty && ["", "local"].contains($0.host) }
+            (cluster.status.members + cluster.status.learners).contains {
+                !$0.peerURL.isEmpty && ["", "local"].contains($0.host)
+            }
         }
         guard !here.isEmpty else { return }
         let names = here.prefix(5).map { "\($0.metadata.namespace)/\($0.metadata.name)" }.joined(separator: ", ")

@@ -8,7 +8,7 @@ import Testing
 struct FeatureCase: Hashable, Sendable, CustomTestStringConvertible {
     enum Protection: CaseIterable { case open, tls, users, both }
     enum Provider: CaseIterable { case local, hosts, imported }
-    enum Beside: CaseIterable { case nothing, changeLog, standby, trialRestore }
+    enum Beside: CaseIterable { case nothing, changeLog, standby, trialRestore, learner }
     enum Route: CaseIterable { case direct, gateway }
     enum Operation: CaseIterable {
         case create, scale, upgrade, changePassword, rotateCertificates, replaceMember, fillQuota, recover, restore
@@ -53,6 +53,7 @@ struct FeatureCase: Hashable, Sendable, CustomTestStringConvertible {
 
     /// Whether the product offers this combination.
     var isPossible: Bool {
+        if beside == .learner, provider == .imported { return false }
         // With TLS, these clusters have an authority whose key the test does not keep.
         if route == .gateway, hasTLS, provider == .imported || operation == .rotateCertificates { return false }
         return switch operation {
@@ -78,7 +79,7 @@ struct FeatureCase: Hashable, Sendable, CustomTestStringConvertible {
     static let fixed: [FeatureCase] = [
         FeatureCase(.rotateCertificates, .v3_5_30, .local, .standby),
         FeatureCase(.upgrade, .v3_4, .local, .changeLog),
-        FeatureCase(.replaceMember, .v3_4, .local, .nothing),
+        FeatureCase(.replaceMember, .v3_4, .local, .learner),
         FeatureCase(.create, .v3_5_16, .hosts, .trialRestore),
         FeatureCase(.scale, .v3_5_16, .hosts, .changeLog),
         FeatureCase(.changePassword, .v3_5_30, .imported, .standby),

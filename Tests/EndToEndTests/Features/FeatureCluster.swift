@@ -152,6 +152,7 @@ struct FeatureCluster {
             if features.isUnnoticed { flags["election-timeout"] = "5000" }
             spec["args"] = flags
             if features.provider == .hosts { spec["placement"] = ["hostSelector": ["rack": "2"]] }
+            if features.beside == .learner { spec["learners"] = ["count": 1] }
             if features.operation == .fillQuota { spec["storage"] = ["quota": "64Mi"] }
         }
         if features.hasTLS, imported != nil || features.operation == .rotateCertificates {

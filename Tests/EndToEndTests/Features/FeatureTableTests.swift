@@ -16,7 +16,7 @@ struct FeatureTableTests {
     func soak() {
         let cases = FeatureCase.allPairs(of: Self.all)
         #expect(Set(cases.flatMap(\.pairs)) == Set(Self.all.flatMap(\.pairs)))
-        #expect(cases.count < 70)
+        #expect(cases.count < 90)
     }
 
     @Test("A history that etcd must never show is a violation")

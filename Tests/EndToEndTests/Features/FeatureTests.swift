@@ -46,6 +46,8 @@ struct FeatureTests {
     private static func begin(_ beside: FeatureCase.Beside, _ controller: ControllerFixture) async throws {
         switch beside {
         case .nothing, .changeLog: break
+        case .learner:
+            try await controller.succeed("wait", "ec/orders", "--for", "condition=LearnersReady", "--timeout", "100s")
         case .standby: try await controller.succeed("migrate", "orders", "standby", "--standby", "--size", "1")
         case .trialRestore:
             try await controller.succeed("backup", "orders", "--wait")
@@ -66,6 +68,19 @@ struct FeatureTests {
             try await controller.wait(for: EtcdCluster.self, "orders", until: "has logged the revision \(revision)") {
                 $0.status.backup?.log?.revision ?? 0 >= revision
             }
+        case .learner:
+            let record = try await original.settle("has a learner with the revision \(revision)") { record in
+                record.status.conditions[.learnersReady]?.status == .true
+                    && record.status.learners.allSatisfy {
+                        $0.revision ?? 0 >= revision && $0.version == record.spec.version
+                    }
+            }
+            let list = try await ClientAccess.succeed("the members are listed") {
+                try await access.etcdctl("member", "list")
+            }
+            #expect(list.split(separator: "\n").count { $0.hasSuffix("true") } == 1, "\(list)")
+            let secret = try await controller.record(Secret.self, record.status.tls?.clientSecret ?? "none")
+            #expect(secret?.text("endpoints")?.contains(record.status.learners[0].endpoint) != true)
         case .standby where features.operation == .recover:
             // The standby may hold what the recovery has lost, so it must stay as it is.
             try await controller.wait(for: EtcdMigration.self, "orders-to-standby", until: "has stopped following") {

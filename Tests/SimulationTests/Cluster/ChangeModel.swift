@@ -52,7 +52,9 @@ struct ChangeModel {
     func retireFormerMembers(of cluster: EtcdCluster) {
         let isPlanned = world.homes.allSatisfy { home in
             home.incarnation == cluster.status.incarnation
-                && cluster.status.members.contains { $0.name == home.name && $0.host == home.host.name }
+                && (cluster.status.members + cluster.status.learners).contains {
+                    $0.name == home.name && $0.host == home.host.name
+                }
         }
         guard !isPlanned, !cluster.status.clusterID.isEmpty, let (_, list) = confirm(cluster) else { return }
         for home in CreationModel.found(in: world, for: cluster) {
@@ -117,6 +119,8 @@ struct ChangeModel {
                 try raft.addLearner(id, at: url, now: life.now)
                 result.memberID = String(id, radix: 16)
             case .promote(let id):
+                life.require(
+                    raft[id]?.name.contains("learner") != true, .learnersStay, "\(raft[id]?.name ?? "") is promoted")
                 // The learner must apply a new entry first. No guard can notice a fault between that and the promotion;
                 // such a fault has the effect of one just after the promotion, which other lives have.
                 raft.commit { _ in }
@@ -133,7 +137,9 @@ struct ChangeModel {
                     raft.isQuorum(among: raft.voters.filter { $0.id != id }), .quorumKept,
                     "\(raft[id]?.name ?? "") is removed, and the others are no quorum")
                 try raft.remove(id, now: life.now)
-            case .update(let id, let url): raft.update(id) { $0.peerURL = url }
+            case .update(let id, let url):
+                life.require(raft[id]?.isLearner != true, .learnersStay, "a new peer URL gives a learner a vote")
+                raft.update(id) { $0.peerURL = url }
             case .moveLeader(_, let id): (raft.leader, raft.term) = (id, raft.term + 1)
             case .downgrade(let version, _): raft.commit { $0.downgrade = version.flatMap { EtcdVersion("\($0).0") } }
             case .member: break

@@ -183,7 +183,8 @@ final class ControllerModel {
 
     private static func summary(of cluster: EtcdCluster) -> String {
         let status = cluster.status
-        let members = status.members.map { "\($0.name)\($0.isJoining ? " (joins)" : "")" }.joined(separator: ", ")
+        let members = (status.members + status.learners).map { "\($0.name)\($0.isJoining ? " (joins)" : "")" }.joined(
+            separator: ", ")
         let progress = status.conditions[.progressing].map { "; \($0.reason): \($0.message)" } ?? ""
         return "status: \(status.phase.rawValue) with \(members)\(progress)"
     }
@@ -277,8 +278,9 @@ final class ControllerModel {
         case .disposal: return .disposal(hasJobs: false, silentHosts: world.silentHosts)
         case .run:
             guard !cluster.spec.paused else { return ClusterFacts.none }
-            guard cluster.status.members.contains(where: { $0.isJoining && $0.mayRun }) else { return .run(.peers([])) }
-            let list = observer.listing(of: cluster).members.map {
+            guard cluster.hostedMembers.contains(where: { $0.isJoining && $0.mayRun }) else { return .run(.peers([])) }
+            let listing = observer.listing(of: cluster)
+            let list = (listing.members + listing.learners).map {
                 (id: $0.id == 0 ? nil : $0.id, peerURLs: [$0.peerURL])
             }
             return .run(.peers(cluster.peers(in: list)))
@@ -295,6 +297,7 @@ final class ControllerModel {
         case .change:
             var facts = ChangeFacts()
             if case .extend = pass.decision { facts.newMember = try members.planMember(of: cluster, for: .size) }
+            if pass.decision == .learner(.extend) { facts.newMember = try members.planLearner(of: cluster) }
             facts.backups = backups.records
             return .change(facts)
         case .hibernation:

@@ -23,6 +23,7 @@ final class Host {
     var hasBeenSilent = false
     var isDiskFull = false
     var isDrained = false
+    var labels: [String: String] = [:]
     /// Whether a user has removed its record.
     var isRemoved = false
     var homes: [Home] = []

@@ -25,12 +25,17 @@ struct MemberModel {
             let homes = reachableHomes(of: cluster)
             requireNoClients(at: homes, of: cluster)
             for home in homes { world.stop(home) }
+        case .stopLearner(let learner):
+            life.count("a learner is stopped")
+            if let home = world.home(of: learner, in: cluster), home.host.answers { world.stop(home) }
         case .retire(let member, let cause, let reason):
             guard world.host(member.hostName)?.answers ?? false else {
                 guard cause == .repair else { return }
                 throw ChangeRefusal(reason: "HostSilent", description: "\(member.hostName) does not answer")
             }
-            if let home = world.home(of: member, in: cluster) { retire(home, reason: reason) }
+            if let home = world.home(of: member, in: cluster) {
+                retire(home, reason: reason, isCopy: member.isIncompleteLearner(of: cluster))
+            }
         case .retireFormer(let member):
             if let home = try host(member.host).home(member.name, of: member.incarnation) {
                 retire(home, reason: member.reason)
@@ -52,7 +57,7 @@ struct MemberModel {
             }
         case .handOver: if cluster.plannedMembers.contains(where: \.usesTLS) { try stop(cluster) }
         case .takeBack:
-            for member in cluster.plannedMembers {
+            for member in cluster.hostedMembers {
                 let host = try host(member.hostName)
                 guard host.home(member.name, of: cluster.status.incarnation) == nil,
                     let index = host.quarantine.lastIndex(where: {
@@ -74,11 +79,12 @@ struct MemberModel {
 
     /// The planned members; a deletion leaves out those on hosts whose record was removed.
     private func placed(_ cluster: EtcdCluster) -> [MemberStatus] {
-        cluster.plannedMembers.filter { cluster.metadata.deletionTimestamp == nil || world.host($0.hostName) != nil }
+        guard cluster.metadata.deletionTimestamp != nil else { return cluster.plannedMembers }
+        return cluster.hostedMembers.filter { world.host($0.hostName) != nil }
     }
 
     private func reachableHomes(of cluster: EtcdCluster) -> [Home] {
-        cluster.plannedMembers.compactMap { world.home(of: $0, in: cluster) }.filter(\.host.answers)
+        cluster.hostedMembers.compactMap { world.home(of: $0, in: cluster) }.filter(\.host.answers)
     }
 
     private func start(_ launch: MemberLaunch, of cluster: EtcdCluster, isFenced: Bool = false) {
@@ -107,13 +113,13 @@ struct MemberModel {
         for member in placed(cluster) { _ = try host(member.hostName) }
     }
 
-    private func retire(_ home: Home, reason: String) {
+    private func retire(_ home: Home, reason: String, isCopy: Bool = false) {
         if let data = home.data {
             let isListed = data.raft[data.id] != nil && data.raft.hasQuorum
             life.require(!isListed, .quorumKept, "\(home.name) loses its data while it is in the member list")
         }
         world.stop(home)
-        world.quarantine(home, reason: reason)
+        world.quarantine(home, reason: reason, isCopy: isCopy)
     }
 
     // MARK: Invariants
@@ -147,7 +153,7 @@ struct MemberModel {
     /// The processes of a cluster's members, by name.
     func views(of cluster: EtcdCluster) -> [String: ProcessView] {
         var views: [String: ProcessView] = [:]
-        for member in cluster.plannedMembers {
+        for member in cluster.hostedMembers {
             guard let host = world.host(member.hostName), host.answers else {
                 views[member.name] = ProcessView(newRestarts: 0, message: "its host does not answer", isUnknown: true)
                 continue
@@ -192,6 +198,7 @@ struct MemberModel {
             view.isExpected = host.silentSince.map { life.now - $0 < HostView.patience } ?? false
             (view.versions, view.members) = (World.versions, host.homes.count)
             view.freeDisk = host.isDiskFull ? 0 : 1 << 40
+            view.labels = host.labels
             return view
         }
         return Placement(for: cluster, on: hosts)
@@ -214,7 +221,8 @@ struct MemberModel {
     func planMember(of cluster: EtcdCluster, for cause: ClusterAction.Cause) throws -> MemberStatus {
         let placement = placement(for: cluster)
         let place = try choose { () throws(ChangeRefusal) in
-            try placement.next(besides: placement.staying(cluster.plannedMembers))
+            if cluster.isRecoveryBegun { return try placement.refuge(besides: cluster.plannedMembers) }
+            return try placement.next(besides: placement.staying(cluster.plannedMembers))
         }
         let host = try host(place.name)
         let taken =
@@ -224,6 +232,15 @@ struct MemberModel {
         var member = planMember(number, of: cluster, on: host)
         member.joiningFor = cause
         return member
+    }
+
+    func planLearner(of cluster: EtcdCluster) throws -> MemberStatus {
+        let place = try choose { () throws(ChangeRefusal) in
+            try placement(for: cluster).nextForLearner(of: cluster.status)
+        }
+        let host = try host(place.name)
+        return MemberStatus(
+            learnerOf: cluster, on: host.name, at: host.address, ports: [host.allocatePort(), host.allocatePort()])
     }
 
     /// The peer URL of a member for the other way of connecting.

@@ -13,6 +13,8 @@ final class Observer {
         var problem: EvidenceFailure?
         /// Whether a member has given the list; otherwise the members are those of the record, without IDs.
         var isKnown = true
+        /// The members of `spec.learners`, which `members` does not contain.
+        var learners: [Raft.Member] = []
     }
 
     private let world: World
@@ -26,7 +28,7 @@ final class Observer {
     /// The members that any member of the record lists.
     func listing(of cluster: EtcdCluster) -> Listing {
         let recorded = cluster.status.members.filter(\.mayRun)
-        let target = recorded.map(\.endpoint) + [cluster.status.clusterID]
+        let target = (recorded + cluster.status.learners).map(\.endpoint) + [cluster.status.clusterID]
         var problem: EvidenceFailure?
         if known?.target != target { known = nil }
         if known.map({ $0.expiry <= world.life.now }) ?? true {
@@ -51,15 +53,19 @@ final class Observer {
         }
         let members = list.map { member in
             var member = member
-            let own = recorded.first {
-                $0.name == member.name || !member.clientURL.isEmpty && $0.endpoint == member.clientURL
-                    || $0.peerURL == member.peerURL
-            }
+            let own =
+                recorded.first {
+                    $0.name == member.name || !member.clientURL.isEmpty && $0.endpoint == member.clientURL
+                        || $0.peerURL == member.peerURL
+                } ?? cluster.status.learners.first { $0.peerURL == member.peerURL }
             member.clientURL = own?.endpoint ?? member.clientURL
             if member.name.isEmpty { member.name = own?.name ?? String(member.id, radix: 16) }
             return member
         }
-        return Listing(members: members.sorted { $0.name < $1.name }, problem: problem)
+        let learners = members.filter { $0.isLearner && cluster.status.learners.map(\.peerURL).contains($0.peerURL) }
+        return Listing(
+            members: members.filter { !learners.contains($0) }.sorted { $0.name < $1.name }, problem: problem,
+            learners: learners)
     }
 
     /// Probes every member.
@@ -78,6 +84,7 @@ final class Observer {
         observation.removedMembers = cluster.status.members.filter { old in
             old.mayRun && !members.contains { $0.name == old.name || $0.endpoint == old.endpoint }
         }.map(\.name)
+        observation.learners = listing.learners.map(probe)
         observation.knownFreezes = []
         return observation
     }

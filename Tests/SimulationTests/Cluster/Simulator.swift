@@ -80,7 +80,7 @@ final class Simulator {
     private func isOrphan(_ home: Home) -> Bool {
         guard let deleted = controller.deleted, home.host.hasBeenSilent, let data = home.data else { return false }
         return data.raft[data.id] == nil
-            && !deleted.plannedMembers.contains { world.home(of: $0, in: deleted) === home }
+            && !deleted.hostedMembers.contains { world.home(of: $0, in: deleted) === home }
     }
 
     /// How the world or the status differs from the spec; nil if it does not.
@@ -94,7 +94,7 @@ final class Simulator {
         if cluster.metadata.deletionTimestamp != nil { return "the record is not deleted" }
         if spec.hibernated {
             guard status.phase == .hibernated else { return "the cluster is \(status.phase.rawValue), not hibernated" }
-            let homes = cluster.plannedMembers.compactMap { world.home(of: $0, in: cluster) }
+            let homes = cluster.hostedMembers.compactMap { world.home(of: $0, in: cluster) }.filter(\.host.answers)
             return homes.first { $0.process != nil }.map { "\($0.name) runs" }
         }
         guard status.phase == .running else { return "the cluster is \(status.phase.rawValue)" }
@@ -105,10 +105,19 @@ final class Simulator {
         if status.operation?.state == .running || cluster.metadata.annotations[EtcdCluster.operationKey] != nil {
             return "the operation has not ended"
         }
-        guard let raft, raft.state.members.count == spec.size, raft.state.alarms.isEmpty else {
+        guard let raft, raft.voters.count == spec.size, raft.state.alarms.isEmpty,
+            raft.state.members.count - raft.voters.count == spec.learners?.count ?? 0
+        else {
             return "etcd has \(raft?.state.members.count ?? 0) members and \(raft?.state.alarms.count ?? 0) alarms"
         }
-        for member in raft.state.members {
+        for member in raft.state.members where member.isLearner {
+            guard let home = raft.home(of: member.id), let settings = home.process?.launch.settings,
+                (settings.version, settings.args) == (spec.version, spec.args), !home.host.isDrained,
+                settings.tls == (cluster.appliedTLS == nil ? .off : .required),
+                status.conditions[.learnersReady]?.status == .true
+            else { return "the learner \(member.name) does not follow as the spec says" }
+        }
+        for member in raft.voters {
             guard let home = raft.home(of: member.id), home.serves, let launch = home.process?.launch else {
                 return "\(member.name) does not serve"
             }

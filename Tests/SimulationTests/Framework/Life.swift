@@ -93,6 +93,7 @@ enum Invariant: String, Sendable {
     case noNeedlessChange = "the autopilot changes nothing without need"
     case converges = "once faults end, the spec is reached and no operation waits for ever"
     case verified = "no client reaches a cluster that is not verified"
+    case learnersStay = "a member of spec.learners never gets a vote"
     case modelled = "the model knows every effect that a step asks for"
 }
 

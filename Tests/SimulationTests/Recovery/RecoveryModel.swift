@@ -136,8 +136,9 @@ private struct Remains {
     // MARK: What is left
 
     private func remains(of cluster: EtcdCluster) -> [MemberRemains] {
-        cluster.plannedMembers.filter { !$0.isJoining }.map { member in
+        (cluster.plannedMembers.filter { !$0.isJoining } + cluster.status.learners).map { member in
             var remains = MemberRemains(name: member.name)
+            remains.isLearner = cluster.status.hasLearner(named: member.name)
             if let host = world.host(member.hostName), !host.answers {
                 remains.silentHost = host.name
             } else if let home = world.home(of: member, in: cluster) {
@@ -153,7 +154,7 @@ private struct Remains {
 
     /// The newest data of a member; while the cluster is created again, its homes contain copies.
     private func data(of name: String, in cluster: EtcdCluster) -> Home.Data? {
-        let home = cluster.plannedMembers.first { $0.name == name }.flatMap { world.home(of: $0, in: cluster) }
+        let home = cluster.hostedMembers.first { $0.name == name }.flatMap { world.home(of: $0, in: cluster) }
         if cluster.status.recovery?.phase != .recovering, home?.host.answers == true, let data = home?.data {
             return data
         }

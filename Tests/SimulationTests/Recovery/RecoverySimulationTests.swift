@@ -7,6 +7,10 @@ import Testing
     @Test func recoveriesLoseOnlyWhatTheyState() async {
         await Simulation<RecoveryScenario>.check(lives: 75, long: 5_000)
     }
+
+    @Test func clustersServeFromTheirLearner() async {
+        await Simulation<LostCityScenario>.check(lives: 20, long: 2_000)
+    }
 }
 
 /// A cluster loses its quorum, for a while or for ever, and a user asks for a recovery until it serves again.
@@ -75,6 +79,40 @@ enum RecoveryScenario: Scenario {
             simulator.faults.strike(life.pick(kinds) ?? .lostData, home)
         }
         return world.homes.compactMap { home in home.data.map { (home, $0.state.keys) } }
+    }
+}
+
+/// All voting members are destroyed, and only the learner is left; it may have been cut off or have made room before.
+enum LostCityScenario: Scenario {
+    static let expected = ["event RecoverySucceeded", "a member is chosen", "the spec is reached"]
+
+    static func live(_ life: Life) {
+        let simulator = LearnerScenario.simulator(life, size: life.either(1, 3, 3), hosts: life.either(1, 6))
+        let (controller, world, rescuer) = (simulator.controller, simulator.world, Rescuer(simulator))
+        let isFormed = simulator.run(atMost: 80) { simulator.gap == nil }
+        guard isFormed, let learner = world.homes.first(where: { $0.name.contains("learner") }) else {
+            return life.require(false, .converges, simulator.gap ?? "")
+        }
+        simulator.run(steps: life.draw(1...4))
+        if life.chance(30) { simulator.faults.strike(.isolation, learner) }
+        if life.chance(30) {
+            controller.edit { $0.spec.size = $0.spec.size == 1 ? 3 : 5 }
+            simulator.run(atMost: 20) { controller.record?.status.learners.first?.mayRun == false }
+        }
+        for _ in 0..<life.draw(0...4) { world.clients.work(in: world) }
+        let kept = learner.data?.state.keys ?? Keyspace()
+        for home in world.homes where home !== learner && home.data != nil {
+            simulator.faults.strike(home.host.isOwn || life.chance(40) ? .lostData : .lostHost, home)
+        }
+        controller.mishaps = ControllerModel.Mishaps(
+            kills: life.either(0, 10, 25), lostAnswers: life.either(0, 0, 30), lostWrites: life.either(0, 0, 15))
+        for _ in 0..<life.draw(10...45) where !life.hasFailed {
+            rescuer.act()
+            simulator.step()
+        }
+        simulator.settle { rescuer.act() }
+        life.require(
+            simulator.raft?.state.keys.continues(kept) ?? false, .writesKept, "writes that the learner had are lost")
     }
 }
 
