@@ -59,7 +59,8 @@ struct AutopilotStep {
     }
 
     private mutating func steer(in mode: AutopilotMode) {
-        if state.isUrgent, !Dimension.allCases.contains(where: isPending) { state.isUrgent = false }
+        let running = cluster.plannedMembers.compactMap { $0.formerSettings ?? $0.settings }
+        if state.isUrgent, running.map(state.settings.grown) == running { state.isUrgent = false }
         guard mode != .off else {
             (state.advice, state.adviceTime, state.obstacle, state.message) = ([], nil, "", "")
             return

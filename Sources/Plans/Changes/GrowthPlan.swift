@@ -9,23 +9,24 @@ struct GrowthPlan {
 
     /// The new settings of the next member; nil if none lacks anything, or none can restart now.
     var next: ClusterPlan.Decision? {
-        guard situation.status.autopilot?.isUrgent ?? false, situation.allServe,
+        guard let own = situation.status.autopilot, own.isUrgent, situation.allServe,
             // Neither of two members can be stopped without the quorum.
             situation.planned.count != 2, !situation.planned.contains(where: { $0.formerSettings != nil })
         else { return nil }
-        let pending = situation.planned.filter { $0.settings.map(grown) != $0.settings }
+        let pending = situation.planned.filter { $0.settings.map(own.settings.grown) != $0.settings }
         guard let name = situation.leaderLast(pending.map(\.name)).first,
             let settings = pending.first(where: { $0.name == name })?.settings
         else { return nil }
-        return .configure(name, grown(settings), for: .settings)
+        return .configure(name, own.settings.grown(settings), for: .settings)
     }
+}
 
-    private func grown(_ settings: MemberSettings) -> MemberSettings {
+extension AutopilotSettings {
+    /// The settings of a member with this quota and memory, where they are higher.
+    func grown(_ settings: MemberSettings) -> MemberSettings {
         var settings = settings
-        if let quota = situation.spec.storage.quota, quota > settings.quota ?? .gibibytes(2) { settings.quota = quota }
-        if let memory = situation.spec.resources?.memory, memory > settings.resources?.memory ?? memory {
-            settings.resources?.memory = memory
-        }
+        if let quota, quota > settings.quota ?? .gibibytes(2) { settings.quota = quota }
+        if let memory, memory > settings.resources?.memory ?? memory { settings.resources?.memory = memory }
         return settings
     }
 }
