@@ -19,6 +19,7 @@ public enum RecordRules {
         case EtcdGateway.kind: judge(new, old, GatewayRules.problems(_:replacing:))
         case EtcdNotifier.kind: judge(new, old, problems(ofNotifier:replacing:))
         case EtcdRollout.kind: judge(new, old, FleetRolloutRules.problems(_:replacing:))
+        case EtcdRelease.kind: judge(new, old, ReleaseRules.problems(_:replacing:))
         case Secret.kind: judge(new, old, problems(ofSecret:replacing:))
         case Namespace.kind: judge(new, old, problems(ofNamespace:replacing:))
         default: []

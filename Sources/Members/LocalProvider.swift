@@ -17,8 +17,11 @@ public struct LocalProvider: Sendable {
     /// Creates a provider whose members run on the controller's host, and on those that `connector` reaches.
     ///
     /// With `isShared`, other controllers share the records, and members leave this host as soon as they can.
-    public init(_ own: LocalHost, connector: (any HostConnector)? = nil, isShared: Bool = false) {
-        hosts = HostBoard(own, connector: connector, isShared: isShared)
+    public init(
+        _ own: LocalHost, connector: (any HostConnector)? = nil, isShared: Bool = false,
+        releases: (any ReleaseSource)? = nil
+    ) {
+        hosts = HostBoard(own, connector: connector, isShared: isShared, releases: releases)
         processes = MemberProcesses(hosts: hosts)
         staging = SnapshotStaging(hosts: hosts, processes: processes)
         remains = RemainsFinder(hosts: hosts, processes: processes, staging: staging)

@@ -18,6 +18,8 @@ public actor EtcdBinaries {
     private let directories: [String]
     /// The directories with thousands of programs, whose subdirectories are not searched.
     private let programDirectories: Set<String>
+    /// The directory of the releases from the controller, which users do not fill.
+    private let fetched: String?
     private var versions: [Stamp: String] = [:]
     private let executor = BlockingExecutor()
 
@@ -25,7 +27,10 @@ public actor EtcdBinaries {
     public nonisolated var unownedExecutor: UnownedSerialExecutor { executor.asUnownedSerialExecutor() }
 
     /// Creates a search through `directories`, then through `path` (in the format of `PATH`), then through `/usr/bin`.
-    public init(directories: [String] = [], path: String = "/usr/local/bin:/usr/bin") {
+    ///
+    /// `fetched` comes last, so that a version which is installed on the machine is preferred.
+    public init(directories: [String] = [], path: String = "/usr/local/bin:/usr/bin", fetched: String? = nil) {
+        self.fetched = fetched
         var seen: Set<String> = []
         let onPath = path.split(separator: ":").map(String.init) + ["/usr/bin"]
         // A directory that the user named is searched, whatever its name.
@@ -60,7 +65,7 @@ public actor EtcdBinaries {
     }
 
     private func candidates() -> [String] {
-        directories.flatMap { directory -> [String] in
+        (directories + [fetched].compactMap(\.self)).flatMap { directory -> [String] in
             // A missing or unreadable directory contains no binaries.
             let below = programDirectories.contains(directory) ? [] : (try? LocalFiles.names(in: directory)) ?? []
             let paths: [String] =
@@ -74,11 +79,15 @@ public actor EtcdBinaries {
         if let known = versions[stamp] { return known }
         // A program that cannot be run is ignored.
         guard let output = try? Spawn.run(path, ["--version"], timeout: .seconds(10)).output else { return nil }
+        versions[stamp] = Self.version(in: output)
+        return versions[stamp]
+    }
+
+    /// The version in what `etcd --version` prints.
+    static func version(in output: String) -> String? {
         let label = "etcd Version: "
         guard let line = output.split(separator: "\n").first(where: { $0.hasPrefix(label) }) else { return nil }
-        let version = String(line.dropFirst(label.count).filter { !$0.isWhitespace })
-        versions[stamp] = version
-        return version
+        return String(line.dropFirst(label.count).filter { !$0.isWhitespace })
     }
 
     private static func stamp(_ path: String) -> Stamp? {

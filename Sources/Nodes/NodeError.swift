@@ -59,7 +59,8 @@ extension NodeError: CustomStringConvertible {
             "Member \(member): the argument --\(flag) cannot be set, because \(reason). Remove it."
         case .binaryMissing(let wanted, let found, let searched):
             "etcd \(wanted) is not installed in \(searched.joined(separator: ", ")). \(Self.installed(found)) "
-                + "Install it as <directory>/\(wanted)/etcd in one of these directories."
+                + "Install it as <directory>/\(wanted)/etcd in one of these directories, or add it with "
+                + "`lodestone etcd add`."
         case .binaryNotExecutable(let member, let path):
             "Member \(member): \(path) does not exist or is not executable. Install this etcd binary again."
         case .inUse(let directory, let pid):

@@ -38,6 +38,10 @@ extension ControllerService {
             watch?.roster, name: (try? command.records.controllerName()) ?? LocalHost.localName
         ) { basis.ownURL.text }
         options.etcdVersions = { await current.uploads.installedVersions() }
+        options.archives.checksums = { try basis.releases.checksums() }
+        options.archives.piece = { try await basis.releases.piece(of: $0, from: $1) }
+        options.archives.receive = { try await basis.releases.receive($0, at: $1, of: $2) }
+        options.archives.add = { try await basis.releases.add($0) }
         options.deletedClusters = { await current.deleted.all(in: $0) }
         options.snapshots = SnapshotReceiver { piece in
             if let refusal = await current.refusal(of: basis.election) { return .failed(refusal) }

@@ -33,6 +33,7 @@ struct ControllerService {
         /// The election among several controllers; nil for a single one.
         let election: LeaderElection?
         let formerLeaders: FormerLeaders?
+        let releases: ReleaseShelf
         let directories: SharedDirectories = SharedDirectories()
         let ownURL: OwnURL = OwnURL()
         let authors: AuthorLink = AuthorLink()
@@ -108,10 +109,14 @@ struct ControllerService {
         if formerTerm > 0, access("\(data)/api/term", F_OK) != 0 { try? FormerTerm(in: data).store(formerTerm) }
         let names = Set([command.listen.host, "127.0.0.1", "::1", "localhost"] + command.access.serverNames).sorted()
         let credentials = try APICredentials(in: data, hosts: names)
+        let others = election.map { FormerLeaders(election: $0, credentials: credentials, engine: engine) }
         let basis = Basis(
             store: store, data: data, metrics: metrics, engine: engine, host: host,
             hosts: RemoteHosts(engine: engine) { [election] in election?.term ?? formerTerm }, election: election,
-            formerLeaders: election.map { FormerLeaders(election: $0, credentials: credentials, engine: engine) })
+            formerLeaders: others,
+            releases: ReleaseShelf(in: data + "/releases", store: store, logger: logger) {
+                await others?.shelves() ?? []
+            })
         try await BackupPipeline.clearScratch(data + "/scratch")
         let services = try services(basis, store)
         let current = CurrentServices(services, keptFor: command.quarantineAge)
@@ -135,7 +140,7 @@ struct ControllerService {
         try await Manager(
             parts + [
                 services.profileSweeper(logger: logger), TrendSweeper(services.trends, store: store, logger: logger),
-                APIComponent(server: server),
+                basis.releases, APIComponent(server: server),
             ], logger: logger
         ).run()
         await audit?.close()
@@ -146,7 +151,8 @@ struct ControllerService {
         let (data, others) = (basis.data, basis.formerLeaders.map(OtherTrends.init))
         var services = ControllerAssembly(
             store: store, engine: basis.engine,
-            local: LocalProvider(basis.host, connector: basis.hosts, isShared: basis.election != nil),
+            local: LocalProvider(
+                basis.host, connector: basis.hosts, isShared: basis.election != nil, releases: basis.releases),
             archives: BackupArchives(
                 defaultDirectory: try Self.directory(command.backupDirectory ?? data + "/backups"),
                 scratchDirectory: data + "/scratch", writer: "lodestone \(Version.current)", engine: basis.engine,

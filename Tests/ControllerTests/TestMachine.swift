@@ -48,6 +48,7 @@ final class TestMachine: MemberHost {
         try await answering().objection(to: flags, by: version)
     }
     func space() async throws -> FileSystemSpace { try answering().space() }
+    var releases: any ReleaseReceiver { inner.releases }
     func allocatePorts(_ count: Int) async throws -> [Int] { try answering().allocatePorts(count) }
     func reservePorts(_ ports: [Int]) async throws { try answering().reservePorts(ports) }
     func releasePorts(_ ports: [Int]) async throws { try answering().releasePorts(ports) }

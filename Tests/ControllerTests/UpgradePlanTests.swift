@@ -79,6 +79,11 @@ struct UpgradePlanTests {
             $0.upgrade.check?.objection = FlagObjection("flag provided but not defined: -enable-v2", of: "3.6.14")
         }
         #expect(Self.reason(refused) == "stop: FlagRefused")
+        let unfetched = compared {
+            Self.check(.unknown)(&$0)
+            $0.upgrade.check?.missingVersion = "the disk is full"
+        }
+        #expect(Self.reason(unfetched) == "stop: VersionMissing")
 
         #expect(Self.decision { $0.status.rollout?.backup = "" } == .rollout(.backUp))
         #expect(Self.reason(Self.decision { Self.backup(.running, &$0, ago: .zero) }) == "wait: BackingUp")

@@ -54,6 +54,13 @@ struct SeveralControllersTests {
             try await others[0].succeed("describe", "ec", "old").contains("Read latency")
         }
 
+        // Each controller copies a release that another one has received.
+        try writeFile(SampleRelease().bytes, to: first.file("etcd.tar.gz"))
+        try await others[0].succeed("etcd", "add", first.file("etcd.tar.gz"), "--sha256", SampleRelease().sha256)
+        try await eventually("another follower has the archive", timeout: .seconds(60)) {
+            directoryEntries("\(others[1].data)/releases") == ["\(SampleRelease().sha256).tar.gz"]
+        }
+
         // The lease never runs out now, so another controller leads only if the witness ends it.
         let renewal = Task { await keepLeaseOfOne(at: endpoint) }
         defer { renewal.cancel() }

@@ -96,6 +96,35 @@ struct UpgradeTests {
     }
 
     @Test(
+        "A cluster under load is downgraded from 3.6 to 3.5, although the controller is killed on the way",
+        .enabled(if: RealEtcd.isAvailable(.v3_5_30) && RealEtcd.isAvailable(.v3_6), "an etcd is missing"))
+    func downgrade() async throws {
+        let directories = try [RealEtcd.Version.v3_5_30, .v3_6].flatMap { ["--etcd-dir", try #require($0.directory)] }
+        try await ControllerFixture.run(extraArguments: directories + ["--upgrade-watch", "3s"]) {
+            fixture, controller in
+            try await fixture.apply(ControllerFixture.manifest("orders", version: RealEtcd.Version.v3_6.number))
+            let before = try await fixture.waitForCluster("orders")
+            let traffic = try ClientTraffic.start(at: before.status.members.map(\.endpoint), rate: 60)
+            let plan = try await fixture.succeed("upgrade", "orders", "--to", "3.5.30", "--dry-run")
+            #expect(plan.contains("enable etcd's downgrade"), "\(plan)")
+            try await fixture.succeed("upgrade", "orders", "--to", "3.5.30")
+            _ = try await fixture.wait(for: EtcdCluster.self, "orders", until: "converts its data") {
+                $0.status.downgradingTo == "3.5"
+            }
+            try await fixture.killAndStart(&controller)
+            try await fixture.succeed("upgrade", "orders", "--to", "3.5.30", "--wait", timeout: .seconds(400))
+            let report = try await traffic.end()
+            print("clients during the downgrade: \(report)")
+            #expect(report.lost.isEmpty && report.stale == 0 && report.acknowledged > 100, "\(report)")
+            let after = try #require(try await fixture.record(EtcdCluster.self, "orders")).status
+            #expect(after.members.allSatisfy { $0.version == "3.5.30" } && after.downgradingTo == nil)
+            #expect(
+                after.clusterID == before.status.clusterID && after.members.map(\.id) == before.status.members.map(\.id)
+            )
+        }
+    }
+
+    @Test(
         "A change of the version and the change to TLS continue after kills of the controller at random moments",
         .enabled(if: Soak.isLong && RealEtcd.isAvailable(.v3_5_30), "only in make soak"))
     func killed() async throws {

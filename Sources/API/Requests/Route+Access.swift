@@ -35,6 +35,10 @@ extension Route {
         case .session where request.method == "POST": .everyone
         // The report has only what the user may list.
         case .session, .sessionCode, .report: .users
+        // The overview has only the clusters that the user may list.
+        case .versions: .users
+        // Every machine runs the programs of an archive, so only administrators add one.
+        case .archives: .holders(of: AccessAttributes(Self.verb(of: request.method), path: EtcdRelease.archivesPath))
         case .review(let review) where !review.isOfRequester:
             .holders(
                 of: AccessAttributes(

@@ -26,6 +26,10 @@ enum Route {
     case version
     /// The etcd versions that are installed on any machine (`/etcd-versions`).
     case etcdVersions
+    /// Which releases of etcd run where (`/versions?namespace=NAME`).
+    case versions
+    /// The release archives of etcd, or one of them (`/etcd-archives`, `/etcd-archives/SHA256`).
+    case archives(sha256: String?)
     /// The deleted clusters whose data is still there (`/deleted-clusters?namespace=NAME`).
     case deletedClusters
     /// The changes that this controller has recorded for a migration (`/recorded-changes`).
@@ -96,6 +100,8 @@ enum Route {
         case ("controllers", let name) where rest.count <= 1: self = .controllers(name: name)
         case ("version", nil): self = .version
         case ("etcd-versions", nil): self = .etcdVersions
+        case ("versions", nil): self = .versions
+        case ("etcd-archives", let name) where rest.count <= 1: self = .archives(sha256: name)
         case ("deleted-clusters", nil): self = .deletedClusters
         case ("recorded-changes", nil): self = .recordedChanges
         case ("host-invitations", nil): self = .hosts(.invitation)

@@ -23,6 +23,7 @@ package struct APIHandler: Sendable {
     private let eventsWritten: @Sendable () async -> Void
     private let reports: FleetReports
     private let etcdVersions: @Sendable () async -> [String]
+    private let archives: ReleaseArchives
     private let deletedClusters: @Sendable (String?) async -> [DeletedCluster]
     private let snapshots: SnapshotReceiver
     private let states: ClusterStates
@@ -56,6 +57,7 @@ package struct APIHandler: Sendable {
         eventsWritten = options.eventsWritten
         reports = FleetReports(store: store, findings: options.findings, now: options.now)
         etcdVersions = options.etcdVersions
+        archives = options.archives
         deletedClusters = options.deletedClusters
         snapshots = options.snapshots
         states = options.states
@@ -258,6 +260,11 @@ package struct APIHandler: Sendable {
         case .report:
             guard let requester else { throw .unknownPath }
             return try await ReportEndpoint(access: access, reports: reports).respond(request, of: requester)
+        case .archives(let sha256): return try await archives.respond(request, sha256)
+        case .versions:
+            guard let requester else { throw .unknownPath }
+            return try await VersionsEndpoint(access: access, store: store, available: etcdVersions, now: now())
+                .respond(request, of: requester)
         case .review(let review):
             guard request.method == "POST", let requester else { throw .methodNotAllowed }
             let question = try RequestBody.question(request)
@@ -272,6 +279,7 @@ package struct APIHandler: Sendable {
             .session, .sessionCode, .changes, .page, .report, .restore, .manifests:
             throw .methodNotAllowed
         case .state, .traffic, .trends, .fleetTrends: throw .methodNotAllowed
+        case .archives, .versions: throw .methodNotAllowed
         case .liveness: return .text("ok")
         case .readiness: return await readinessAnswer(isDetailed: requester != nil)
         case .metrics:

@@ -33,6 +33,8 @@ public final class APIServer: Sendable {
         public var findings: @Sendable () async -> [Finding] = { [] }
         /// Returns the installed etcd versions, for `/etcd-versions`.
         public var etcdVersions: @Sendable () async -> [String] = { [] }
+        /// Keeps the release archives of etcd, for `/etcd-archives`.
+        public var archives: ReleaseArchives = ReleaseArchives()
         /// Returns the deleted clusters of a namespace, or of all, whose data is still there.
         public var deletedClusters: @Sendable (String?) async -> [DeletedCluster] = { _ in [] }
         /// Receives the snapshots that clients send for new clusters.

@@ -160,8 +160,13 @@ struct APIClient: Sendable {
 
     /// Sends a part of the snapshot for a new cluster, and returns how many bytes the controller has received.
     func send(snapshot bytes: [UInt8], at offset: Int, _ query: RecordQuery) async throws -> Int {
+        try await send(bytes, at: offset, to: query.path + "/snapshot")
+    }
+
+    /// Sends a part of a file, and returns how many bytes the controller has received.
+    func send(_ bytes: [UInt8], at offset: Int, to path: String) async throws -> Int {
         let answer = try await send(
-            "PUT", query.path + "/snapshot", [("offset", "\(offset)")], accept: .records, body: bytes,
+            "PUT", path, [("offset", "\(offset)")], accept: .records, body: bytes,
             type: "application/octet-stream")
         return Int((try? Value(json: answer))?["received"]?.integer ?? Int64(offset + bytes.count))
     }
@@ -198,6 +203,17 @@ struct APIClient: Sendable {
     /// The etcd versions that are installed on the controller's machine.
     func etcdVersions() async throws -> [String] {
         (try await json("GET", "/etcd-versions")["versions"]?.array ?? []).compactMap(\.string)
+    }
+
+    /// The checksums of the release archives that the controller has.
+    func releaseArchives() async throws -> [String] {
+        do {
+            return (try await json("GET", EtcdRelease.archivesPath)["archives"]?.array ?? []).compactMap(\.string)
+        } catch let error as APIError where error.status?.code == 403 {
+            throw CommandFailure("only administrators can add, list and remove releases of etcd (\(error))")
+        } catch let error as APIError where error.isNotFound {
+            throw CommandFailure("the controller at \(server) is too old to keep releases of etcd; upgrade it")
+        }
     }
 
     /// The deleted clusters of a namespace whose data is still there.

@@ -36,6 +36,7 @@ public struct Program: Sendable {
         LoadCommand.self, HostInviteCommand.self, HostRemoveCommand.self,
         HostListCommand.self, HostCordonCommand.self, HostUncordonCommand.self, HostDrainCommand.self,
         BudgetCommand.self, BudgetSetCommand.self,
+        VersionsCommand.self, EtcdAddCommand.self, EtcdListCommand.self, EtcdRemoveCommand.self,
         ControllerListCommand.self, ControllerRemoveCommand.self,
         NotifierTestCommand.self, NotifierSilenceCommand.self, NotifierUnsilenceCommand.self,
         TokenCreateCommand.self, TokenListCommand.self, TokenRevokeCommand.self, KubeconfigCommand.self,

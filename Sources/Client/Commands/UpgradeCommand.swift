@@ -5,6 +5,7 @@ struct UpgradeCommand: Command {
     var cluster = ""
     var version: String?
     var isDryRun = false
+    var retries: Bool = false
     var waits = false
     var timeout = Duration.seconds(3600)
     var connection = ConnectionOptions()
@@ -16,6 +17,12 @@ struct UpgradeCommand: Command {
         after the other with the new version, the leader last. If something is worse than before, it stops and reports
         what you can do. Over several minor versions, it takes the steps in between.
 
+        From 3.6 to 3.5, it uses etcd's downgrade: all members convert their data before the first one restarts. Other
+        minor versions have no way back once all members run the newer one.
+
+        --retry continues a change of the version or of other settings that has stopped. If no member has the new
+        version, the members are compared and backed up again.
+
         With --dry-run, the controller shows the plan and the present state, and nothing is changed. The change
         continues if you interrupt the command.
         """
@@ -25,6 +32,7 @@ struct UpgradeCommand: Command {
     static let options: [CommandOption<UpgradeCommand>] =
         [
             CommandOption("to", \.version, placeholder: "VERSION", "New etcd version, such as 3.5.30"),
+            CommandOption("retry", \.retries, "Try a stopped change again; instead of --to"),
             CommandOption("dry-run", \.isDryRun, "Show the plan; nothing is changed"),
             CommandOption("wait", \.waits, "Wait until all members have the version, and show the progress"),
             CommandOption("timeout", \.timeout, "Maximum time to wait"),
@@ -32,11 +40,15 @@ struct UpgradeCommand: Command {
     static let examples = [
         CommandExample("lodestone upgrade orders --to 3.5.30 --dry-run", "Show what an upgrade would do."),
         CommandExample("lodestone upgrade orders --to 3.5.30 --wait", "Upgrade a cluster and wait for the end."),
+        CommandExample("lodestone upgrade orders --retry --wait", "Try a stopped upgrade again."),
     ]
     static let exitCodes = [ExitCode.unreachable, .timedOut]
 
     func complaint() -> String? {
-        version == nil ? "--to VERSION is missing, such as --to 3.5.30" : nil
+        if retries {
+            return version != nil || isDryRun ? "--retry keeps spec.version; leave out --to and --dry-run" : nil
+        }
+        return version == nil ? "--to VERSION is missing, such as --to 3.5.30" : nil
     }
 
     func run(in session: Session) async throws -> ExitCode {
@@ -47,6 +59,7 @@ struct UpgradeCommand: Command {
             guard text.hasPrefix("plan: ") || text.hasPrefix("now: ") else { return try session.warnOnce(text) }
             try session.console.print(text)
         }
+        if retries { return try await retry(query, connection.client, session) }
         var isSame = false
         let record = try await client.change(query, dryRun: isDryRun) { (record: inout EtcdCluster) in
             guard record.spec.provider == .local else {
@@ -64,23 +77,48 @@ struct UpgradeCommand: Command {
         }
         guard waits else {
             let start = isSame ? "spec.version is \(wanted) already" : "the change to etcd \(wanted) begins"
-            let follow = try EtcdCluster(document: record).metadata.command("upgrade \(cluster) --to \(wanted) --wait")
-            try session.console.print("\(record.reference): \(start); to follow it, run \(follow)")
+            let stored = try EtcdCluster(answer: record)
+            let next =
+                isSame && Self.isStopped(stored)
+                ? "the change has stopped; to try again, run \(stored.metadata.command("upgrade \(cluster) --retry"))"
+                : "to follow it, run \(stored.metadata.command("upgrade \(cluster) --to \(wanted) --wait"))"
+            try session.console.print("\(record.reference): \(start); \(next)")
             return .success
         }
         return try await follow(record, query, connection.client, session)
     }
 
+    private static func isStopped(_ cluster: EtcdCluster) -> Bool {
+        guard let change = cluster.status.rollout, change.completionTime == nil else { return false }
+        return !change.stopReason.isEmpty || cluster.status.conditions[.progressing]?.status == .false
+    }
+
+    private func retry(_ query: RecordQuery, _ client: APIClient, _ session: Session) async throws -> ExitCode {
+        let stored = try EtcdCluster(answer: try await client.get(query))
+        guard Self.isStopped(stored) else {
+            let state = stored.status.conditions[.progressing].map { " (\($0.message))" } ?? ""
+            throw CommandFailure("etcdcluster/\(cluster) has no stopped change to try again\(state)")
+        }
+        let request: Value = .object([EtcdCluster.retryKey: .string("\(session.now())")])
+        let record = try await client.patch(["metadata": ["annotations": request]], query)
+        guard !waits else { return try await follow(record, query, client, session) }
+        let follow = stored.metadata.command("upgrade \(cluster) --to \(stored.spec.version ?? "") --wait")
+        try session.console.print("\(record.reference): the change is tried again; to follow it, run \(follow)")
+        return .success
+    }
+
     private func follow(
         _ record: Value, _ query: RecordQuery, _ client: APIClient, _ session: Session
     ) async throws -> ExitCode {
-        let (name, wanted, limit) = (cluster, version ?? "", timeout)
+        let (name, wanted, limit) = (cluster, record[path: "spec", "version"]?.string ?? "", timeout)
         let seen = LastSeen()
         let isFinished: @Sendable (Value) throws -> Bool = { document in
             let cluster = try EtcdCluster(document: document)
             let generation = cluster.metadata.generation ?? 0
             if cluster.status.observedGeneration ?? 0 >= generation { return true }
-            guard let condition = cluster.status.conditions[.progressing],
+            // Until the controller has taken a retry, the condition shows the former attempt.
+            guard cluster.metadata.annotations[EtcdCluster.retryKey] == nil,
+                let condition = cluster.status.conditions[.progressing],
                 condition.observedGeneration ?? 0 >= generation
             else { return false }
             if condition.status == .false, condition.reason != "UpToDate" {

@@ -80,6 +80,7 @@ public enum ControllerLoops {
                 clock: ContinuousClock(), logger: logger, metrics: metrics),
             ControllerLoop(
                 parts.hostReconciler, store: parts.store, wakeups: parts.wakeups, options: hosts,
+                related: [releases(parts)],
                 clock: ContinuousClock(), logger: logger, metrics: metrics),
             ControllerLoop(
                 parts.makeNotifierReconciler(), store: parts.store, wakeups: parts.wakeups,
@@ -167,6 +168,13 @@ public enum ControllerLoops {
     ) { record in
         guard let name = record.document[path: "status", "route", "cluster"]?.string else { return [] }
         return [RecordID(EtcdCluster.kind, namespace: record.id.namespace, name: name)]
+    }
+
+    /// A release of etcd that is added or removed concerns all hosts.
+    private static func releases(_ parts: ControllerAssembly) -> RelatedRecords {
+        RelatedRecords(EtcdRelease.kind) { _ in
+            parts.local.hosts.all.map { RecordID(EtcdHost.kind, namespace: "", name: $0.name) }
+        }
     }
 
     /// The members and the state of a cluster concern its gateways.

@@ -52,8 +52,9 @@ struct HostReader: Sendable {
             (answer, needsClusters) = (.silence("\(error)".withoutFullStop), true)
         }
         var facts = HostFacts(
-            answer: answer, isOwn: record.metadata.name == hosts.own.name, hasChoice: hosts.all.count > 1,
-            clusters: needsClusters ? try await store.list(EtcdCluster.self) : [])
+            answer: answer, isOwn: record.metadata.name == hosts.own.name, hasChoice: hosts.all.count > 1)
+        facts.releases = try await store.readable(EtcdRelease.self).objects.map(\.spec)
+        if needsClusters || !facts.removedReleases.isEmpty { facts.clusters = try await store.list(EtcdCluster.self) }
         facts.reserved = hosts.reserved(on: record.metadata.name)
         return facts
     }
@@ -92,6 +93,8 @@ struct HostExecutor: EffectExecutor {
             for cluster in try await store.list(EtcdCluster.self) where cluster.spec.provider == .local {
                 wakeups.wake(RecordID(of: cluster))
             }
+        // After an error, the next pass tries again.
+        case .removeRelease(let version): try? await hosts[record.metadata.name]?.releases.remove(version)
         case .retireFormerMembers:
             let name = record.metadata.name
             guard hosts.beginSearch(on: name, every: Self.searchInterval), let host = hosts[name] else { return }

@@ -34,7 +34,9 @@ struct RolloutChecker: Job {
         do {
             return ChangeResult(check: try await compare(at: start))
         } catch {
-            return ChangeResult(check: RolloutCheck(time: start, verdict: .unknown, message: "\(error)"))
+            var check = RolloutCheck(time: start, verdict: .unknown, message: "\(error)")
+            if (error as? AccessProblem)?.reason == "VersionMissing" { check.missingVersion = check.message }
+            return ChangeResult(check: check)
         }
     }
 
@@ -82,6 +84,8 @@ struct RolloutChecker: Job {
 
     private func objection() async throws -> FlagObjection? {
         for version in versions {
+            // No member is restarted before all hosts have the versions.
+            try await installed.provide(version, for: cluster)
             if let found = try await installed.objection(toFlagsOf: cluster, by: version) { return found }
         }
         return nil

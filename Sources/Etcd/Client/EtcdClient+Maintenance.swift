@@ -78,29 +78,6 @@ extension EtcdClient {
         let _: HeaderResponse = try await call(.moveLeader, timeout: timeout) { $0.uint64(1, member) }
     }
 
-    /// Makes all members convert their data to the former minor version, such as `3.5`, unless they do so already.
-    ///
-    /// etcd validates the version first. It ends the downgrade itself when all members run that version.
-    public func enableDowngrade(to version: String) async throws(EtcdError) {
-        try await downgrade(1, to: version, unless: "has a downgrade job in progress")
-    }
-
-    /// Ends a downgrade if one is enabled; if all members run the newer version, they convert their data back.
-    public func cancelDowngrade() async throws(EtcdError) {
-        try await downgrade(2, to: "", unless: "no inflight downgrade job")
-    }
-
-    private func downgrade(_ action: UInt64, to version: String, unless done: String) async throws(EtcdError) {
-        do throws(EtcdError) {
-            let _: HeaderResponse = try await call(.downgrade, timeout: nil) { writer in
-                writer.uint64(1, action)
-                writer.string(2, version)
-            }
-        } catch {
-            guard error.message.firstRange(of: done) != nil else { throw error }
-        }
-    }
-
     private func alarm(
         _ action: AlarmAction, _ alarm: EtcdAlarm?, _ timeout: Duration?
     ) async throws(EtcdError) -> [EtcdAlarm] {

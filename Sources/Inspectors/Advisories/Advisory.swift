@@ -59,6 +59,12 @@ public struct Advisory: Sendable, Equatable {
     /// Whether it matters only during an upgrade between two minor versions.
     public var concernsUpgrades: Bool { conditions.contains { $0.name == "upgrade" } }
 
+    /// Whether all conditions are known to hold for a cluster; nil if one is known not to hold.
+    func applies(in use: AdvisoryUse) -> Bool? {
+        let answers = conditions.map(use.meets)
+        return answers.contains(false) ? nil : !answers.contains(nil)
+    }
+
     /// The releases around a version that have the defect; nil if this version does not have it.
     public func releases(around version: EtcdVersion) -> Releases? { releases.first { $0.contains(version) } }
 }

@@ -23,8 +23,7 @@ public enum AdvisoryTable {
     ) -> [(advisory: Advisory, isCertain: Bool)] {
         all.compactMap { advisory in
             guard advisory.releases(around: version) != nil else { return nil }
-            let answers = advisory.conditions.map(use.meets)
-            return answers.contains(false) ? nil : (advisory, !answers.contains(nil))
+            return advisory.applies(in: use).map { (advisory, $0) }
         }
     }
 

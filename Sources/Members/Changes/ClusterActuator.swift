@@ -93,7 +93,8 @@ package struct ClusterActuator: Job {
             guard let client = membership.clients[id] else {
                 throw ChangeRefusal(reason: "MemberMissing", description: "a member does not answer")
             }
-            if let version { try await client.enableDowngrade(to: version) } else { try await client.cancelDowngrade() }
+            let downgrade = EtcdDowngrade(through: client)
+            if let version { try await downgrade.enable(version) } else { try await downgrade.cancel() }
         case .member: break
         }
         return nil

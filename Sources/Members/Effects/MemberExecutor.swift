@@ -77,15 +77,13 @@ package struct MemberExecutor: EffectExecutor {
     }
 
     private func start(_ spec: MemberSpec, on host: any MemberHost) async throws {
-        do {
-            try await host.ensureRunning(spec)
-        } catch let error as NodeError {
-            throw HostBoard.versionProblem(error)
-        }
+        _ = try await hosts.using(spec.version, on: host) { try await host.ensureRunning(spec) }
     }
 
     private func restart(_ member: MemberStatus, of cluster: EtcdCluster, capturingStack: Bool) async throws {
         let (host, spec) = (try hosts.host(of: member), processes.spec(of: member, in: cluster))
+        // A member is not stopped before its host has the program that it gets.
+        _ = try await hosts.version(spec.version, on: host)
         if capturingStack { try await host.writeStacks(of: spec.identity) }
         try await host.stop(spec.identity, grace: MemberEffect.stopGrace)
         try await start(spec, on: host)

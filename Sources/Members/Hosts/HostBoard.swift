@@ -46,6 +46,7 @@ package final class HostBoard: Sendable {
     /// The hosts that are added, for one consumer.
     package let arrivals: AsyncStream<Arrival>
     private let arrival: AsyncStream<Arrival>.Continuation
+    let courier: ReleaseCourier
     private let connector: (any HostConnector)?
     private let entries = Mutex<[String: Entry]>([:])
     /// The names of records with which no connection is possible, such as those without a URL.
@@ -58,7 +59,11 @@ package final class HostBoard: Sendable {
     let ledger: Mutex<ResourceLedger> = Mutex(ResourceLedger())
 
     /// Creates a board with the controller's own host.
-    init(_ own: any MemberHost, connector: (any HostConnector)?, isShared: Bool = false) {
+    init(
+        _ own: any MemberHost, connector: (any HostConnector)?, isShared: Bool = false,
+        releases: (any ReleaseSource)? = nil
+    ) {
+        courier = ReleaseCourier(releases)
         (self.own, self.connector, self.isShared) = (own, connector, isShared)
         (arrivals, arrival) = AsyncStream.makeStream()
         let (life, continuation) = AsyncStream<Void>.makeStream()

@@ -76,10 +76,43 @@ extension HostBoard {
 
     // MARK: Versions
 
-    /// The etcd versions that are installed on the controller's host, as the binaries report them.
+    /// The etcd versions that the controller's host has, as the binaries report them, and those that it can fetch.
     package func installedVersions() async -> [String] {
         // A host that does not answer has no versions for new clusters.
-        (try? await own.installedVersions()) ?? []
+        let installed = (try? await own.installedVersions()) ?? []
+        return installed
+            + (await releases()).versions(for: ReleaseArchive.ownArchitecture).filter { !installed.contains($0) }
+    }
+
+    /// The releases that were added; none while the records cannot be read.
+    func releases() async -> [EtcdReleaseSpec] { (try? await courier.source?.releases()) ?? [] }
+
+    /// Does work that needs a version on a host, after the host has fetched it if that is necessary and possible.
+    ///
+    /// - Throws: `AccessProblem` if the version is not installed and cannot be fetched; the errors of the work.
+    func using<Result>(
+        _ version: String, on host: any MemberHost, _ work: () async throws -> Result
+    ) async throws -> Result {
+        do {
+            do {
+                return try await work()
+            } catch let error as NodeError {
+                guard case .binaryMissing = error, try await courier.bring(version, to: host) else { throw error }
+                return try await work()
+            }
+        } catch let error as NodeError {
+            guard case .binaryMissing = error else { throw error }
+            throw AccessProblem(reason: "VersionMissing", description: "spec.version: \(error)")
+        }
+    }
+
+    /// Makes all hosts of a cluster that answer fetch a version which they lack.
+    ///
+    /// - Throws: `AccessProblem` if one cannot get it.
+    package func provide(_ version: String, for cluster: EtcdCluster) async throws {
+        for (name, _) in cluster.plannedMembers.byHost {
+            _ = try await reach(name) { try await self.version(version, on: $0) }
+        }
     }
 
     /// The installed version that the spec of a cluster names, on the host of its first member.
@@ -95,16 +128,7 @@ extension HostBoard {
     ///
     /// - Throws: `AccessProblem` if it is not installed.
     package func version(_ wanted: String, on host: any MemberHost) async throws -> String {
-        do {
-            return try await host.installedVersion(for: wanted)
-        } catch let error as NodeError {
-            throw Self.versionProblem(error)
-        }
-    }
-
-    static func versionProblem(_ error: NodeError) -> any Error {
-        guard case .binaryMissing = error else { return error }
-        return AccessProblem(reason: "VersionMissing", description: "spec.version: \(error)")
+        try await using(wanted, on: host) { try await host.installedVersion(for: wanted) }
     }
 
     /// Why a version rejects the flags of a cluster; nil if it accepts them, or if no host of the cluster answers.

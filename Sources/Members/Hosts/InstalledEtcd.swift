@@ -13,26 +13,40 @@ package struct InstalledEtcd: Sendable {
         (self.board, self.watch, self.records) = (board, watch, records)
     }
 
-    /// The versions on each host of a cluster.
+    /// The versions that each host of a cluster has or can fetch.
     package func versions(for cluster: EtcdCluster) async -> HostVersions {
-        var installed: [String: [String]] = [:]
-        for name in Set(cluster.plannedMembers.map(\.hostName)) { installed[name] = await versions(on: name) }
-        return HostVersions(byHost: installed)
+        var found = HostVersions()
+        let (views, releases) = (board.views(at: .now), await board.releases())
+        for name in Set(cluster.plannedMembers.map(\.hostName)) {
+            guard name != board.own.name else {
+                found.byHost[name] = await board.installedVersions()
+                found.architectures[name] = ReleaseArchive.ownArchitecture
+                continue
+            }
+            var host = views.first { $0.name == name }
+            // A controller that does not lead has only the records of the hosts.
+            if host == nil, let record = await records().first(where: { $0.metadata.name == name }) {
+                host = HostView(record, isOwn: false, isSilent: false, at: .now)
+            }
+            // The record of a host shows a release a moment after it was added.
+            found.byHost[name] = (host?.versions ?? []) + releases.versions(for: host?.architecture ?? "")
+            found.architectures[name] = host?.architecture
+        }
+        return found
     }
 
-    /// The versions that are installed on any host, the oldest first.
+    /// The versions that any host has or can fetch, the oldest first.
     package func versionsOfFleet() async -> [String] {
         let hosts = await records()
-        let all = Set(await board.installedVersions() + hosts.flatMap(\.status.etcdVersions))
+        let all = Set(await board.installedVersions() + hosts.flatMap(\.status.usableVersions))
         return all.compactMap { text in EtcdVersion(text).map { ($0, text) } }.sorted { $0.0 < $1.0 }.map(\.1)
     }
 
-    private func versions(on host: String) async -> [String] {
-        guard host != board.own.name else { return await board.installedVersions() }
-        if let known = board.views(at: .now).first(where: { $0.name == host }) { return known.versions }
-        // A controller that does not lead has only the records of the hosts.
-        let hosts = await records()
-        return hosts.first { $0.metadata.name == host }?.status.etcdVersions ?? []
+    /// Makes the hosts of a cluster fetch a version which they lack.
+    ///
+    /// - Throws: `AccessProblem` if one cannot get it.
+    package func provide(_ version: String, for cluster: EtcdCluster) async throws {
+        try await board.provide(version, for: cluster)
     }
 
     /// Why a version rejects the flags of a cluster; nil if it accepts them, or if no host of the cluster answers.

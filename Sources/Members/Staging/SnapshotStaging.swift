@@ -195,7 +195,9 @@ package struct SnapshotStaging: Sendable {
     /// - Throws: `AccessProblem` or `NodeError` if etcd or its tool is missing on a host.
     package func requireRestoreTool(for cluster: EtcdCluster) async throws {
         let version = try await hosts.version(for: cluster)
-        for (host, _) in try hosts.placed(cluster) { try await host.requireRestoreTool(for: version) }
+        for (host, _) in try hosts.placed(cluster) {
+            try await hosts.using(version, on: host) { try await host.requireRestoreTool(for: version) }
+        }
     }
 
     /// Creates every member's data from the staged snapshot, and verifies it.

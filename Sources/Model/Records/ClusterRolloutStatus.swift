@@ -47,3 +47,10 @@ public struct ClusterRolloutStatus: Structure {
         Field("completionTime", \.completionTime, "When the change ended."),
     ]
 }
+
+extension EtcdCluster {
+    /// The annotation that makes the controller try a stopped change of the version or the settings again.
+    ///
+    /// It can have any value. The controller removes it when the change continues.
+    public static let retryKey: String = "lodestone.dev/retry"
+}

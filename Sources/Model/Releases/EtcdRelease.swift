@@ -106,10 +106,3 @@ public struct ReleaseProblem: Error, Equatable, CustomStringConvertible {
     /// Creates a problem.
     public init(_ description: String) { self.description = description }
 }
-
-extension EtcdCluster {
-    /// The annotation that makes the controller try a stopped change of the version or the settings again.
-    ///
-    /// It can have any value. The controller removes it when the change continues.
-    public static let retryKey: String = "lodestone.dev/retry"
-}

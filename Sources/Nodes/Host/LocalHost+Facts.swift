@@ -11,6 +11,7 @@ extension LocalHost {
         facts.sourceAddresses = InterfaceAddress.sources(for: address, among: InterfaceAddress.all)
         facts.version = version
         facts.etcdVersions = await installedVersions()
+        (facts.architecture, facts.fetchedReleases) = (ReleaseArchive.ownArchitecture, try fetched.all())
         facts.members = Int64(try await homes().count)
         let space = try space()
         facts.disk = HostCapacity(

@@ -25,7 +25,7 @@ public final class LocalHost: MemberHost {
         /// Whether the members run again after a restart of this machine although no controller answers.
         public var keepsOrders = false
         /// The executable of `lodestone`, which runs gateways; by default that of this process.
-        public var program: String = LocalHost.ownProgram
+        public var program: String = MachineReading.ownProgram
         /// The cgroups in which members get their limits.
         public var groups: ControlGroups = .ofThisService
 
@@ -46,13 +46,6 @@ public final class LocalHost: MemberHost {
     /// The name of the controller's own machine in records.
     public static let localName = "local"
 
-    /// The path from which this process was started.
-    private static let ownProgram: String = {
-        var path = [UInt8](repeating: 0, count: Int(PATH_MAX))
-        let length = readlink("/proc/self/exe", &path, path.count)
-        return String(decoding: path[..<max(0, length)], as: UTF8.self)
-    }()
-
     /// The name of this machine in records.
     public let name: String
     /// The version of `lodestone`.
@@ -69,6 +62,7 @@ public final class LocalHost: MemberHost {
     let verified: VerifiedSnapshots = VerifiedSnapshots()
     private let ports: PortAllocator
     package let binaries: EtcdBinaries
+    let fetched: FetchedReleases
     private let rootLock = Mutex<DataRootLock?>(nil)
 
     /// Creates the host without reading any directory yet; `engine` fetches snapshots.
@@ -80,7 +74,8 @@ public final class LocalHost: MemberHost {
         quarantine = Quarantine(root: root)
         instances = GatewaySupervisor(below: root, program: options.program)
         ports = PortAllocator(range: options.ports, address: options.address, file: "\(root.path)/.retired-ports")
-        binaries = EtcdBinaries(directories: options.binaries)
+        fetched = FetchedReleases(below: root)
+        binaries = EtcdBinaries(directories: options.binaries, fetched: fetched.directory)
         self.engine = engine
     }
 
@@ -107,6 +102,9 @@ public final class LocalHost: MemberHost {
 
     /// The space of the file system with the members' data.
     public func space() throws -> FileSystemSpace { try FileSystemSpace.at(root.path) }
+
+    /// The releases of etcd that the machine gets from the controller.
+    public var releases: any ReleaseReceiver { fetched }
 
     // MARK: Ports
 

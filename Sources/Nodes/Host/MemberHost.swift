@@ -36,6 +36,9 @@ public protocol MemberHost: Sendable {
     /// The space of the file system with the members' data.
     func space() async throws -> FileSystemSpace
 
+    /// The releases of etcd that the machine gets from the controller.
+    var releases: any ReleaseReceiver { get }
+
     // MARK: Ports
 
     /// Allocates and reserves free ports; see `PortAllocator`.

@@ -19,6 +19,20 @@ enum HostCalls {
     }
     static let space = HostCall("space") { (host: Host) in try await host.space() }
 
+    // MARK: Releases
+
+    static let receiveRelease = HostCall("receive-release") { (host: Host, bytes: WireBytes, at: Int64, name: String) in
+        try await host.releases.receive(bytes.bytes, at: at, named: name)
+    }
+    static let installRelease = HostCall("install-release", isLong: true) { (host: Host, release: EtcdReleaseSpec) in
+        try await host.releases.install(release)
+        return WireNothing()
+    }
+    static let removeRelease = HostCall("remove-release", isLong: true) { (host: Host, version: String) in
+        try await host.releases.remove(version)
+        return WireNothing()
+    }
+
     // MARK: Ports
 
     static let allocatePorts = HostCall("allocate-ports") { (host: Host, count: Int) in
@@ -182,6 +196,7 @@ enum HostCalls {
             replay.route, requireRestoreTool.route, createData.route, verifyData.route, staged.route,
             removeStaged.route, survey.route, changedKeys.route, extract.route, connections.route,
             runGateway.route, askGateway.route, gateways.route, removeGateway.route, gatewayLog.route,
+            receiveRelease.route, installRelease.route, removeRelease.route,
         ]
         return Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })
     }()

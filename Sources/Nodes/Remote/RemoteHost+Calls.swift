@@ -23,6 +23,9 @@ extension RemoteHost: MemberHost {
     /// The space of the file system with the members' data.
     public func space() async throws -> FileSystemSpace { try await perform(HostCalls.space) }
 
+    /// The releases of etcd that the machine gets from the controller.
+    public var releases: any ReleaseReceiver { RemoteReleases(host: self) }
+
     // MARK: Ports
 
     /// Allocates and reserves free ports.

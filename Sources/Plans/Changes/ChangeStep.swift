@@ -26,7 +26,7 @@ struct ChangeStep {
     /// - Returns: Whether the members may be changed in this pass.
     mutating func prepare(_ backups: [EtcdBackup]) -> Bool {
         MaintenanceProgress.rememberRevision(&cluster, at: now)
-        if OperationProgress.begin(&step, backups, at: now) {
+        if RolloutProgress.retry(&step, at: now) || OperationProgress.begin(&step, backups, at: now) {
             wait = .zero
             return false
         }
@@ -78,6 +78,7 @@ struct ChangeStep {
     /// Stores what a change has done.
     private mutating func settle(_ action: ClusterAction, _ result: ChangeResult, at time: Timestamp) {
         step.normal((action.member.isEmpty ? "" : "Member") + action.type.event, result.message)
+        if action.type == .cancelDowngrade { cluster.status.downgradingTo = nil }
         OperationProgress.note(action, result.message, &cluster)
         MaintenanceProgress.note(action, &cluster, at: time)
         LearnerProgress.note(action, result, &step)
@@ -126,7 +127,8 @@ struct ChangeStep {
         situation.upgrade.backups.removeAll { !RolloutProgress.counts($0, for: cluster) }
         cluster.status.maintenance?.sizeAtAlarm = situation.sizeAtAlarm
         if situation.needsProposal { step.effects.append(.proposeNothing) }
-        return DisruptionPlan(situation: situation, decision: ClusterPlan(situation: situation).next())
+        let decision = DowngradePlan(situation: situation).preceding(ClusterPlan(situation: situation).next())
+        return DisruptionPlan(situation: situation, decision: decision)
     }
 
     /// Ends a turn in the budget of disruption that is over, and returns the request for the next one.
@@ -255,7 +257,12 @@ extension EtcdCluster {
             let rank = member.formerSettings == nil ? 0 : 1
             return member.settings.flatMap { own in EtcdVersion(own.version).map { (($0, rank), own) } }
         }
-        guard var settings = planned, let model = present.min(by: { $0.0 < $1.0 })?.1 else { return planned }
+        // During a downgrade, only the newer version can be sure to join.
+        let newer = present.filter { member in
+            EtcdVersion(spec.version ?? "").map { VersionReturn.of(from: member.0.0, to: $0) } == .downgrade
+        }
+        guard var settings = planned, let model = (newer.isEmpty ? present : newer).min(by: { $0.0 < $1.0 })?.1
+        else { return planned }
         settings.version = model.version
         settings.takeOptions(of: model)
         return settings

@@ -33,11 +33,33 @@ enum RolloutProgress {
             step.record.continueRollout(to: version, at: now)
             configure(name, settings, .settings, &step.record, at: now)
             step.record.beginChange(.version, "\(name) writes a raft snapshot before it gets etcd \(version)", at: now)
+        case .downgrade(let line):
+            step.record.status.downgradingTo = line
+            step.record.beginChange(.version, "preparing the downgrade to etcd \(line)", at: now)
         case .halt(let name, let reason, let message):
             step.record.update(member: name) { $0.formerSettings = nil }
             stop(&step, reason, message, step.record.adviceWithoutReturn, at: now)
         }
         return .zero
+    }
+
+    /// Continues a stopped change if a user has asked for that.
+    ///
+    /// Unless a member has the new version, the members are compared and backed up again.
+    ///
+    /// - Returns: Whether the change continues.
+    static func retry(_ step: inout ChangeStep.Result, at now: Timestamp) -> Bool {
+        guard step.record.metadata.annotations.removeValue(forKey: EtcdCluster.retryKey) != nil,
+            let stopped = step.record.status.rollout, stopped.completionTime == nil,
+            // After an edit of the spec, the change begins again by itself.
+            stopped.generation == step.record.metadata.generation,
+            !stopped.stopReason.isEmpty || step.record.status.conditions[.progressing]?.status == .false
+        else { return false }
+        step.record.status.rollout = ClusterRolloutStatus(of: step.record, to: stopped.next, at: now)
+        let message = "the stopped change is tried again"
+        step.record.beginChange(stopped.from == stopped.next ? .settings : .version, message, at: now)
+        step.normal("ChangeRetried", message)
+        return true
     }
 
     /// Compares the members, unless a comparison is running.

@@ -27,6 +27,8 @@ package enum RolloutStep: Equatable {
     case backedUp(String)
     /// Restart a member so that it writes a raft snapshot, before it gets a version.
     case snapshot(String, before: String)
+    /// Note that a downgrade to a minor version is about to be enabled.
+    case downgrade(String)
     /// Let a member keep its new settings, although something is worse, and change no other member.
     case halt(String, reason: String, String)
 }
@@ -84,6 +86,7 @@ struct UpgradePlan {
     /// Proves that the members hold the same data and accept the flags.
     private var comparison: Decision? {
         guard let check = check(since: situation.status.rollout?.startTime) else { return .rollout(.check) }
+        if let problem = check.missingVersion { return .stop(reason: "VersionMissing", problem) }
         if let objection = check.objection { return .stop(reason: "FlagRefused", objection.description) }
         guard check.v2Keys.isEmpty else {
             return .stop(

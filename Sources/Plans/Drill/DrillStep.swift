@@ -150,7 +150,7 @@ package struct DrillStep {
             conclude(
                 run, .unknown, "VersionMissing",
                 "\(run.backup) needs etcd \(newest.status.etcdVersion) or newer, which is not installed (installed: "
-                    + "\(known)); install it in the directory of --etcd-dir")
+                    + "\(known)); add it with `lodestone etcd add`, or install it in the directory of --etcd-dir")
             return now + Self.pollInterval
         }
         run.version = version

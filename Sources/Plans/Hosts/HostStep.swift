@@ -14,10 +14,19 @@ package struct HostFacts: Sendable {
     package var isOwn: Bool
     /// Whether the controller has other hosts than its own.
     package var hasChoice: Bool
-    /// All clusters; needed only if the host is drained or silent.
+    /// All clusters; needed only if the host is drained or silent, or has a release that was removed.
     package var clusters: [EtcdCluster]
     /// What the members on the host reserve.
     package var reserved: ClusterResources = ClusterResources()
+    /// The releases of etcd that were added.
+    package var releases: [EtcdReleaseSpec] = []
+
+    /// The versions that the host has fetched from an archive which was removed since.
+    package var removedReleases: [String] {
+        guard case .status(let status, _) = answer else { return [] }
+        return status.fetchedReleases.filter { fetched in !releases.contains { $0.sha256 == fetched.value } }.keys
+            .sorted()
+    }
 
     package init(answer: Answer, isOwn: Bool = false, hasChoice: Bool = true, clusters: [EtcdCluster] = []) {
         (self.answer, self.isOwn, self.hasChoice, self.clusters) = (answer, isOwn, hasChoice, clusters)
@@ -32,6 +41,8 @@ package enum HostEffect: Equatable, Sendable {
     case wakeClusters
     /// Retires the members that were replaced while the host was away, if a search is due.
     case retireFormerMembers
+    /// Deletes the programs of a release that was removed.
+    case removeRelease(String)
 }
 
 /// Writes the answer of a host into its record.
@@ -56,6 +67,7 @@ package enum HostStep {
             status.certificateExpires = status.certificateExpires ?? old.certificateExpires
             status.conditions = old.conditions
             status.diskLoad = status.diskLoad?.following(old.diskLoad, at: now)
+            status.fetchableVersions = facts.releases.versions(for: status.architecture)
             step.record.status = status
             ready = readiness(isDrained: record.spec.drained, members)
             step.effects = [.publish()]
@@ -70,8 +82,15 @@ package enum HostStep {
         step.record.status.conditions.set(ready, at: now, generation: record.metadata.generation)
         step.record.status.observedGeneration = record.metadata.generation
         report(&step, since: old)
-        if facts.hasChoice, isNews(step.record.status, since: old) { step.effects.append(.wakeClusters) }
+        let hasNewRelease = step.record.status.fetchableVersions.contains { !old.fetchableVersions.contains($0) }
+        if hasNewRelease || facts.hasChoice && isNews(step.record.status, since: old) {
+            step.effects.append(.wakeClusters)
+        }
         step.effects.append(.retireFormerMembers)
+        // After a restore of older records, a member may need a release without a record.
+        step.effects += facts.removedReleases
+            .filter { !ReleaseUse(clusters: facts.clusters).isNeeded($0, on: record.metadata.name) }
+            .map(HostEffect.removeRelease)
         step.next = .again(
             after: ready.reason == "Draining" ? .seconds(2) : interval, because: "the machine is asked again")
         return step

@@ -22,8 +22,10 @@ package struct HostView: Equatable, Sendable {
     package var silentSince: Timestamp?
     /// Whether it has been silent only for a moment, such as a host that starts together with the controller.
     package var isExpected = false
-    /// The installed etcd versions.
+    /// The etcd versions that it has or can fetch.
     package var versions: [String] = []
+    /// Its architecture: empty if its agent is too old to fetch releases, nil if it has never answered.
+    package var architecture: String?
     /// The number of its members.
     package var members = 0
     /// The free disk space in bytes; nil if it is unknown.
@@ -65,7 +67,8 @@ extension HostView {
             let since = ready?.status == .unknown ? ready?.lastTransitionTime ?? now : now
             (silentSince, isExpected) = (since, now - since < Self.patience)
         }
-        (versions, members, freeDisk) = (status.etcdVersions, Int(status.members), status.disk?.available.bytes)
+        architecture = status.observedTime == nil ? nil : status.architecture
+        (versions, members, freeDisk) = (status.usableVersions, Int(status.members), status.disk?.available.bytes)
         capacity = ClusterResources(cpu: status.cpu, memory: status.memory?.total)
         freeTenths =
             [status.disk, status.memory].compactMap { $0 }.filter { $0.total.bytes > 0 }

@@ -127,7 +127,8 @@ package struct Placement: Equatable, Sendable {
         guard hosts.count > 1 else { return nil }
         if host.silentSince != nil { return "does not answer" }
         if !version.isEmpty, !host.versions.contains(where: { EtcdVersion($0) == EtcdVersion(version) }) {
-            return "has no etcd \(version)"
+            let remedy = host.architecture.map { " (\(HostVersions.remedy(forArchitecture: $0)))" } ?? ""
+            return "has no etcd \(version)\(remedy)"
         }
         let needed = dataSize * 2 + Self.memberOverhead
         if let free = host.freeDisk, free < needed {

@@ -21,15 +21,20 @@ extension EtcdCluster {
             others.isEmpty
             ? "\(member) runs etcd \(rollout.from) again, like all other members"
             : "\(member) runs etcd \(rollout.from) again; still with \(rollout.next): \(others.joined(separator: ", "))"
-        let (back, again) = (upgrade(to: rollout.from), upgrade(to: rollout.to))
+        let (back, again) = (upgrade(to: rollout.from), metadata.command("upgrade \(metadata.name) --retry"))
         return others.isEmpty
-            ? "\(state). To keep this version, run \(back). To try again, run \(back) and then \(again)"
-            : "\(state). To return to etcd \(rollout.from) on all members, run \(back). To try again, then run \(again)"
+            ? "\(state). To keep this version, run \(back). To try again, run \(again)"
+            : "\(state). To return to etcd \(rollout.from) on all members, run \(back). To try again, run \(again)"
     }
 
     /// After the last member got worse with a new version that cannot be undone.
     package var adviceWithoutReturn: String {
         let rollout = status.rollout ?? ClusterRolloutStatus()
+        if let from = EtcdVersion(rollout.from), let next = EtcdVersion(rollout.next),
+            VersionReturn.of(from: next, to: from).exists
+        {
+            return "All members run etcd \(next). To return to etcd \(from), run \(upgrade(to: rollout.from))"
+        }
         let start = "All members run etcd \(rollout.next), and etcd \(rollout.from) cannot read their data any more"
         guard !rollout.backup.isEmpty else { return start }
         let restore = metadata.command(

@@ -1,9 +1,11 @@
 package import Model
 
-/// The etcd versions that are installed on the hosts of a cluster's members.
+/// The etcd versions that the hosts of a cluster's members have or can fetch.
 package struct HostVersions: Equatable, Sendable {
     /// The versions by the name of the host.
     package var byHost: [String: [String]]
+    /// The architecture of each host that has answered; empty if its agent is too old to fetch releases.
+    package var architectures: [String: String] = [:]
 
     package init(byHost: [String: [String]] = [:]) { self.byHost = byHost }
 
@@ -17,10 +19,25 @@ package struct HostVersions: Equatable, Sendable {
                 _ = try UpgradePath(from: members, to: target, installed: versions)
             } catch {
                 guard error.reason == "VersionMissing" else { throw error }
-                throw ChangeRefusal(reason: error.reason, description: "machine \"\(name)\": \(error.description)")
+                let remedy = architectures[name].map { "; \(Self.remedy(forArchitecture: $0))" } ?? ""
+                throw ChangeRefusal(reason: error.reason, description: "machine \"\(name)\": \(error)\(remedy)")
             }
         }
         let common = (hosts.first?.1 ?? []).filter { version in hosts.allSatisfy { $0.1.contains(version) } }
         return try UpgradePath(from: members, to: target, installed: common)
+    }
+
+    /// How a host gets a version that it lacks.
+    package static func remedy(forArchitecture architecture: String) -> String {
+        architecture.isEmpty
+            ? "its agent is too old to fetch releases from the controller: upgrade lodestone there, or install etcd there"
+            : "an administrator can add the archive for \(architecture) with `lodestone etcd add`"
+    }
+}
+
+extension [EtcdReleaseSpec] {
+    /// The versions that a host with this architecture can fetch.
+    package func versions(for architecture: String) -> [String] {
+        filter { $0.architecture == architecture }.map(\.version)
     }
 }

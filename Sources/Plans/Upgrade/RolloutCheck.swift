@@ -15,6 +15,8 @@ package struct RolloutCheck: Sendable, Equatable {
 
     /// The keys at the top of the v2 store, if the next version does not start with any.
     package var v2Keys: [String] = []
+    /// Why a host cannot get a version on the way; nothing was compared then.
+    package var missingVersion: String?
 
     package init(
         time: Timestamp, verdict: Verdict, message: String, reads: [String: Int64] = [:],

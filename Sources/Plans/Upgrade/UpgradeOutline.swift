@@ -65,14 +65,20 @@ package struct UpgradeOutline {
         if zip([present] + path.steps, path.steps).contains(where: { $0.needsRaftSnapshot(before: $1) }) {
             lines.append("plan: before etcd 3.6, restart each member once more, so that it writes a raft snapshot")
         }
+        let isDowngrade = VersionReturn.of(from: present, to: last) == .downgrade
+        if isDowngrade {
+            lines.append("plan: enable etcd's downgrade, and wait until all members have converted their data")
+        }
         if let canary = others.first {
             lines.append(
                 "plan: watch \(canary) for \(watch.goText); compare data and reads after each member; stop if worse")
         }
-        if let step = path.steps.first(where: { $0.line != present.line }) {
+        if !isDowngrade, let step = path.steps.first(where: { $0.line != present.line }) {
+            let former = ReleaseLine.of(present)?.newest ?? present
+            let later = VersionReturn.of(from: step, to: former).exists ? "by a downgrade" : "only from the backup"
             lines.append(
                 "plan: etcd \(present.line) can return until \(leader.isEmpty ? "the last member" : leader) has \(step); "
-                    + "after that, only from the backup")
+                    + "after that, \(later)")
         }
         return lines + [state]
     }

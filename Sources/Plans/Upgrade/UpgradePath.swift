@@ -25,10 +25,8 @@ package struct UpgradePath: Equatable {
             return
         }
         // While one member still has the former minor version, the others can return to it.
-        guard (present.major, present.minor) <= (target.major, target.minor) else {
-            throw ChangeRefusal(
-                reason: "DowngradeRefused",
-                description: "etcd \(target) cannot read the data of etcd \(present), which all members run")
+        if case .none(let why) = VersionReturn.of(from: present, to: target) {
+            throw ChangeRefusal(reason: "DowngradeRefused", description: why)
         }
         guard present.major == target.major else {
             throw ChangeRefusal(

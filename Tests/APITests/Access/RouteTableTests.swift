@@ -81,6 +81,10 @@ struct RouteTableTests {
         add("POST", "/host-records", everyone)
         add("POST", "/host-invitations", admins)
         add("POST", "/recorded-changes", admins)
+        add("GET", "/etcd-archives", admins)
+        for method in ["GET", "PUT", "POST"] { add(method, "/etcd-archives/x", admins) }
+        add("GET", "/versions", readers.union([.local, .localAdmin]))
+        add("GET", "/versions", readers, query: "?namespace=elsewhere")
         for method in ["GET", "HEAD"] {
             add(method, "/ui/", everyone)
             add(method, "/session", users)

@@ -141,7 +141,7 @@ struct ChangeModel {
                 life.require(raft[id]?.isLearner != true, .learnersStay, "a new peer URL gives a learner a vote")
                 raft.update(id) { $0.peerURL = url }
             case .moveLeader(_, let id): (raft.leader, raft.term) = (id, raft.term + 1)
-            case .downgrade(let version, _): raft.commit { $0.downgrade = version.flatMap { EtcdVersion("\($0).0") } }
+            case .downgrade(let version, _): try raft.downgrade(to: version)
             case .member: break
             }
         } catch is Raft.NotYet {

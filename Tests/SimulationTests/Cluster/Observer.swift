@@ -111,11 +111,14 @@ final class Observer {
         }
         let (state, isConnected) = (data.state, process.connectedSince != nil)
         (health.id, health.isLearner) = (data.id, state.members.contains { $0.id == data.id && $0.isLearner })
-        let sample = StatusSample(
+        var sample = StatusSample(
             clusterID: data.raft.id, memberID: data.id, version: process.launch.settings.version,
             leader: isConnected ? data.raft.leader : 0, raftTerm: data.raft.term, raftIndex: state.index,
             raftAppliedIndex: state.index, revision: state.keys.revision, dbSize: data.fileSize,
             dbSizeInUse: min(data.fileSize, state.inUse), isLearner: health.isLearner, alarms: state.alarms)
+        if sample.version.hasPrefix("3.6") {
+            (sample.storageVersion, sample.downgradeTarget) = (data.raft.line.description, state.downgrade?.description)
+        }
         health.status = .answered(Timed(sample, Self.quick))
         if home.serves {
             health.linearizableRead = .answered(Self.quick)

@@ -66,6 +66,10 @@ final class Raft {
     var term: UInt64 = 1
     /// The release line of the cluster, which follows the oldest member once all of them run.
     var line = EtcdVersion(0, 0, 0)
+    /// Whether the cluster has had the version 3.6, from which a downgrade leads back.
+    var hasRun36 = false
+    /// When the version of such a cluster changes next.
+    var conversionTime: Timestamp?
     /// The homes whose processes take part now.
     var connected: [Home] = []
 
@@ -100,6 +104,13 @@ final class Raft {
     func update(_ id: UInt64, _ change: (inout Member) -> Void) {
         guard let index = state.members.firstIndex(where: { $0.id == id }) else { return }
         commit { change(&$0.members[index]) }
+    }
+
+    /// Enables a downgrade to a minor version, or cancels it for nil.
+    func downgrade(to version: String?) throws {
+        let target = version.flatMap { EtcdVersion("\($0).0") }
+        if let target, target.minor != line.minor - 1 { throw ModelError("invalid downgrade target version") }
+        commit { $0.downgrade = target }
     }
 
     // MARK: Changes of the member list

@@ -9,6 +9,7 @@ import Model
 /// | in the model | real tests |
 /// |---|---|
 /// | learners, promotion, removal, new settings and versions under load | `ClusterChangeTests`, `UpgradeTests` |
+/// | the downgrade from 3.6 | `UpgradeTests`, where etcd 3.6 is installed |
 /// | lost members, rejected flags, and what a probe of them shows | `LostMemberTests`, `LocalTroubleTests` |
 /// | what a host does with processes, homes and its quarantine | `MemberHostConformance` |
 /// | a killed controller | `KilledControllerTests` |
@@ -20,7 +21,9 @@ import Model
 /// defragmentations take.
 final class World {
     /// The etcd versions of every host.
-    static let versions = ["3.4.37", "3.5.30", "3.5.33"]
+    static let versions = ["3.4.37", "3.5.30", "3.5.33", "3.6.14"]
+    /// What is counted when etcd does not start because the cluster has a newer version.
+    static let earlyStart = "etcd cannot read newer data"
     /// A flag with which etcd does not start.
     static let badFlag = "no-such-flag"
 
@@ -173,11 +176,14 @@ final class World {
         if home.data == nil { launch.isJoining ? join(home, launch) : bootstrap(home, launch) }
         guard let data = home.data else { return }
         if let damage = data.damage { return exit(home, damage == .corrupt ? .dataDamaged : .crashing(1)) }
-        if Self.line(of: launch) < data.raft.line { exit(home, .settingsRefused) }
+        guard Self.line(of: launch) < data.raft.line else { return }
+        life.count(Self.earlyStart)
+        exit(home, .settingsRefused)
     }
 
     private static func line(of launch: Home.Launch) -> EtcdVersion {
-        EtcdVersion(3, launch.settings.version.hasPrefix("3.4") ? 4 : 5, 0)
+        EtcdVersion(
+            3, launch.settings.version.hasPrefix("3.4") ? 4 : launch.settings.version.hasPrefix("3.5") ? 5 : 6, 0)
     }
 
     private func bootstrap(_ home: Home, _ launch: Home.Launch) {
@@ -200,8 +206,9 @@ final class World {
             let urls = [other.process?.launch.peerURL, data.raft[data.id]?.peerURL]
             return launch.peers.contains { urls.contains($0.url) }
         }
-        // etcd rejects a new member that knows more or fewer members than there are.
-        guard home.isConnectable, let known = peer?.data, known.state.members.count == launch.peers.count,
+        // etcd rejects a new member that knows more or fewer members than there are, and any during a downgrade.
+        guard home.isConnectable, let known = peer?.data, known.state.downgrade == nil,
+            known.state.members.count == launch.peers.count,
             let member = known.state.members.first(where: { $0.peerURL == launch.peerURL })
         else { return exit(home, .environment) }
         // The leader counts on the log that the member had, and the member panics at its first heartbeat.
@@ -214,7 +221,7 @@ final class World {
 
     /// When a process has started or is restarted next.
     var nextEvent: Timestamp? {
-        var next: Timestamp?
+        var next = rafts.compactMap(\.conversionTime).min()
         for host in hosts {
             for home in host.homes {
                 if let time = home.process?.readyTime ?? home.restartTime { next = min(next ?? time, time) }
@@ -248,6 +255,7 @@ final class World {
                 let since = isListed && home.isConnectable ? home.process?.connectedSince ?? life.now : nil
                 home.process?.connectedSince = since
             }
+            convert(raft)
             let voters = raft.voters
             guard raft.isQuorum(among: voters) else {
                 if raft.hasQuorum { life.note("cluster \(raft.idText) has no quorum") }
@@ -263,6 +271,21 @@ final class World {
         }
     }
 
+    /// Changes the version of a cluster with etcd 3.6 some seconds after its reason, if all members take part.
+    ///
+    /// Unlike etcd, the model never ends a downgrade by itself, so the controller cannot depend on that.
+    private func convert(_ raft: Raft) {
+        guard raft.hasRun36 else { return }
+        let lines = raft.connected.compactMap { $0.process.map { Self.line(of: $0.launch) } }
+        guard lines.count == raft.state.members.count, let line = raft.state.downgrade ?? lines.min(), line != raft.line
+        else { return raft.conversionTime = nil }
+        let time = raft.conversionTime ?? life.now + .seconds(life.draw(1...4))
+        raft.conversionTime = time
+        guard time <= life.now else { return }
+        (raft.line, raft.conversionTime) = (line, nil)
+        life.note("the cluster has the version \(line)")
+    }
+
     private func follow(_ raft: Raft, _ home: Home) {
         guard let data = home.data, let process = home.process else { return }
         if data.state.index != raft.state.index { home.data?.state = raft.state }
@@ -272,7 +295,8 @@ final class World {
         home.process?.isChange = false
         home.data?.fileSize = max(data.fileSize, raft.state.inUse)
         raft.update(data.id) { ($0.name, $0.clientURL) = (home.name, process.launch.clientURL) }
-        guard raft.connected.count == raft.state.members.count else { return }
+        guard raft.connected.count == raft.state.members.count, !raft.hasRun36 else { return }
+        defer { raft.hasRun36 = raft.line.minor >= 6 }
         raft.line = raft.connected.compactMap { $0.process.map { Self.line(of: $0.launch) } }.min() ?? raft.line
     }
 }

@@ -166,6 +166,7 @@ extension WireStructure {
 }
 
 extension EtcdHostStatus: WireStructure {}
+extension EtcdReleaseSpec: WireStructure {}
 extension MemberConnections: WireStructure {}
 extension BackupManifest: WireStructure {}
 extension BackupManifest.Content: WireStructure {}

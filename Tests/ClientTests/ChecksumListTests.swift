@@ -1,0 +1,39 @@
+import Testing
+
+@testable import Client
+
+/// Checksums as people save and copy them.
+struct ChecksumListTests {
+    private static let name = "etcd-v3.5.30-linux-amd64.tar.gz"
+    private static let (own, other) = (String(repeating: "ab", count: 32), String(repeating: "cd", count: 32))
+
+    @Test(
+        "Each tool's form and each encoding gives the same checksum",
+        arguments: [
+            "\(other)  etcd-v3.5.30-linux-arm64.tar.gz\n\(own)  \(name)\n",
+            "\u{FEFF}\(own.uppercased()) *release\\\(name)\r\n\(other) *x.zip\r\n",
+            "SHA256 (\(name)) = \(own)\rSHA256 (x.zip) = \(other)",
+            "-----BEGIN PGP SIGNED MESSAGE-----\nHash: SHA256\n\n# \(other) \(name)\n\(own)\t./\(name) \n",
+        ])
+    func forms(text: String) {
+        let wide: [UInt8] = [0xFF, 0xFE] + text.utf16.flatMap { [UInt8($0 & 255), UInt8($0 >> 8)] }
+        for bytes in [Array(text.utf8), wide] {
+            let found = ChecksumList(bytes).checksums(for: Self.name)
+            #expect(found.all == [Self.own] && found.isListed)
+        }
+    }
+
+    @Test("A renamed file may have any listed checksum, and other digests do not count")
+    func unlisted() {
+        let found = ChecksumList(Array("\(Self.own)\n\(Self.other)  x.zip\n".utf8)).checksums(for: "etcd (1).tar.gz")
+        #expect(found.all == [Self.own, Self.other] && !found.isListed)
+        #expect(ChecksumList(Array("\(Self.own)\(Self.own)  \(Self.name)".utf8)).checksums(for: Self.name).all.isEmpty)
+        #expect(ChecksumList.checksum(" sha256:\(Self.own.uppercased())\r") == Self.own)
+    }
+
+    @Test("Messages show no credentials of a URL")
+    func credentials() {
+        let origin = FileOrigin(place: "https://me:secret@mirror.example/a/\(Self.name)?token=secret#x")
+        #expect(origin.shown == "https://mirror.example/a/\(Self.name)" && origin.name == Self.name)
+    }
+}
