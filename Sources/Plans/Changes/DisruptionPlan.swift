@@ -149,12 +149,15 @@ struct DisruptionPlan {
         }
         let hold = Decision.hold(reason: ClusterDisruption.waitReason, request.message)
         let rollout = RolloutPlan(situation: situation)
-        let growth = isUrgent ? rollout.unfitQuota ?? rollout.next : nil
+        let growth = isUrgent ? rollout.unfitQuota ?? rollout.unfitLimits ?? rollout.next : nil
         let steps = [
             RepairPlan(situation: situation).next, SpacePlan(situation: situation).relief(before: growth ?? hold),
             OperationPlan(situation: situation).next, growth, MaintenancePlan(situation: calm).next,
         ]
-        return steps.compactMap(\.self).first { !$0.isBlocked } ?? hold
+        let next = steps.compactMap(\.self).first { !$0.isBlocked } ?? hold
+        // A learner that has left for a move must not return before it.
+        guard situation.planned.count == situation.size else { return next }
+        return DowngradePlan(situation: situation).preceding(LearnerPlan(situation: situation).next(besides: next))
     }
 
     private func planned(_ name: String) -> MemberStatus? { situation.planned.first { $0.name == name } }

@@ -75,8 +75,6 @@ struct DisruptionPlanTests {
             situation.spec.resources?.memory = .mebibytes(128)
             for index in 0..<3 { situation.status.members[index].settings?.resources = situation.spec.resources }
             situation.spec.resources?.memory = .mebibytes(256)
-            // The decision does not depend on how the limit reaches the members.
-            Self.flag(&situation)
         }
         #expect(Self.need(Self.plan(memory)) == "m-1 Settings b B")
         let killed: Change = { situation in
