@@ -14,6 +14,7 @@ struct HostDrainCommand: Command {
         Each cluster moves one member at a time: another member joins on the new machine and copies the data, and only
         then the old one leaves. The machine gets no members until "lodestone host uncordon". With --dry-run, the
         controller shows the moves, and nothing is changed. The moves continue if you interrupt the command.
+        "lodestone budget set" limits how many clusters move at once.
         """
     static let operands: [Operand<HostDrainCommand>] = [
         Operand("HOST", \.host, completing: .records(EtcdHost.kind), "Name of the machine")

@@ -111,9 +111,9 @@ package enum HostStep {
     /// The members that records place on a host, as `orders-1 of default/orders`.
     private static func members(on name: String, of clusters: [EtcdCluster]) -> [String] {
         clusters.flatMap { cluster in
-            let obstacle = cluster.status.conditions[.placed].flatMap {
-                $0.reason == "NoMachineFits" ? $0.message : nil
-            }
+            let unfit = cluster.status.conditions[.placed].flatMap { $0.reason == "NoMachineFits" ? $0.message : nil }
+            let waits = cluster.status.disruption.map { $0.state == .waiting && $0.cause == .placement } ?? false
+            let obstacle = unfit ?? (waits ? "waits for the budget of disruption" : nil)
             return cluster.hostedMembers.filter { $0.hostName == name }.map { member in
                 "\(member.name) of \(cluster.displayName)" + (obstacle.map { " (\($0))" } ?? "")
             }
