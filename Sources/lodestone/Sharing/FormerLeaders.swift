@@ -15,16 +15,18 @@ struct FormerLeaders: Sendable {
 
     /// A way to ask each other controller that runs; empty if they cannot be listed.
     func all() async -> [MigrationSpools.Other] {
-        await urls().map { url in
-            {
-                try await ask(
-                    url,
-                    HTTPClientRequest(
-                        method: "POST", path: RecordedChangesQuery.path,
-                        headers: [("Content-Type", "application/json")],
-                        body: $0.encoded.jsonBytes, maximumAnswerByteCount: 1 << 30))
-            }
-        }
+        await urls().map { url in { try await post($0.encoded, to: RecordedChangesQuery.path, at: url) } }
+    }
+
+    /// Sends a question to another controller, and returns its answer.
+    func post(_ body: Value, to path: String, at url: String, within timeout: Duration = .seconds(10)) async throws
+        -> [UInt8]
+    {
+        try await ask(
+            url,
+            HTTPClientRequest(
+                method: "POST", path: path, headers: [("Content-Type", "application/json")], body: body.jsonBytes,
+                timeout: timeout, maximumAnswerByteCount: 1 << 30))
     }
 
     /// A way to read the release archives of each other controller that runs.
