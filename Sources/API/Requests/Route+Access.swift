@@ -21,6 +21,7 @@ extension Route {
     /// The paths for all authenticated users.
     static let userPaths = [
         "/api", "/api/*", "/apis", "/apis/*", "/etcd-versions", "/openapi", "/openapi/*", "/session", "/session/*",
+        "/versions",
     ]
 
     /// Returns the users who may send a request to this route.

@@ -115,10 +115,12 @@ struct UpgradeCommand: Command {
         let isFinished: @Sendable (Value) throws -> Bool = { document in
             let cluster = try EtcdCluster(document: document)
             let generation = cluster.metadata.generation ?? 0
-            if cluster.status.observedGeneration ?? 0 >= generation { return true }
-            // Until the controller has taken a retry, the condition shows the former attempt.
-            guard cluster.metadata.annotations[EtcdCluster.retryKey] == nil,
-                let condition = cluster.status.conditions[.progressing],
+            // Until the controller has taken a retry, the status shows the former attempt.
+            guard cluster.metadata.annotations[EtcdCluster.retryKey] == nil else { return false }
+            // A change of certificates has no generation of its own.
+            let isRetrying = retries && cluster.status.conditions[.progressing]?.reason != "UpToDate"
+            if cluster.status.observedGeneration ?? 0 >= generation, !isRetrying { return true }
+            guard let condition = cluster.status.conditions[.progressing],
                 condition.observedGeneration ?? 0 >= generation
             else { return false }
             if condition.status == .false, condition.reason != "UpToDate" {

@@ -21,9 +21,9 @@ struct FetchedReleases: ReleaseReceiver {
     func all() throws(NodeError) -> [String: String] {
         var found: [String: String] = [:]
         for version in try LocalFiles.names(in: directory) ?? [] where EtcdVersion(version) != nil {
-            found[version] =
-                try LocalFiles.read("\(directory)/\(version)/sha256", upTo: 64)
-                .map { String(decoding: $0, as: UTF8.self) } ?? ""
+            // A directory without a checksum belongs to no archive, so the controller removes it.
+            let checksum = try? LocalFiles.read("\(directory)/\(version)/sha256", upTo: 64)
+            found[version] = String(decoding: checksum ?? [], as: UTF8.self)
         }
         return found
     }
