@@ -67,7 +67,7 @@ struct EtcdAddCommand: Command {
         let answer = try await client.json("POST", path)
         let release = try EtcdRelease(answer: answer["release"] ?? .null)
         let (version, architecture) = (release.spec.version, release.spec.architecture)
-        let result = answer["new"] == .bool(true) ? "added" : "was added before"
+        let result = answer["new"] == .bool(true) ? "added" : "was added before; its archive is stored again"
         try session.console.print("etcd \(version) for \(architecture) \(result)")
         // The release is added, whether or not the machines can be listed.
         let hosts: [EtcdHost] = (try? await client.records(RecordQuery(EtcdHost.kind, namespace: nil))) ?? []

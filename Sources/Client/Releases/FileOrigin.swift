@@ -1,4 +1,5 @@
 import Model
+import System
 import Transport
 
 /// A file on this machine, or one at an http or https URL.
@@ -26,7 +27,11 @@ struct FileOrigin {
     ///
     /// - Throws: `FileError` or `CommandFailure`, also if the file has more than `limit` bytes.
     func read(limit: Int, in session: Session) async throws -> [UInt8] {
-        guard isURL else { return try InputFile.read(session.path(place), limit: limit) }
+        guard isURL else {
+            let path = session.path(place)
+            guard File.size(path) ?? 0 <= limit else { throw FileError(path, "is larger than \(limit >> 20) MiB") }
+            return try InputFile.read(path, limit: limit)
+        }
         let engine = HTTPEngine()
         defer { engine.shutdown() }
         var next = WebAddress(place)
