@@ -2,6 +2,7 @@ import Archive
 import Inspectors
 package import Model
 import Nodes
+import Plans
 
 /// The rules for clusters.
 extension RecordRules {
@@ -68,8 +69,12 @@ extension RecordRules {
         let present = EtcdVersion(old.status.version) ?? old.spec.version.flatMap { EtcdVersion($0) }
         if new.spec.version != old.spec.version, let wanted = new.spec.version.flatMap({ EtcdVersion($0) }),
             let present,
-            (wanted.major, wanted.minor) < (present.major, present.minor)
+            (wanted.major, wanted.minor) < (present.major, present.minor),
+            // etcd converts its data only while the cluster serves.
+            old.status.clusterID.isEmpty || VersionReturn.of(from: present, to: wanted) != .downgrade
         {
+            let nearest = ReleaseLine.of(wanted)?.leastForNext ?? wanted
+            let hasWay = wanted < nearest && VersionReturn.of(from: present, to: nearest).exists
             let (name, line) = (old.metadata.name, "\(wanted.major)-\(wanted.minor)")
             // A cluster with users cannot be frozen.
             let freeze = old.spec.auth == nil ? [] : ["--freeze", "None"]
@@ -78,8 +83,9 @@ extension RecordRules {
             problems.append(
                 FieldProblem(
                     "spec.version", .forbidden,
-                    "etcd \(wanted) cannot read the data of etcd \(present); to copy the data to a new cluster, run "
-                        + "\(command)"))
+                    "etcd \(wanted) cannot read the data of etcd \(present); "
+                        + (hasWay ? "a downgrade needs \(nearest) or a later release of \(nearest.line); " : "")
+                        + "to copy the data to a new cluster, run \(command)"))
         }
         var next = new
         next.status = old.status

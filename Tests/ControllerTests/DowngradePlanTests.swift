@@ -1,3 +1,4 @@
+import Admission
 import Model
 import Testing
 
@@ -83,6 +84,13 @@ struct DowngradePlanTests {
         let (present, former) = (try #require(EtcdVersion(present)), try #require(EtcdVersion(former)))
         #expect(VersionReturn.of(from: present, to: former).exists == exists)
         #expect(((try? UpgradePath(from: [present], to: former, installed: [former])) != nil) == exists)
+        var old = EtcdCluster()
+        old.metadata = ObjectMeta(name: "orders", namespace: "default")
+        (old.spec.version, old.status.version, old.status.clusterID) = ("\(present)", "\(present)", "9")
+        var new = old
+        new.spec.version = "\(former)"
+        let problems = RecordRules.problems(new.document, replacing: old.document, of: EtcdCluster.kind)
+        #expect(problems.isEmpty == exists, "\(problems)")
     }
 
     @Test("A retry makes a new backup unless a member has the version, and changes nothing that has not stopped")
