@@ -23,10 +23,10 @@ const pairs = (labels = {}) => Object.entries(labels).map((pair) => pair.join("=
 const clustersOf = (status) => (status.waves ?? []).flatMap((wave) => wave.clusters ?? []);
 const tally = (clusters) => order.map((state) => [state, clusters.filter((one) => (one.state ?? "Pending") === state).length]).filter(([, number]) => number);
 
-/** The state of a rollout: it needs attention if it waits for a person. */
-export function rolloutState({ phase = "Pending", reason, counts = {} } = {}, isSilent = false) {
+/** The state of a rollout: it needs attention if it waits for a person, or has made no progress for a quarter of an hour. */
+export function rolloutState({ phase = "Pending", reason, stalledTime, counts = {} } = {}, isSilent = false) {
   if (phase === "Stopped") return "Critical";
-  if (reason === "ApprovalNeeded" || counts.failed > 0) return "Attention";
+  if (["ApprovalNeeded", "PartlyReverted", "TooManyClusters"].includes(reason) || counts.failed > 0 || now() - Date.parse(stalledTime) > 900e3) return "Attention";
   if (["Completed", "Reverted"].includes(phase)) return "OK";
   if (["Paused", "Aborted"].includes(phase)) return "Hibernated";
   return isSilent || phase === "Pending" ? "Unknown" : "OK";
@@ -73,7 +73,7 @@ export function rolloutActions({ spec, status = {} }) {
   return [
     reason === "ApprovalNeeded" && !spec.approved?.includes(wave) && { verb: "approve", label: "Approve", fields: { approved: [...(spec.approved ?? []), wave] }, facts: [`The wave ${wave} begins. It changes ${count(waiting, "cluster")}: ${gist(spec.change)}.`] },
     !isOver && (isStopped || spec.paused) && { verb: "resume", label: "Resume", fields: { paused: false, ...(isStopped && { acceptedStop: stop?.number }) },
-      facts: [isStopped && `You accept the reason for the stop: ${stop?.message}`, spec.revert ? "The way back continues." : `The rollout continues with ${count(counts.pending ?? 0, "pending cluster")}.`] },
+      facts: [isStopped && `You accept the reason for the stop: ${stop?.cluster}: ${stop?.message}`, spec.revert ? "The way back continues." : `The rollout continues with ${count(counts.pending ?? 0, "pending cluster")}.`] },
     !isOver && !isStopped && !spec.paused && { verb: "pause", label: "Pause", fields: { paused: true }, facts: ["No further cluster is changed until you resume the rollout.", underWay] },
     !isOver && !spec.aborted && !spec.revert && { verb: "abort", label: "Abort", fields: { aborted: true }, typed: true, facts: ["No further cluster is changed. An aborted rollout cannot continue.", underWay, "The clusters that have the change keep it."] },
     !spec.revert && changed > 0 && { verb: "revert", label: "Revert", fields: { revert: true, paused: false }, typed: true,
@@ -86,7 +86,7 @@ export function rolloutPage(namespace, name) {
   let record = null, seen = [], problem = "", readAt = 0, due = 0, isLoading = false;
   const title = part("div.title", (state, phase, change, startTime) => [badge(state, words(phase)), h("h1", h("a.ns", { href: "#/rollouts" }, `${namespace}/`), name), h("span.aside", change), startTime && h("span.aside", "started ", age(startTime, { suffix: " ago" }))]);
   const acts = part("div.acts", (labels, obstacle) => labels.map((label) => act(`${label}…`, obstacle, () => open(label))));
-  const stopped = part("section.findings", (stop) => stop && h("article.critical", h("h2", mark("Critical"), h("span", stop.message?.replaceAll("`", ""))),
+  const stopped = part("section.findings", (stop) => stop && h("article.critical", h("h2", mark("Critical"), h("span", stop.cluster && `${stop.cluster}: `, stop.message?.replaceAll("`", ""))),
     h("p", "The rollout changes no further cluster. ", stop.cluster && ["Check ", clusterLink(stop.cluster), ", then"], stop.cluster ? " resume" : "Resume", ", revert or abort the rollout."),
     h("p.aside", words(stop.reason), ", ", age(stop.time, { suffix: " ago" }))));
   const state = part("section", (message, clusters) => [h("h2", "Progress"), message && h("p", message.replaceAll("`", "")), progress(clusters)]);
@@ -101,7 +101,7 @@ export function rolloutPage(namespace, name) {
     const present = record, action = rolloutActions(present).find((one) => one.label === label);
     if (!action) return;
     propose({ title: `${label} ${name}`, action: label, name: action.typed ? name : "", facts: () => action.facts, steps: () => [setSpec("etcdrollouts", present, action.fields)],
-      text: () => `lodestone rollout ${action.verb} ${name}${scopeOf(namespace)}`, done: () => { due = 0; load(); } });
+      text: () => `lodestone rollout ${action.verb} ${name}${action.verb === "approve" ? ` ${present.status.wave}` : ""}${scopeOf(namespace)}`, done: () => { due = 0; load(); } });
   }
 
   function load() {
