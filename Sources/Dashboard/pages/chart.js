@@ -10,7 +10,7 @@ const digits = new Intl.NumberFormat("en-US", { maximumSignificantDigits: 3 });
 /** The text of a value, by its unit. */
 export const units = {
   bytes: (value) => bytes(Math.round(value)),
-  count: (value) => (value < 2000 ? num(value) : short.format(value)),
+  count: (value) => (value < 10000 ? num(value) : short.format(value)),
   rate: (value) => `${short.format(value)}/s`,
   time: (value) => (value >= 1 ? `${digits.format(value)} s` : `${digits.format(value * 1000)} ms`),
   cpu: (value) => digits.format(value),
@@ -24,8 +24,8 @@ export function ceiling(highest, unit) {
   return power * (factors.find((factor) => power * factor >= value) ?? base);
 }
 
-/** The path through the known values; a value between two gaps is a dot. */
-export const path = (values, x, y) => values.map((value, i) => (value == null ? "" : `${values[i - 1] == null ? "M" : "L"}${x(i).toFixed(1)} ${y(value).toFixed(1)}${values[i - 1] == null ? "h0" : ""}`)).join("");
+/** The path through the known values; a value between two gaps is a short dash. */
+export const path = (values, x, y) => values.map((value, i) => (value == null ? "" : `${values[i - 1] == null ? "M" : "L"}${x(i).toFixed(1)} ${y(value).toFixed(1)}${values[i - 1] == null && values[i + 1] == null ? "m-1.5 0h3" : ""}`)).join("");
 
 /** The runs of steps for which a test holds: [first, last + 1]. */
 export function runs(length, holds) {

@@ -12,7 +12,7 @@ import { act } from "./propose.js";
 import { recovery } from "./recovery.js";
 import { inspectionList } from "./verdicts.js";
 import { loadRights, missingRight } from "./rights.js";
-import { adviceList, follow as followAdvice, limitsOf, resourceList, resourcesOf } from "./sizing.js";
+import { adviceList, follow as followAdvice, resourceList, resourcesOf } from "./sizing.js";
 import { trendSection } from "./trends.js";
 import { workList, workOn } from "./work.js";
 
@@ -67,9 +67,10 @@ export function clusterPage(query, namespace, name) {
     const isCurrent = !feed.isSilent && !checkup?.spec.suspend && cluster.inspections?.some((one) => one.type === "Checkup" && !one.stale);
     members.show(cluster, comparison(more.inspections), quota, feed.isSilent);
     space.show({ phase, members: cluster.members?.map(({ name, dbSize, dbSizeInUse }) => ({ name, dbSize, dbSizeInUse })) }, quota, feed.isSilent);
-    if (more.cluster) trends.show(more.cluster.metadata.creationTimestamp, limitsOf(more.cluster));
+    const sizes = resourcesOf(more.cluster), { memory, cpu } = sizes.condition?.status === "True" ? sizes : {};
+    if (more.cluster) trends.show(more.cluster.metadata.creationTimestamp, { memory, cpu });
     trends.hidden = !more.cluster;
-    resources.show(resourcesOf(more.cluster), feed.isSilent);
+    resources.show(sizes, feed.isSilent);
     advice.show(more.cluster?.spec.autopilot?.mode, more.cluster?.status?.autopilot, missingRight(namespace, "patch", "etcdclusters", name));
     checks.show(checkup?.status, isCurrent);
     connections.show(checkup?.status?.connections, checkup?.status?.lastRunTime, isCurrent);

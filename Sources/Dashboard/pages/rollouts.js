@@ -91,7 +91,7 @@ export function rolloutPage(namespace, name) {
     h("p.aside", words(stop.reason), ", ", age(stop.time, { suffix: " ago" }))));
   const state = part("section", (message, clusters) => [h("h2", "Progress"), message && h("p", message.replaceAll("`", "")), progress(clusters)]);
   const steps = part("ol.steps", waveSteps), waves = part("div.column", waveTables), facts = part("section", factList), old = oldRecords();
-  const events = part("section", (all) => all.length > 0 && [h("h2", "Events"), h("ol.events", all.map((event) => h("li", age(event.lastTimestamp), h("b", words(event.reason)), h("span.text", event.message))))]);
+  const events = part("section", (all) => all.length > 0 && [h("h2", "Events"), h("ol.events", all.map((event) => h("li", age(event.lastTimestamp), h("b", words(event.reason)), h("span.text", event.message?.replaceAll("`", "")))))]);
   const head = h("div.head", title, acts), empty = h("p.empty", "Loading");
   const body = h("div.split", h("div.column", old, stopped, state, waves), h("aside.rail", { "aria-label": "Facts and events" }, facts, events));
   const node = h("div.page.one.rollout", head, empty, steps, body);
@@ -159,7 +159,7 @@ function waveTables(waves, culprit) {
   const sign = { Failed: "Critical", Edited: "Attention", Skipped: "Hibernated", Changed: "OK", Unchanged: "OK", Reverted: "OK" };
   const row = ({ name, state = "Pending", reason, message, changedTime }) => [clusterLink(name), sign[state] ? badge(name === culprit ? "Critical" : sign[state], state) : h("span.state", { class: state === "Pending" ? "aside" : "" }, state !== "Pending" && h("span.turning", { "aria-hidden": "true" }), state),
     changedTime ? age(changedTime, { suffix: " ago" }) : "–", [name === culprit && h("b", "Caused the stop. "), message?.replaceAll("`", "") ?? (reason && words(reason))]];
-  return waves.filter((wave) => wave.clusters?.length).map(({ name, clusters }) => h("section", h("h2", `Wave ${name}`, h("span.aside", `, ${count(clusters.length, "cluster")}`)),
+  return waves.filter((wave) => wave.clusters?.length).map(({ name, clusters }) => h("section", h("h2", name.startsWith("wave") ? name : `Wave ${name}`, h("span.aside", `, ${count(clusters.length, "cluster")}`)),
     table(`Clusters of the wave ${name}`, [["Cluster"], ["State"], ["Changed"], ["Message", "long"]], [...clusters].sort((a, b) => rank(a) - rank(b)).slice(0, shown).map(row)),
     clusters.length > shown && h("p.more", `${num(clusters.length - shown)} more are not shown.`)));
 }

@@ -11,7 +11,7 @@ import { yaml } from "./yaml.js";
 const processors = (text) => (text == null ? null : parseFloat(text) / (String(text).endsWith("m") ? 1000 : 1));
 
 /** The limits that each member is to get; a value of the autopilot counts until a user edits the one in the spec. */
-export function limitsOf(record) {
+function limitsOf(record) {
   const { spec = {}, status = {} } = record ?? {}, { settings = {}, declared = {} } = (spec.autopilot && status.autopilot) || {};
   const applied = (name) => (declared[name] === spec.resources?.[name] && settings[name]) || spec.resources?.[name];
   return { memory: size(applied("memory")), cpu: processors(applied("cpu")) };

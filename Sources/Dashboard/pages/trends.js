@@ -36,7 +36,7 @@ export function moved(index, length, { key, shiftKey }) {
   return by && Math.max(0, Math.min(length - 1, (index ?? length) + by * (shiftKey ? 10 : 1)));
 }
 
-/** Creates the section. show(created, limits): when the record was made, and the limits of {memory, cpu}. */
+/** Creates the section. show(created, limits): when the record was made, and the enforced limits of {memory, cpu}. */
 export function trendSection(namespace, name, asked) {
   let range = Object.hasOwn(ranges, asked ?? "") ? asked : null, trends = null, limits = {}, due = 0, turn = 0;
   /** The time of the cursor, which stays when new values arrive. */
