@@ -133,8 +133,10 @@ package final class TrendRecorder: Component {
     // MARK: Reading
 
     /// The trends of a cluster; what cannot be read is unknown, and the message says why.
-    package func read(_ cluster: EtcdCluster, _ query: TrendQuery, at now: Timestamp = .now) async -> ClusterTrends {
-        await read([cluster.metadata], query, at: now).first ?? ClusterTrends(unknown: query, at: now)
+    package func read(_ cluster: EtcdCluster, _ query: TrendQuery, isOwn: Bool = false, at now: Timestamp = .now) async
+        -> ClusterTrends
+    {
+        await read([cluster.metadata], query, isOwn: isOwn, at: now).first ?? ClusterTrends(unknown: query, at: now)
     }
 
     /// The trends of some clusters, in their order; with `isOwn`, no other controller is asked.

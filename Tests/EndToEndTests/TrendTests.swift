@@ -24,12 +24,12 @@ struct TrendTests {
             try await fixture.succeed("restart", "orders")
             try await shows(["Operation: Restart orders-0"])
 
-            try await controller.end()
+            try await controller.end(grace: .seconds(120))
             #expect(directoryEntries(fixture.data + "/trends").count == 1)
             controller = try await fixture.start()
             try await fixture.waitUntilReady()
             try await shows(["Operation: Restart orders-0"])
-            try await fixture.succeed("delete", "ec", "orders")
+            try await fixture.succeed("delete", "ec", "orders", "--unprotect")
             try await eventually("the file is deleted", timeout: .seconds(120)) {
                 directoryEntries(fixture.data + "/trends").isEmpty
             }

@@ -8,16 +8,17 @@ import Store
 struct AutopilotReader: Sendable {
     let store: RecordStore
     let hosts: HostBoard
-    let trends: @Sendable (EtcdCluster, TrendQuery) async -> ClusterTrends
+    let trends: @Sendable (EtcdCluster, TrendQuery, _ isOwn: Bool) async -> ClusterTrends
 
     /// The facts; nil for a cluster without `spec.autopilot`.
     func facts(of cluster: EtcdCluster, in pass: ClusterPass) async throws -> AutopilotFacts? {
         guard let mode = cluster.spec.autopilot?.mode else { return nil }
         var facts = AutopilotFacts(of: cluster, at: pass.now)
         guard mode != .off else { return facts }
-        facts.evidence.minutes = await trends(cluster, AdviceEvidence.minuteQuery)
+        // Only a review waits for what other controllers have recorded.
+        facts.evidence.minutes = await trends(cluster, AdviceEvidence.minuteQuery, !facts.isReview)
         if facts.isReview {
-            facts.evidence.hours = await trends(cluster, AdviceEvidence.hourQuery)
+            facts.evidence.hours = await trends(cluster, AdviceEvidence.hourQuery, false)
             facts.evidence.checkup = pass.observed.inspections.first { $0.spec.type == .checkup }?.status
         }
         guard mode == .apply else { return facts }

@@ -165,7 +165,9 @@ public struct ControllerAssembly: Sendable {
             store: store, access: access, finder: members, observer: observing, hosts: local.hosts,
             processes: local.processes, planner: local.planner, installed: installedEtcd, oldClients: oldClients,
             restores: restores, changes: changes, users: users, budget: budget,
-            autopilot: AutopilotReader(store: store, hosts: local.hosts) { [trends] in await trends.read($0, $1) })
+            autopilot: AutopilotReader(store: store, hosts: local.hosts) { [trends] in
+                await trends.read($0, $1, isOwn: $2)
+            })
     }
 
     private var clusterExecutor: ClusterExecutor {
