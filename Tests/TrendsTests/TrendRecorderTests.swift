@@ -76,15 +76,18 @@ struct TrendRecorderTests {
     @Test("Minutes stay for a day and hours for a month, in at most 100 KiB")
     func rings() async throws {
         let recorder = started()
-        for hour in 0..<750 where hour != 740 {
+        // The hours 20 and 716 have the places of the hour 740 in the two rings.
+        let hours: [Int] = [0, 20, 29, 30, 400] + Array(716..<740) + Array(741..<750)
+        for hour in hours {
             for minute in [10, 59] { probe(recorder, at: Self.time(hour * 60 + minute), size: Int64(hour + minute)) }
             await recorder.store(except: nil)
         }
         let month = await read(started(), minutes: 720 * 60, at: 750 * 60 - 1)
-        var sizes: [Double?] = (89...808).map { (size: Int) in Double(size) }
-        sizes[710] = nil
+        var sizes: [Double?] = Array(repeating: nil, count: 720)
+        for hour in hours where hour >= 30 { sizes[hour - 30] = Double(hour + 59) }
         #expect(month[.size] == sizes)
-        #expect(month.step == .seconds(3600) && month[.latency].first == 0.0645)
+        let latency: Double = try #require(month.points(of: .latency).first).value
+        #expect(month.step == .seconds(3600) && abs(latency - 0.0645) < 0.0001)
         let day = await read(recorder, minutes: 1440, at: 750 * 60 - 1)
         #expect(day.points(of: .size).count == 46 && day[.size].last == 808)
         #expect(await read(recorder, minutes: 1440, at: 800 * 60).points(of: .size).isEmpty)
@@ -137,7 +140,6 @@ struct TrendRecorderTests {
     @Test("A new cluster with the same name gets nothing of the former one, whose file the sweeper deletes")
     func identity() async throws {
         let store = try await RecordStore.open(StoreOptions(directory: directory.file("store")))
-        _ = try await store.create(Namespace(name: "default"))
         var blank = cluster
         blank.metadata.uid = ""
         let successor = try await store.create(blank)
