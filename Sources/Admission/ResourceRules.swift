@@ -14,7 +14,7 @@ struct ResourceRules {
             HostView($0, isOwn: $0.metadata.name == HostName.own, isSilent: false, at: .now)
         }
         let ledger = ResourceLedger(try await store.readable(EtcdCluster.self).objects)
-        let (room, members) = (HostRoom(on: ledger.hosts(hosts, for: old ?? new)), old?.plannedMembers ?? [])
+        let (room, members) = (HostRoom(on: ledger.hosts(hosts, for: old ?? new)), old?.hostedMembers ?? [])
         let objection =
             room.objection(toGiving: new.spec.resources, to: members)
             ?? (isLarger || members.isEmpty ? room.objection(toPlacing: new.spec) : nil)

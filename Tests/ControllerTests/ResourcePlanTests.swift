@@ -72,7 +72,7 @@ struct ResourcePlanTests {
         let refusal = #expect(throws: ChangeRefusal.self) { try placement.spread(3) }
         #expect(
             refusal?.description
-                == "no machine can run the member: a has 8 GiB of memory, other clusters reserve 6 GiB, "
+                == "no machine can run the member: a has 8 GiB of memory, others reserve 6 GiB, "
                 + "and a member needs 3 GiB; b has 8 GiB of memory, and 3 members need 9 GiB")
         var spec = EtcdClusterSpec()
         spec.resources = ClusterResources(cpu: CPUCount("2"), memory: nil)

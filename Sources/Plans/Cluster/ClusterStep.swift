@@ -29,7 +29,8 @@ package enum ClusterStep {
             step.record.replaceRejectedFlags(pass.observed.processes)
         case (_, .placement(let placement)):
             note(placement, &step.record, at: now)
-            ResourceStep.follow(pass.observed.processes, placement, &step, at: now)
+            let processes = pass.observed.processes.merging(pass.observed.learnerProcesses) { own, _ in own }
+            ResourceStep.follow(processes, placement, &step, at: now)
         case (_, .operation), (_, .action), (_, .decision), (_, .budget), (_, .change): change(facts, &step, &pass)
         case (_, .autopilot(let facts)):
             var own = AutopilotStep.Result(cluster)

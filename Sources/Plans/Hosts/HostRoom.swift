@@ -54,11 +54,11 @@ extension HostView {
         let needed = ClusterResources().adding(limits, times: Int64(count))
         let who = count == 1 ? "a member needs" : "\(count) members need"
         if let total = capacity.memory, let need = needed.memory, need.bytes > total.bytes - reserved.bytes {
-            let others = reserved.memory.map { ", other clusters reserve \($0.rounded)" } ?? ""
+            let others = reserved.memory.map { ", others reserve \($0.rounded)" } ?? ""
             return "has \(total.rounded) of memory\(others), and \(who) \(need.rounded)"
         }
         if let total = capacity.cpu, let need = needed.cpu, need.millicores > total.millicores - reserved.millicores {
-            let others = reserved.cpu.map { ", other clusters reserve \($0)" } ?? ""
+            let others = reserved.cpu.map { ", others reserve \($0)" } ?? ""
             return "has \(total) CPU\(others), and \(who) \(need)"
         }
         return nil

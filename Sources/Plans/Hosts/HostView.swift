@@ -34,7 +34,7 @@ package struct HostView: Equatable, Sendable {
     package var freeTenths = 0
     /// Its processor cores and its memory, as far as it reports them.
     package var capacity: ClusterResources = ClusterResources()
-    /// What the members of other clusters have reserved.
+    /// What other clusters, and the learners of this one, have reserved.
     package var reserved: ClusterResources = ClusterResources()
 
     package init(name: String, isOwn: Bool = false, address: String = "") {

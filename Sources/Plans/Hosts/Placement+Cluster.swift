@@ -10,6 +10,12 @@ extension Placement {
         version = versions.min()?.description ?? cluster.spec.version ?? ""
         dataSize = cluster.status.members.compactMap(\.dbSize?.bytes).max() ?? 0
         limits = cluster.spec.resources ?? ClusterResources()
+        for learner in cluster.status.learners {
+            guard let own = learner.settings?.resources,
+                let index = hosts.firstIndex(where: { $0.name == learner.hostName })
+            else { continue }
+            self.hosts[index].reserved = self.hosts[index].reserved.adding(own)
+        }
         isHomebound = Self.isHomebound(cluster, hosts)
         // A member without TLS gets a new address when it changes to TLS, before any other one joins.
         hiddenMember =

@@ -6,14 +6,18 @@ enum ResourceStep {
         _ processes: [String: ProcessView], _ placement: Placement, _ step: inout Step<EtcdCluster, some Sendable>,
         at now: Timestamp
     ) {
-        for index in step.record.status.members.indices {
-            guard let process = processes[step.record.status.members[index].name] else { continue }
-            note(process, ofMemberAt: index, &step)
+        for list in [\EtcdClusterStatus.members, \.learners] {
+            for (index, member) in step.record.status[keyPath: list].enumerated() {
+                guard let process = processes[member.name] else { continue }
+                note(process, at: list.appending(path: \.[index]), &step)
+            }
         }
+        // A learner that is down changes no condition of its cluster.
+        let learners = step.record.status.learners.filter { processes[$0.name]?.pid != nil }
         let (spec, members) = (step.record.spec, step.record.plannedMembers)
         let room = HostRoom(on: placement.hosts)
         let verdicts = ResourceVerdicts(
-            spec: spec, members: members, processes: processes,
+            spec: spec, members: members + learners, processes: processes,
             shortage: room.objection(toGiving: spec.resources, to: members))
         show(verdicts.limits, as: .resourcesEnforced, &step, at: now)
         show(verdicts.storage, as: .storageApplied, &step, at: now)
@@ -35,13 +39,14 @@ enum ResourceStep {
 
     /// Stores the limits of a member, and counts the kills that the status does not have yet.
     private static func note(
-        _ process: ProcessView, ofMemberAt index: Int, _ step: inout Step<EtcdCluster, some Sendable>
+        _ process: ProcessView, at path: WritableKeyPath<EtcdClusterStatus, MemberStatus>,
+        _ step: inout Step<EtcdCluster, some Sendable>
     ) {
-        let member = step.record.status.members[index]
+        let member = step.record.status[keyPath: path]
         let isLimited = member.settings?.resources != nil && process.pid != nil
-        step.record.status.members[index].resources = isLimited ? process.resources ?? .ignored : nil
+        step.record.status[keyPath: path].resources = isLimited ? process.resources ?? .ignored : nil
         guard !process.isUnknown, let kills = process.memoryKills, kills != member.memoryKills else { return }
-        step.record.status.members[index].memoryKills = kills
+        step.record.status[keyPath: path].memoryKills = kills
         // A home that was created again counts from 1.
         let known = member.memoryKills?.count ?? 0
         let added = kills.count > known ? kills.count - known : kills.count
