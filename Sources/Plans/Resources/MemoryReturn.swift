@@ -111,8 +111,12 @@ struct MemoryReturn {
             return "\(start) without data. All keys and leases are lost; the last revision seen was "
                 + "\(choice.seenRevision ?? 1). \(end)"
         }
+        // Of two voting members, as during a repair, each has every write.
+        guard choice.revisionBump(wish: nil) != nil else {
+            return "\(start) from the data of \(choice.name). No acknowledged write is lost"
+        }
         let known = choice.lostRevisions.flatMap { $0 > 0 ? ", at least \($0) revisions" : nil } ?? ""
-        return "\(start) from \(choice.isBackup ? "backup" : "the data of") \(choice.name). Writes after revision "
+        return "\(start) from \(choice.isBackup ? "backup" : "the data of") \(choice.name). Any writes after revision "
             + "\(choice.revision ?? 0) are lost\(known). \(end)"
     }
 }
