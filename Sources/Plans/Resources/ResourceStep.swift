@@ -6,10 +6,11 @@ enum ResourceStep {
         _ processes: [String: ProcessView], _ placement: Placement, _ step: inout Step<EtcdCluster, some Sendable>,
         at now: Timestamp
     ) {
-        for list in [\EtcdClusterStatus.members, \.learners] {
+        let lists: [WritableKeyPath<EtcdClusterStatus, [MemberStatus]>] = [\.members, \.learners]
+        for list in lists {
             for (index, member) in step.record.status[keyPath: list].enumerated() {
                 guard let process = processes[member.name] else { continue }
-                note(process, at: list.appending(path: \.[index]), &step)
+                note(process, at: list.appending(path: \[MemberStatus].[index]), &step)
             }
         }
         // A learner that is down changes no condition of its cluster.
