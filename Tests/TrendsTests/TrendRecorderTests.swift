@@ -141,7 +141,7 @@ struct TrendRecorderTests {
     func identity() async throws {
         let store = try await RecordStore.open(StoreOptions(directory: directory.file("store")))
         var blank = cluster
-        blank.metadata.uid = ""
+        (blank.metadata.uid, blank.spec.version) = ("", "3.5.30")
         let successor = try await store.create(blank)
         let recorder = started()
         probe(recorder, at: Self.time(0), size: 10)
