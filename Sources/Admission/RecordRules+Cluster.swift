@@ -133,7 +133,9 @@ extension RecordRules {
                 "spec.backup.storage.s3.pathStyle: the certificates of most servers, also Amazon's, are not valid for "
                     + "the host name of a bucket with dots (\(s3.bucket)); set pathStyle: true")
         }
-        if spec.autopilot == nil, let own = cluster.status.autopilot?.settings, own != AutopilotSettings() {
+        var kept = cluster
+        kept.spec.autopilot = ClusterAutopilot()
+        if spec.autopilot == nil, case let own = kept.autopilotSettings, own != AutopilotSettings() {
             warnings.append(
                 "spec.autopilot: without it, the members lose its values \(own.encoded.json); to keep them, write them "
                     + "into the spec, or set spec.autopilot.mode to Off")

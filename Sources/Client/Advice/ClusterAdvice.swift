@@ -34,8 +34,10 @@ struct ClusterAdvice: Structure {
 
     /// Returns the advice as text; the brief form only counts the subjects without any.
     func lines(_ paint: Paint, isBrief: Bool) -> [String] {
-        let counts = [(advice.count, "to change"), (fits.count, "fit"), (unknown.count, "unknown")]
-            .filter { $0.0 > 0 }.map { "\($0.0) \($0.1)" }
+        let counts = [
+            (advice.count, "to change"), (fits.count, "fit"), (unknown.count, "with too little history or evidence"),
+        ]
+        .filter { $0.0 > 0 }.map { "\($0.0) \($0.1)" }
         var lines = ["\(paint(.bold, "\(namespace)/\(name)")): \(counts.joined(separator: ", "))"]
         for subject in Advice.Subject.allCases {
             let label = "  " + subject.rawValue + String(repeating: " ", count: 8 - subject.rawValue.count)

@@ -24,7 +24,7 @@ struct CapacityCheck: Check {
     let limits: [CheckLimit] = [
         CheckLimit("requestsPerSecond", 25000, 1...10_000_000, "a finding if each member would get more requests"),
         CheckLimit("cpuPercent", 90, 1...1000, "a finding if each member would need more of its CPU"),
-        CheckLimit("memoryPercent", 100, 1...1000, "a warning if each member would need more of its memory limit"),
+        CheckLimit("memoryPercent", 100, 1...1000, "a finding if each member would need more of its memory limit"),
     ]
     let series = [SkewCheck.files, Self.limit, SkewCheck.requests, Self.cpu, Self.processors, SkewCheck.memory]
     /// Without an earlier round, the counters since the start of the members are judged.
@@ -98,6 +98,11 @@ struct CapacityCheck: Check {
         evidence.cluster?.status.members.filter(\.isVoter).compactMap { $0.settings?.resources.flatMap(limit) }.min()
     }
 
+    /// The severity of a limit that is too low: it harms only where a machine enforces it.
+    private func severity(_ evidence: CheckupEvidence) -> Severity {
+        evidence.cluster?.status.members.contains { $0.resources?.enforced ?? false } ?? false ? .warning : .info
+    }
+
     private func requests(_ evidence: CheckupEvidence, _ limits: CheckLimits) -> Load? {
         guard let (rate, subject) = forecast(evidence, { evidence.rate(of: SkewCheck.requests, at: $0) }) else {
             return nil
@@ -130,7 +135,8 @@ struct CapacityCheck: Check {
         }
         // A machine that is busy for a while is no fault of the cluster's settings.
         let finding = Finding(
-            .capacityCPUShort, limit == nil ? .info : .warning, "\(subject) \(figure) in use; requests then wait",
+            .capacityCPUShort, limit == nil ? .info : severity(evidence),
+            "\(subject) \(figure) in use; requests then wait",
             remedy: raise.map { "Run \($0)." } ?? "Give the members more processors, or reduce the requests.")
         return (figure, finding)
     }
@@ -145,7 +151,7 @@ struct CapacityCheck: Check {
         else { return (figure, nil) }
         let raise = evidence.remedies.patch(["resources": ["memory": ByteCount.step(above: bytes * 1.5).encoded]])
         let finding = Finding(
-            .capacityMemoryShort, .warning, "\(subject) \(figure) in use; a member is killed at its limit",
+            .capacityMemoryShort, severity(evidence), "\(subject) \(figure) in use; at an enforced limit, it is killed",
             remedy: raise.map { "Run \($0)." } ?? "Give the members more memory.")
         return (figure, finding)
     }

@@ -146,12 +146,19 @@ struct TuningFindingTests {
             $0.limit(cpu: CPUCount(millicores: 1000))
             for index in 0..<3 { $0.add(210, to: CapacityCheck.cpu, at: index) }
         },
+        Case("the same under a limit that is not enforced", "CapacityCPUShort", text: "Info: if one member fails") {
+            $0.limit(cpu: CPUCount(millicores: 1000))
+            for index in 0..<3 {
+                $0.record?.status.members[index].resources = nil
+                $0.add(210, to: CapacityCheck.cpu, at: index)
+            }
+        },
         Case("each member uses 0.5 of 1 CPU") {
             $0.limit(cpu: CPUCount(millicores: 1000))
             for index in 0..<3 { $0.add(150, to: CapacityCheck.cpu, at: index) }
         },
         Case("one member keeps its machine busy", "CapacityCPUShort", text: "Info: if one member fails") {
-            $0.add(580, to: CapacityCheck.cpu, at: 0)
+            for index in 0..<3 { $0.add(index == 0 ? 580 : 1, to: CapacityCheck.cpu, at: index) }
         },
         Case("each member has a heap of 400 of 512 MiB", "CapacityMemoryShort", text: #"{"memory":"1Gi"}"#) {
             $0.hosts?[0].status.transparentHugePages = "never"
@@ -179,7 +186,9 @@ extension SimulatedCluster {
 
     fileprivate mutating func limit(cpu: CPUCount? = nil, memory: ByteCount? = nil) {
         for index in members.indices {
-            record?.status.members[index].settings?.resources = ClusterResources(cpu: cpu, memory: memory)
+            let limits = ClusterResources(cpu: cpu, memory: memory)
+            record?.status.members[index].settings?.resources = limits
+            record?.status.members[index].resources = MemberResourceStatus(enforcing: limits)
         }
     }
 

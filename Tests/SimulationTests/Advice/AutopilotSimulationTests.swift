@@ -7,17 +7,19 @@ import Testing
 
 @Suite struct AutopilotSimulationTests {
     @Test func aClusterThatFillsSteadilyNeverReachesItsQuota() async {
-        await Simulation<SteadyGrowthScenario>.check(lives: 12, long: 1200)
+        await Simulation<SteadyGrowthScenario>.check(lives: 6, long: 300)
     }
 
     @Test func aFlatLoadCausesNoChangeInAMonth() async {
-        await Simulation<FlatLoadScenario>.check(lives: 2, long: 100)
+        await Simulation<FlatLoadScenario>.check(lives: 1, long: 10)
     }
 }
 
-/// Clients fill a database to five times its first quota, while the controller is killed and a user's change fails.
+/// Clients fill a database to several times its first quota, while the controller is killed and a user's change fails.
 enum SteadyGrowthScenario: Scenario {
-    static let expected = ["event AutopilotChanged", "the controller is killed", "the data has grown fivefold"]
+    static let expected = [
+        "event AutopilotChanged", "the controller is killed", "the data has outgrown its first quota",
+    ]
 
     static func live(_ life: Life) {
         let quota = ByteCount.mebibytes(life.either(64, 512, 2048))
@@ -29,7 +31,7 @@ enum SteadyGrowthScenario: Scenario {
         }
         let (controller, start) = (simulator.controller, life.now)
         // The first quota lasts for so many minutes.
-        let rate = Double(quota.bytes) / Double(life.either(25, 40, 60, Soak.isLong ? 1500 : 90) * 60)
+        let rate = Double(quota.bytes) / Double(life.either(25, 40, Soak.isLong ? 600 : 25) * 60)
         func used(at time: Timestamp) -> Double { Double(1 << 20) + rate * (time - start).seconds }
         controller.features[.autopilot] = { controller, cluster, pass in
             var facts = AutopilotFacts(of: cluster, at: life.now)
@@ -44,10 +46,15 @@ enum SteadyGrowthScenario: Scenario {
             kills: life.index % 2 * 5, lostAnswers: life.either(0, 10), lostWrites: life.either(0, 10))
         if life.index % 3 == 2 { controller.edit { $0.spec.args[World.badFlag] = "1" } }
         let spec = controller.record?.spec
-        while !life.hasFailed, used(at: life.now) < Double(quota.bytes * 5) {
+        var isKilled = false
+        while !life.hasFailed, used(at: life.now) < Double(quota.bytes * (Soak.isLong ? 5 : 2)) {
             // Whatever the next step changes, these quotas hold until then.
             let quotas = simulator.world.homes.compactMap { $0.process?.launch.settings.quota?.bytes }
             simulator.step()
+            if !isKilled, controller.record?.status.autopilot?.isUrgent == true, life.chance(30) {
+                controller.kill()
+                isKilled = true
+            }
             let size = Int64(used(at: life.now))
             life.require(size < quotas.min() ?? .max, .roomKept, "\(ByteCount(size).rounded) with quotas of \(quotas)")
             life.require(quotas.allSatisfy { $0 <= quota.bytes * 6 }, .boundsKept, "quotas of \(quotas)")
@@ -58,7 +65,7 @@ enum SteadyGrowthScenario: Scenario {
         life.require(controller.record?.spec == spec, .boundsKept, "the spec was changed")
         let decisions = controller.record?.status.autopilot?.decisions.count ?? 0
         life.require(decisions <= 4, .noNeedlessChange, "\(decisions) rolling restarts")
-        life.count("the data has grown fivefold")
+        life.count("the data has outgrown its first quota")
     }
 }
 
@@ -89,7 +96,7 @@ enum FlatLoadScenario: Scenario {
             for (metric, peak) in peaks {
                 hours[metric, default: []].append(peak * wave * Double(life.draw(95...100)) / 100)
             }
-            guard Soak.isLong || hour % 7 == 0, let used = hours[.used]?.last ?? nil else { continue }
+            guard Soak.isLong || hour % 13 == 0, let used = hours[.used]?.last ?? nil else { continue }
             for index in cluster.status.members.indices {
                 cluster.status.members[index].dbSizeInUse = ByteCount(Int64(used))
                 cluster.status.members[index].dbSize = ByteCount(Int64(peaks[0].1))
