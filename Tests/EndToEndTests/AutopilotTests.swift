@@ -60,6 +60,10 @@ struct AutopilotTests {
             #expect(grown.spec.storage.quota == .mebibytes(12) && grown.metadata.generation == generation)
             #expect(grown.status.alarms == [] && grown.status.autopilot?.decisions.last?.from == "12Mi")
             #expect(try await fixture.succeed("describe", "ec", "orders").contains("instead of the spec: quota"))
+            // A size that only grows is stored once a minute.
+            try await fixture.wait(for: EtcdCluster.self, "orders", until: "shows its size", timeout: .seconds(240)) {
+                $0.status.members.contains { $0.dbSize ?? ByteCount(0) > .mebibytes(12) }
+            }
             let removal = try await fixture.lodestone("patch", "ec/orders", "-p", #"{"spec":{"autopilot":null}}"#)
             #expect(removal.status == 1 && removal.errors.contains("the autopilot has raised it"), "\(removal)")
         }
