@@ -26,7 +26,7 @@ public struct EtcdRelease: Resource {
 
     /// The fields.
     public static let fields: [Field<EtcdRelease>] = [
-        Field("metadata", \.metadata, "Standard object metadata; the name is VERSION-ARCHITECTURE."),
+        Field("metadata", \.metadata, "Standard object metadata."),
         Field("spec", \.spec, "The archive; it cannot change."),
     ]
 

@@ -23,7 +23,7 @@ public struct EtcdDisruptionBudget: Resource {
 
     /// The fields.
     public static let fields: [Field<EtcdDisruptionBudget>] = [
-        Field("metadata", \.metadata, "Standard object metadata; the name must be \"default\"."),
+        Field("metadata", \.metadata, "Standard object metadata."),
         Field("spec", \.spec, "The limits. `lodestone budget` shows their use."),
     ]
 
