@@ -54,12 +54,21 @@ enum MemberLauncher {
 
     /// Moves the data of a member that does not run to where its spec wants it, as its next start would.
     ///
-    /// A long copy then does not hold up the supervisor. It continues if the caller is cancelled, and the start reports
-    /// what went wrong.
+    /// A long copy then does not hold up the supervisor. The call waits only some seconds, because a controller would take
+    /// its host for silent. The copy continues, and starts find the home locked meanwhile; they also report its errors.
     static func moveData(of spec: PlacedMember) async {
         let layout = MemberStorage(home: spec.directory).layout
         guard layout != MemberStorage.Layout(of: spec.spec), spec.directory.holdsData else { return }
-        await Task { _ = try? await BlockingTask.run { try moveIdleData(of: spec) } }.value
+        let (wait, end) = AsyncStream<Void>.makeStream()
+        let timer = Task {
+            try? await Task.sleep(for: .seconds(4))
+            end.finish()
+        }
+        Task {
+            _ = try? await BlockingTask.run { try moveIdleData(of: spec) }
+            timer.cancel()
+        }
+        for await _ in wait {}
     }
 
     private static func moveIdleData(of spec: PlacedMember) throws(NodeError) {

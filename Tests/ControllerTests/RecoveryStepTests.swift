@@ -45,6 +45,19 @@ struct RecoveryStepTests {
         #expect(RecoveryStep.restoringSpec(of: cluster).restore?.revisionBump == RevisionRaise.usual)
     }
 
+    @Test("The members are not given up before the places for the data of a survivor are planned")
+    func failedPlan() {
+        var facts = RecoveryFacts()
+        (facts.job, facts.incarnation) = (.succeeded(RestoreResult()), "new")
+        facts.failure = AccessProblem(reason: "PortsExhausted", description: "")
+        var step = RecoveryStep.step(Self.approved, facts, now: Self.now)
+        while let effect = step.effects.first {
+            facts.done.append(effect)
+            step = RecoveryStep.step(Self.approved, facts, now: Self.now)
+        }
+        #expect(step.failure != nil && step.record.status.incarnation == "old" && !step.record.isRecoveryBegun)
+    }
+
     @Test("A check that fails touches no member; only a refusal ends the recovery", arguments: [true, false])
     func failedCheck(isRefusal: Bool) {
         let error: any Error =

@@ -12,7 +12,7 @@ struct ResourcePlanTests {
     private static func host(_ name: String, memory: Int64 = 8, reserved: Int64 = 0) -> HostView {
         var host = HostView(name: name, address: "10.0.0.1")
         host.capacity = ClusterResources(cpu: CPUCount("4"), memory: .gibibytes(memory))
-        host.reserved = Self.memory(reserved)
+        if reserved > 0 { host.reserved = Self.memory(reserved) }
         return host
     }
 
@@ -21,6 +21,7 @@ struct ResourcePlanTests {
         var cluster = EtcdCluster()
         var processes: [String: ProcessView]
         var placement = Placement()
+        var migrations: [EtcdMigration] = []
         var now: Timestamp
 
         init() {
@@ -39,7 +40,7 @@ struct ResourcePlanTests {
         @discardableResult
         mutating func follow() -> [String] {
             var step = ClusterStep.Result(cluster)
-            ResourceStep.follow(processes, placement, &step, at: now)
+            ResourceStep.follow(processes, placement, migrations, &step, at: now)
             cluster = step.record
             return step.events.map(\.reason)
         }
@@ -143,7 +144,7 @@ struct ResourcePlanTests {
 
     @Test(
         "A cluster is recovered without a request only if memory has cost it its quorum, and no host is expected",
-        arguments: ["lost", "minority", "disk", "manual", "paused", "silent"])
+        arguments: ["lost", "minority", "disk", "manual", "paused", "silent", "learner", "source"])
     func trigger(variant: String) {
         var scene = Scene()
         scene.loseMemory(of: "m-0")
@@ -152,6 +153,16 @@ struct ResourcePlanTests {
         scene.cluster.spec.repair = variant == "manual" ? .manual : .automatic
         scene.cluster.spec.paused = variant == "paused"
         scene.placement.hosts[0].silentSince = variant == "silent" ? scene.now - .seconds(60) : nil
+        if variant == "source" {
+            scene.migrations = [EtcdMigration()]
+            scene.migrations[0].spec.sourceRef.name = scene.cluster.metadata.name
+        }
+        if variant == "learner" {
+            var (learner, far) = (MemberStatus(), Self.host("far"))
+            (learner.name, learner.host, far.silentSince) = ("m-learner-0", "far", scene.now)
+            scene.cluster.status.learners = [learner]
+            scene.placement.hosts.append(far)
+        }
         #expect(scene.follow().contains("SurveyStarted") == (variant == "lost"))
     }
 

@@ -43,10 +43,11 @@ struct MemberStorageTests {
             (member.spec.walPath, member.spec.medium) = place
             await supervisor.ensureRunning(member.spec)
             try await member.waitUntilHealthy()
-            try await member.etcdctl("put", "key-\(index)", "v")
-            #expect(
-                try await member.etcdctl("get", "key", "--prefix", "--keys-only").split(separator: "\n").count == index
-                    + 1)
+            let keys = try await eventually("the keys are read", timeout: .seconds(120)) { [member] () -> String? in
+                guard (try? await member.etcdctl("put", "key-\(index)", "v")) != nil else { return nil }
+                return try? await member.etcdctl("get", "key", "--prefix", "--keys-only")
+            }
+            #expect(keys.split(separator: "\n").count == index + 1)
             #expect(storage.layout == MemberStorage.Layout(of: member.spec.spec))
             try await supervisor.stop(member.directory, force: true)
             guard index == 1 || index == 2 else { continue }

@@ -11,7 +11,7 @@ spec:
     memory: 2Gi                # the files in memory count too
   storage:
     quota: 512Mi
-    medium: Memory             # or keep the disk, with the write-ahead log on another one: walPath: /mnt/wal
+    medium: Memory             # or the disk, with the write-ahead log on another one: walPath: /mnt/wal/etcd
     acceptDataLoss: true       # start empty after a restart of the machines; or add spec.backup
   tuning:
     batchInterval: 100ms

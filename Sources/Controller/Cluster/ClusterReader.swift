@@ -39,7 +39,11 @@ struct ClusterReader: Sendable {
             if case .running = evidence { return .evidence(evidence) }
             return .evidence(
                 evidence, processes: cluster.spec.provider == .local ? try await processes.views(of: cluster) : [:])
-        case .placement: return .placement(hosts.placement(for: cluster, at: pass.now))
+        case .placement:
+            let mayBeLost = pass.observed.processes.values.contains { $0.trouble == .dataLost }
+            return .placement(
+                hosts.placement(for: cluster, at: pass.now),
+                migrations: mayBeLost ? try await store.list(EtcdMigration.self, in: cluster.metadata.namespace) : [])
         case .autopilot: return .autopilot(try await autopilot.facts(of: cluster, in: pass))
         case .operation:
             return .operation(backups: cluster.waitingRequest == nil ? [] : try await backups(near: cluster))

@@ -75,6 +75,10 @@ package final class MemberProcesses: Sendable {
                 view.isOutdated = Self.isOutdated(report, member)
                 (view.resources, view.hasStorage) = (report.process?.resources, report.process?.hasStorageOfSpec)
                 view.memoryKills = report.memoryKills
+                // A learner has no former settings to return to, and its data is still good.
+                if case .blocked(.storageUnusable) = report.state, cluster.status.hasLearner(named: member.name) {
+                    view.trouble = .environment
+                }
                 if cluster.spec.paused, view.pid == nil {
                     let what = view.message.isEmpty ? "its process is not running" : view.message
                     view.message = "not restarted because spec.paused is true: \(what)"

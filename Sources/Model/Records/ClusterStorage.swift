@@ -31,7 +31,9 @@ public struct ClusterStorage: Structure {
                 + "members then restart one after the other. It cannot be less than the size of the database."),
         Field(
             "walPath", \.walPath,
-            "A directory on another disk, in which each member gets a directory for its write-ahead log. It must exist "
+            "A directory on another disk, in which each member gets a directory for its write-ahead log. Use a "
+                + "directory inside the disk, not its mount point: a disk that is not mounted would look like lost data. "
+                + "It must exist "
                 + "on every machine of the cluster, and the user of the service must be able to write to it. After a "
                 + "change, the members restart one after the other and move their logs. Needs rights in all "
                 + "namespaces, unless a cluster of the namespace has the same path."),
@@ -43,7 +45,8 @@ public struct ClusterStorage: Structure {
                 + "After a change, the members restart one after the other and move their data."),
         Field(
             "acceptDataLoss", \.acceptDataLoss,
-            "Whether a cluster with medium Memory may start again without any data if no backup exists."),
+            "Whether a cluster with medium Memory may start again without any data if no backup exists. Like a new "
+                + "cluster, it then needs no password until the controller has applied spec.auth again."),
     ]
 
     func validate(at path: FieldPath, backup: BackupPolicy?) -> [FieldProblem] {
@@ -69,7 +72,7 @@ public struct ClusterStorage: Structure {
         let parts = path.split(separator: "/")
         guard path.hasPrefix("/"), !parts.isEmpty, !parts.contains("."), !parts.contains(".."),
             path.utf8.count <= 1024, path.unicodeScalars.allSatisfy({ $0.properties.generalCategory != .control })
-        else { return "must be an absolute path without \".\" and \"..\", such as \"/mnt/wal\"" }
+        else { return "must be an absolute path without \".\" and \"..\", such as \"/mnt/wal/etcd\"" }
         guard parts != ["tmp"], parts != ["var", "tmp"] else {
             return "the system deletes the files in \(path); use another directory"
         }

@@ -65,7 +65,11 @@ struct RolloutPlan {
             .compactMap(\.self).max() ?? situation.now
         // While a member reads its data, it accepts connections and does not answer.
         let isReading = process?.pid != nil && seen?.connection.answer != nil
-        let limit = isReading ? MemberLimits.start : Self.settingsLimit
+        // Its host holds the start while it moves the data.
+        let isMoving =
+            process?.trouble == .environment
+            && changed.settings?.hasStorage(of: changed.formerSettings ?? MemberSettings()) == false
+        let limit = isReading || isMoving ? MemberLimits.start : Self.settingsLimit
         guard situation.now - began > limit else {
             return .wait(reason: "Configuring", "\(changed.name) is starting with its new settings")
         }

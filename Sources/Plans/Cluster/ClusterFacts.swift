@@ -14,7 +14,8 @@ package enum ClusterFacts {
     case inspections([InspectionType: EtcdInspection])
     /// What is known about the members; the processes are not read while the evidence is `running`.
     case evidence(ClusterEvidence, processes: [String: ProcessView] = [:])
-    case placement(Placement)
+    /// The migrations of the namespace are read only if a member has lost its data.
+    case placement(Placement, migrations: [EtcdMigration] = [])
     /// Nil without `spec.autopilot`.
     case autopilot(AutopilotFacts?)
     /// The backups of the cluster's namespace; they are read only if an operation is requested.

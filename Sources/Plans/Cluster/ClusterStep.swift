@@ -27,10 +27,10 @@ package enum ClusterStep {
         case (.status, _):
             pass.observed.update(&step.record)
             step.record.replaceRejectedFlags(pass.observed.processes)
-        case (_, .placement(let placement)):
+        case (_, .placement(let placement, let migrations)):
             note(placement, &step.record, at: now)
             let processes = pass.observed.processes.merging(pass.observed.learnerProcesses) { own, _ in own }
-            ResourceStep.follow(processes, placement, &step, at: now)
+            ResourceStep.follow(processes, placement, migrations, &step, at: now)
         case (_, .operation), (_, .action), (_, .decision), (_, .budget), (_, .change): change(facts, &step, &pass)
         case (_, .autopilot(let facts)):
             var own = AutopilotStep.Result(cluster)

@@ -260,12 +260,15 @@ package enum RecoveryStep {
             step.next = .again(after: .zero, because: "the refusal is stored")
         case .succeeded:
             try facts.after(.members(.stopReachable), .planIncarnation)
+            let former = step.record
             // Data in quarantine is spared from the first attempt on.
             step.record.status.recovery?.startTime = recovery.startTime ?? now.wholeSeconds
             beginAgain(&step.record, as: facts.incarnation)
             let survivor = step.record.recoveredChoice.flatMap { $0.isBackup ? nil : $0 }
             try facts.after(.planPlaces(step.record, plansFence: survivor != nil))
             (step.record.status.members, step.failure) = (facts.members, facts.failure)
+            // Without its fence, the restore would look for a backup instead. The next pass begins again.
+            if step.failure != nil, survivor != nil { step.record = former }
             guard step.failure == nil else { return }
             if let survivor {
                 var restore = ClusterRestoreStatus()

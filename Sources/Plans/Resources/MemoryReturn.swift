@@ -39,7 +39,9 @@ struct MemoryReturn {
             lost.contains(where: { $0.settings?.medium == .memory && processes[$0.name]?.trouble == .dataLost })
         else { return nil }
         let patience = (cluster.spec.placement ?? ClusterPlacement()).replaceAfter
-        expectsHost = voters.contains { placement.host(of: $0)?.silentSince.map { now - $0 < patience } ?? false }
+        expectsHost = (voters + cluster.status.learners).contains {
+            placement.host(of: $0)?.silentSince.map { now - $0 < patience } ?? false
+        }
         (self.cluster, self.lost, self.now) = (cluster, lost.map(\.name), now)
     }
 
@@ -58,7 +60,16 @@ struct MemoryReturn {
         return now - end > Self.surveyLife ? .survey : .approve(choice)
     }
 
-    func carryOut(_ step: inout Step<EtcdCluster, some Sendable>) {
+    func carryOut(_ step: inout Step<EtcdCluster, some Sendable>, besides migrations: [EtcdMigration]) {
+        // The new cluster would not be frozen, and the destination may have newer data or serve already.
+        if let migration = migrations.first(where: { $0.spec.sourceRef.name == cluster.metadata.name }) {
+            let recover = cluster.metadata.command("recover \(cluster.metadata.name)")
+            let message =
+                "the members lost their data in memory, and the cluster is the source of EtcdMigration "
+                + "\(migration.metadata.name), so it stays down. Use the destination, delete the migration, or run \(recover)"
+            guard !cluster.status.lastErrors.contains(where: { $0.description == message }) else { return }
+            return step.error("MigrationSourceLost", message, at: now)
+        }
         var request = ClusterOperation()
         switch move {
         case .wait: return
@@ -107,9 +118,10 @@ struct MemoryReturn {
     private func statement(of choice: RecoveryChoice) -> String {
         let start = "the data of \(lost.joined(separator: ", ")) was lost from memory; the cluster starts again"
         let end = "The revision is raised, so that clients read again"
+        let open = cluster.spec.auth == nil ? "" : ". Clients need no password until the users are applied again"
         guard !choice.isEmpty else {
             return "\(start) without data. All keys and leases are lost; the last revision seen was "
-                + "\(choice.seenRevision ?? 1). \(end)"
+                + "\(choice.seenRevision ?? 1). \(end)\(open)"
         }
         // Of two voting members, as during a repair, each has every write.
         guard choice.revisionBump(wish: nil) != nil else {

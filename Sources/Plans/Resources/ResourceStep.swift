@@ -3,7 +3,8 @@ import Model
 /// Shows what the hosts report about limits and storage, and changes the settings that cannot wait for a quorum.
 enum ResourceStep {
     static func follow(
-        _ processes: [String: ProcessView], _ placement: Placement, _ step: inout Step<EtcdCluster, some Sendable>,
+        _ processes: [String: ProcessView], _ placement: Placement, _ migrations: [EtcdMigration],
+        _ step: inout Step<EtcdCluster, some Sendable>,
         at now: Timestamp
     ) {
         let lists: [WritableKeyPath<EtcdClusterStatus, [MemberStatus]>] = [\.members, \.learners]
@@ -34,7 +35,7 @@ enum ResourceStep {
         if replaceUnusableStorage(processes, &step.record) || !raised.isEmpty {
             step.next = .again(after: .zero, because: "the new settings are stored before the members get them")
         } else {
-            MemoryReturn(of: step.record, processes, placement, at: now)?.carryOut(&step)
+            MemoryReturn(of: step.record, processes, placement, at: now)?.carryOut(&step, besides: migrations)
         }
     }
 

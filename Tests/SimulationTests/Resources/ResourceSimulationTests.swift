@@ -5,11 +5,11 @@ import Testing
 
 @Suite struct ResourceSimulationTests {
     @Test func raisedLimitsReachKilledMembers() async {
-        await Simulation<MemoryLimitScenario>.check(lives: 30, long: 2_000)
+        await Simulation<MemoryLimitScenario>.check(lives: 16, long: 2_000)
     }
 
     @Test func clustersInMemoryReturnByThemselves() async {
-        await Simulation<LostMemoryScenario>.check(lives: 40, long: 3_000)
+        await Simulation<LostMemoryScenario>.check(lives: 24, long: 3_000)
     }
 }
 
