@@ -13,11 +13,18 @@ public struct EtcdDowngrade: Sendable {
     }
 
     /// Ends the downgrade; if all members run the newer version, they convert their data back.
-    public func cancel() async throws(EtcdError) { try await send(2, "", unless: "no inflight downgrade job") }
+    public func cancel() async throws(EtcdError) {
+        let done = "no inflight downgrade job"
+        // A member of etcd 3.5.30 can apply the request without answering it; the second request shows that.
+        guard (try? await send(2, "", unless: done, timeout: .seconds(2))) == nil else { return }
+        try await send(2, "", unless: done)
+    }
 
-    private func send(_ action: UInt64, _ version: String, unless done: String) async throws(EtcdError) {
+    private func send(_ action: UInt64, _ version: String, unless done: String, timeout: Duration? = nil)
+        async throws(EtcdError)
+    {
         do throws(EtcdError) {
-            let _: HeaderResponse = try await client.call(.downgrade, timeout: nil) { writer in
+            let _: HeaderResponse = try await client.call(.downgrade, timeout: timeout) { writer in
                 writer.uint64(1, action)
                 writer.string(2, version)
             }

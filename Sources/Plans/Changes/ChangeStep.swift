@@ -284,7 +284,7 @@ extension ClusterAction.Kind {
         case .compact: "Compacted"
         case .defragment: "Defragmented"
         case .enableDowngrade: "DowngradeEnabled"
-        case .cancelDowngrade: "DowngradeCancelled"
+        case .cancelDowngrade: "DowngradeEnded"
         case .stop: "Stopped"
         }
     }

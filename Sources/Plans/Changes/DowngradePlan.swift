@@ -74,7 +74,7 @@ struct DowngradePlan {
 
     private func cancellation(because reason: String) -> Decision? {
         guard situation.status.downgradingTo != nil || isEnabled else { return nil }
-        return action(.cancelDowngrade, because: reason)
+        return action(.cancelDowngrade, because: "etcd's downgrade ends, because \(reason)")
     }
 
     private func action(_ type: ClusterAction.Kind, because reason: String) -> Decision? {

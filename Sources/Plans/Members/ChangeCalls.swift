@@ -108,7 +108,7 @@ package struct ChangeCalls: Equatable, Sendable {
             result.message = "etcd converts its data to \(line)"
         case .cancelDowngrade:
             calls = [.downgrade(to: nil, at: id ?? 0)]
-            result.message = "cancelled the downgrade: \(action.reason)"
+            result.message = action.reason
         case .stop, .disarm, .compact, .defragment:
             throw ChangeRefusal(reason: "NotSupported", description: "\(action.type.rawValue) is not supported")
         }
