@@ -1,4 +1,5 @@
 import Model
+import Plans
 import Store
 
 /// The rules for the records of etcd's release archives.
@@ -13,15 +14,28 @@ struct ReleaseRules {
     func objection(toRemoving record: Value) async throws(StoreError) -> String? {
         guard let release = try? EtcdRelease(document: record).spec else { return nil }
         let hosts = try await store.list(EtcdHost.self)
-        let users = ReleaseUse(clusters: try await store.list(EtcdCluster.self), hosts: hosts).users(of: release)
+        let clusters = try await store.list(EtcdCluster.self)
+        let users = ReleaseUse(clusters: clusters, hosts: hosts).users(of: release)
         if let first = users.first {
             let others = users.count == 1 ? "" : " and \(users.count - 1) more"
             return "it is in use by EtcdCluster \(first.displayName)\(others); first give the clusters another version"
         }
         guard hosts.contains(where: { $0.status.architecture == release.architecture }) else { return nil }
-        let rollout = try await store.list(EtcdRollout.self).first {
-            $0.spec.change.version == release.version && $0.status.completionTime == nil
+        /// Whether a change may need the release as a step in between.
+        func isStep(of cluster: EtcdCluster, to target: String?) -> Bool {
+            guard let step = EtcdVersion(release.version), let target = EtcdVersion(target ?? ""),
+                let present = cluster.memberVersions.min()
+            else { return false }
+            return present < step && (step.major, step.minor) < (target.major, target.minor)
         }
-        return rollout.map { "it is in use by EtcdRollout \($0.displayName); first wait for its end, or abort it" }
+        if let cluster = clusters.first(where: { isStep(of: $0, to: $0.spec.version) }) {
+            return "it can be a step of the upgrade of EtcdCluster \(cluster.displayName); first wait for its end"
+        }
+        let rollout = try await store.list(EtcdRollout.self).first { rollout in
+            let target = rollout.spec.change.version
+            return rollout.status.completionTime == nil
+                && (target == release.version || clusters.contains { isStep(of: $0, to: target) })
+        }
+        return rollout.map { "EtcdRollout \($0.displayName) may need it; first wait for its end, or abort it" }
     }
 }

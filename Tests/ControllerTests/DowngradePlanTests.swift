@@ -93,6 +93,19 @@ struct DowngradePlanTests {
         #expect(problems.isEmpty == exists, "\(problems)")
     }
 
+    @Test("A write that downgrades gets a warning, and so does a learner that cannot follow")
+    func warnings() {
+        var old = EtcdCluster()
+        (old.status, old.spec.version) = (ClusterPlanTests.situation().status, "3.6.14")
+        old.status.clusterID = "9"
+        for index in 0..<3 { old.status.members[index].settings?.version = "3.6.14" }
+        var (new, installed) = (old, HostVersions(byHost: ["local": ["3.5.30"]]))
+        (new.spec.version, installed.ofLearners) = ("3.5.30", ["far": ["3.6.14"], "near": ["3.5.30"]])
+        let warnings = UpgradeOutline(new, replacing: old, installed: installed)?.warnings ?? []
+        #expect(warnings.first == "this is a downgrade from etcd 3.6.14 to 3.5.30")
+        #expect(warnings.filter { $0.contains("learner") } == ["the learner on machine \"far\" cannot get etcd 3.5.30"])
+    }
+
     @Test("A retry makes a new backup unless a member has the version, and changes nothing that has not stopped")
     func retry() {
         func retried(upgraded: Bool = false, reason: String = "MemberEnded") -> String {

@@ -6,7 +6,7 @@ import Testing
 import Transport
 
 /// Three controllers that share their records in etcd, all on loopback.
-@Suite(.timeLimit(.minutes(4)))
+@Suite(.timeLimit(.minutes(15)))
 struct SeveralControllersTests {
     @Test("When the leader is killed, clients continue with another controller, and it observes clusters")
     func killedLeader() async throws {

@@ -10,7 +10,7 @@ struct EtcdRemoveCommand: Command {
     static let summary: String = "Remove a release of etcd that no cluster uses"
     static let discussion: String = """
         The controllers delete the archive, and the machines delete the programs that they have fetched. The command is
-        refused while a cluster runs the release or is changing from or to it, or a rollout leads to it. Backups and
+        refused while a cluster runs the release or is changing from or to it, or a rollout may need it. Backups and
         deleted clusters do not count: to restore one with this version, add the release again.
         """
     static let operands: [Operand<EtcdRemoveCommand>] = [Operand("VERSION", \.version, "Version, such as 3.5.30")]

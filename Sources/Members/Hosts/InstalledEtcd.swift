@@ -17,7 +17,7 @@ package struct InstalledEtcd: Sendable {
     package func versions(for cluster: EtcdCluster) async -> HostVersions {
         var found = HostVersions()
         let (views, releases) = (board.views(at: .now), await board.releases())
-        for name in Set(cluster.plannedMembers.map(\.hostName)) {
+        for name in Set(cluster.hostedMembers.map(\.hostName)) {
             guard name != board.own.name else {
                 found.byHost[name] = await board.installedVersions()
                 found.architectures[name] = ReleaseArchive.ownArchitecture
@@ -31,6 +31,9 @@ package struct InstalledEtcd: Sendable {
             // The record of a host shows a release a moment after it was added.
             found.byHost[name] = (host?.versions ?? []) + releases.versions(for: host?.architecture ?? "")
             found.architectures[name] = host?.architecture
+        }
+        for name in found.byHost.keys where !cluster.plannedMembers.contains(where: { $0.hostName == name }) {
+            found.ofLearners[name] = found.byHost.removeValue(forKey: name)
         }
         return found
     }

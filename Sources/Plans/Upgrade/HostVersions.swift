@@ -4,6 +4,8 @@ package import Model
 package struct HostVersions: Equatable, Sendable {
     /// The versions by the name of the host.
     package var byHost: [String: [String]]
+    /// The versions of the hosts that run only learners; a version that is missing there holds up no voting member.
+    package var ofLearners: [String: [String]] = [:]
     /// The architecture of each host that has answered; empty if its agent is too old to fetch releases.
     package var architectures: [String: String] = [:]
 

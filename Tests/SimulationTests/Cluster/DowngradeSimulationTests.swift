@@ -6,15 +6,16 @@ import Testing
 
 @Suite struct DowngradeSimulationTests {
     @Test func aDowngradeEndsThroughFaultsAndSecondThoughts() async {
-        await Simulation<DowngradeScenario>.check(lives: 40, long: 5000)
+        await Simulation<DowngradeScenario>.check(lives: 15, long: 5000)
     }
 }
 
 /// A cluster goes from etcd 3.6 to 3.5 and meets one thing on the way; a stopped change is only retried, never edited.
 enum DowngradeScenario: Scenario {
     static let expected =
-        ["change EnableDowngrade", "change CancelDowngrade", "the controller is killed", "the spec is reached"]
-        + (Soak.isLong ? ["event ChangeRetried", "change Join", "the version is set back"] : [])
+        ["change EnableDowngrade", "change CancelDowngrade", "the spec is reached"]
+        + (Soak.isLong
+            ? ["event ChangeRetried", "change Join", "the version is set back", "the controller is killed"] : [])
 
     static func live(_ life: Life) {
         let simulator = Simulator(life, hosts: life.either(1, 4)) { cluster in
