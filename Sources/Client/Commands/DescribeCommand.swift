@@ -9,7 +9,7 @@ struct DescribeCommand: Command {
     static let name = "describe"
     static let summary = "Show the details of records: status, members, conditions, findings, spec and events"
     static let discussion = """
-        For a cluster, sparklines show the last 24 hours, each on a scale from 0 to its highest value. For a Secret, the \
+        For a cluster, sparklines show the last 24 hours, each on a scale from 0 to its highest value. For a Secret, the
         command shows the size of each value, not the value.
         """
     static let operands: [Operand<DescribeCommand>] = [
