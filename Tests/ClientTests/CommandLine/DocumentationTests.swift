@@ -32,8 +32,10 @@ struct DocumentationTests {
     /// Whether people write a page; the generated one repeats the examples of the help.
     private static func isWritten(_ page: String) -> Bool { page.hasSuffix(".md") && page != "docs/command-line.md" }
 
-    /// Parses a command line without the name of the program.
-    static func parse(_ line: Substring) throws { try parse(arguments: line.split(separator: " ").map(String.init)) }
+    /// Parses a command line without the name of the program; text in single quotes is one argument.
+    static func parse(_ line: Substring) throws {
+        try parse(arguments: line.matches(of: /'([^']*)'|[^ ]+/).map { String($0.1 ?? $0.0) })
+    }
 
     static func parse(arguments: [String]) throws {
         let commands = Program.clientCommands
