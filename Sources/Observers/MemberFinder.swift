@@ -27,8 +27,11 @@ public final class MemberFinder: Sendable {
         let credentials: EtcdCredentials?
         /// Another cluster at the same address does not know the token of the former one.
         let clusterID: UInt64?
+        /// A member of `spec.learners` gets its tokens from the others, and outlives their moves.
+        let issuers: [String]
 
         init(_ url: String, of target: ClusterTarget) {
+            issuers = target.learners.contains { $0.endpoint == url } ? target.urls : []
             (self.url, tls, credentials, clusterID) = (url, target.tls, target.credentials, target.expectedClusterID)
         }
     }

@@ -99,6 +99,12 @@ struct LearnerPlanTests {
             Self.decision {
                 replacing(&$0)
                 Self.leave(&$0)
+                $0.processes["m-2"]?.isUnknown = true
+            } == "HostSilent")
+        #expect(
+            Self.decision {
+                replacing(&$0)
+                Self.leave(&$0)
             } == "Join m-2")
         #expect(
             Self.decision {

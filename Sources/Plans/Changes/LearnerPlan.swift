@@ -197,7 +197,9 @@ struct LearnerPlan {
     /// Adds a planned learner to the member list.
     private func entry(of learner: MemberStatus) -> Decision? {
         let isListed = situation.probes(of: learner) != nil
-        guard !learner.mayRun, isListed || vacancies > 0, mayCopy, learner.usesTLS == (situation.spec.tls != nil),
+        // It would have to leave again for a voting member that waits to join.
+        let hasRoom = vacancies > situation.planned.count { !$0.mayRun }
+        guard !learner.mayRun, isListed || hasRoom, mayCopy, learner.usesTLS == (situation.spec.tls != nil),
             situation.learnerProcesses[learner.name]?.isUnknown == false, !settings.lacksVersion(learner)
         else { return nil }
         return .act(
