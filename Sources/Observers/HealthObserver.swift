@@ -94,10 +94,15 @@ public struct HealthObserver: Sendable {
         own.members = membership.learners
         let committed = members.compactMap { $0.status.answer?.answer.raftIndex }.max() ?? 0
         let first = await climbAll(own, until: deadline)
-        guard first.contains(where: { $0.status.answer?.answer.raftAppliedIndex ?? .max < committed }),
+        let isBehind = first.contains { learner in
+            // A new token is valid at a learner only after it has applied the login.
+            learner.status.failure?.failureClass == .refused
+                || learner.status.answer?.answer.raftAppliedIndex ?? .max < committed
+        }
+        guard isBehind,
             deadline - ContinuousClock.now > Self.electionPause, (try? await Task.sleep(for: .milliseconds(150))) != nil
         else { return first }
-        return zip(first, await climbAll(own, until: deadline)).map { $1.isServing ? $1 : $0 }
+        return zip(first, await climbAll(own, until: deadline)).map { $1.status.answer == nil ? $0 : $1 }
     }
 
     private func climb(_ member: DialledMember, in clusterID: UInt64?, rung: Duration) async -> MemberHealth {

@@ -15,7 +15,7 @@ struct LearnerTests {
             let cluster = FeatureCluster(
                 features: FeatureCase(.recover, .v3_5_30, .local, .learner), controller: controller, imported: nil)
             try await cluster.setPassword("first")
-            // The learner's machine makes the controller turn on TLS.
+            // The selector of the learner makes the controller turn on TLS.
             let more = """
                   args: {bcrypt-cost: "4"}
                   auth: {enabled: true, secretRef: {name: orders-root}}

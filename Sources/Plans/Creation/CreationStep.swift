@@ -47,6 +47,13 @@ package enum CreationStep {
         if !cluster.metadata.finalizers.contains(EtcdCluster.finalizer) {
             step.record.metadata.finalizers.append(EtcdCluster.finalizer)
         }
+        // A learner on a selected machine needs TLS; a later change would give the first clients other endpoints.
+        let isTakeOver = [EtcdCluster.adoptionKey, EtcdCluster.undeletionKey].contains {
+            cluster.metadata.annotations[$0] != nil
+        }
+        if cluster.spec.learners?.hostSelector.isEmpty == false, cluster.spec.restore == nil, !isTakeOver {
+            step.record.requireTLS()
+        }
         if !cluster.status.incarnation.isEmpty, !cluster.status.members.isEmpty { step.next = stored }
         return step
     }
