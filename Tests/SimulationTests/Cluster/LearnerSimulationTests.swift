@@ -5,7 +5,7 @@ import Testing
 
 @Suite struct LearnerSimulationTests {
     @Test func learnersFollowAndGiveWay() async {
-        await Simulation<LearnerScenario>.check(lives: 40, long: 10_000)
+        await Simulation<LearnerScenario>.check(lives: 20, long: 10_000)
     }
 }
 

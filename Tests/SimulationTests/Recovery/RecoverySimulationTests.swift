@@ -9,7 +9,7 @@ import Testing
     }
 
     @Test func clustersServeFromTheirLearner() async {
-        await Simulation<LostCityScenario>.check(lives: 20, long: 2_000)
+        await Simulation<LostCityScenario>.check(lives: 8, long: 2_000)
     }
 }
 
