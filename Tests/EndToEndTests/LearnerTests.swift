@@ -38,9 +38,7 @@ struct LearnerTests {
             try await Self.expectBackupFromLearner(controller)
             let access = try await cluster.access
             let (lease, revision) = try await Self.fill(access)
-            let old = try await controller.wait(for: EtcdCluster.self, "orders", until: "has copied everything") {
-                $0.status.learners.first.map { $0.revision ?? 0 >= revision && $0.lag?.revisions == 0 } ?? false
-            }
+            let old = try await cluster.waitForLearner(at: revision)
 
             let start = ContinuousClock.now
             for member in old.status.members { try controller.destroy(member) }

@@ -86,6 +86,17 @@ struct FeatureCluster {
         }
     }
 
+    /// Waits until the learner has a revision and the version of the spec; a watch does not show new figures.
+    func waitForLearner(at revision: Int64) async throws -> EtcdCluster {
+        try await eventually("the learner has the revision \(revision)", timeout: .seconds(120), poll: .seconds(1)) {
+            let record = try await self.record
+            guard let learner = record.status.learners.first else { return false }
+            return record.status.conditions[.learnersReady]?.status == .true && learner.lag?.revisions == 0
+                && learner.revision ?? 0 >= revision && learner.version == record.spec.version
+        }
+        return try await record
+    }
+
     /// Stores the password of root.
     func setPassword(_ password: String) async throws {
         try await store("orders-root", ["username": "root", "password": .string(password)])

@@ -69,12 +69,7 @@ struct FeatureTests {
                 $0.status.backup?.log?.revision ?? 0 >= revision
             }
         case .learner:
-            let record = try await original.settle("has a learner with the revision \(revision)") { record in
-                record.status.conditions[.learnersReady]?.status == .true
-                    && record.status.learners.allSatisfy {
-                        $0.revision ?? 0 >= revision && $0.version == record.spec.version
-                    }
-            }
+            let record = try await original.waitForLearner(at: revision)
             let list = try await ClientAccess.succeed("the members are listed") {
                 try await access.etcdctl("member", "list")
             }
