@@ -150,9 +150,11 @@ struct DisruptionPlan {
         let hold = Decision.hold(reason: ClusterDisruption.waitReason, request.message)
         let rollout = RolloutPlan(situation: situation)
         let growth = isUrgent ? rollout.unfitQuota ?? rollout.unfitLimits ?? rollout.next : nil
+        // The successor of a member whose host is lost is a repair too.
+        let successor = situation.planned.count < situation.size ? MembershipPlan(situation: situation).resize : nil
         let steps = [
             RepairPlan(situation: situation).next, SpacePlan(situation: situation).relief(before: growth ?? hold),
-            OperationPlan(situation: situation).next, growth, MaintenancePlan(situation: calm).next,
+            OperationPlan(situation: situation).next, successor, growth, MaintenancePlan(situation: calm).next,
         ]
         let next = steps.compactMap(\.self).first { !$0.isBlocked } ?? hold
         // A learner that has left for a move must not return before it.

@@ -31,6 +31,7 @@ struct DisruptionPlanTests {
         case .act(let action): "\(action.type.rawValue) \(action.cause.rawValue)"
         case .hold(let reason, _): reason
         case .configure: "configure"
+        case .extend: "extend"
         case let other: "\(other)"
         }
     }
@@ -101,6 +102,7 @@ struct DisruptionPlanTests {
         #expect(try Self.meanwhile(Self.plan(Self.flag, Self.hollow)) == "WaitingForBudget")
         #expect(try Self.meanwhile(Self.plan(Self.configured, { $0.accused = ["m-2"] })) == "Remove Repair")
         #expect(try Self.meanwhile(Self.plan(Self.drain, Self.quota, Self.nearlyFull)) == "configure")
+        #expect(try Self.meanwhile(Self.plan(Self.configured, { $0.spec.size = 5 })) == "extend")
         #expect(try Self.meanwhile(Self.plan(Self.hollow)) == "done")
         let alarm: Change = { situation in
             let alarms = [RaisedAlarm(kind: .noSpace, memberID: 3)]

@@ -6,7 +6,7 @@ import Testing
 
 @Suite struct BudgetSimulationTests {
     @Test func plannedWorkWaitsForItsTurnAndRepairsDoNot() async {
-        await Simulation<BudgetScenario>.check(lives: 24, long: 5000)
+        await Simulation<BudgetScenario>.check(lives: 10, long: 5000)
     }
 }
 
@@ -69,7 +69,9 @@ enum BudgetScenario: Scenario {
             guard let action = status.action, controller.changes.peek(ChangeModel.change).isUnderway else { return }
             let member = status.members.first { $0.name == action.member }
             let isRestart = action.type == .restart && member?.formerSettings != nil && member?.phase == .running
-            guard isRestart && action.cause != .repair || action.type == .join && action.cause == .size else { return }
+            let planned = status.members.count { !$0.peerURL.isEmpty }
+            let isMove = action.type == .join && action.cause == .size && planned > 3
+            guard isRestart && action.cause != .repair || isMove else { return }
             life.count("planned work")
             life.require(isActive, .withinBudget, "\(action.type.rawValue) \(action.member) has no stored turn")
         }

@@ -19,7 +19,9 @@ public struct EtcdDisruptionBudget: Resource {
     public init() {}
 
     /// Creates the budget.
-    public init(_ limits: DisruptionLimits) { (metadata, spec) = (ObjectMeta(name: Self.onlyName), limits) }
+    public init(_ limits: DisruptionLimits) {
+        (metadata, spec) = (ObjectMeta(name: Self.onlyName, namespace: ""), limits)
+    }
 
     /// The fields.
     public static let fields: [Field<EtcdDisruptionBudget>] = [
