@@ -35,7 +35,8 @@ struct ChangeStep {
             return false
         }
         guard cluster.spec.paused else { return true }
-        cluster.status.disruption = nil
+        // A restart or a defragmentation that has begun continues during a pause.
+        if PlannedWork(on: cluster, at: now) == nil { cluster.status.disruption = nil }
         MaintenanceProgress.end("Paused", "spec.paused is true", &step, at: now)
         cluster.status.observedGeneration = cluster.metadata.generation
         return false

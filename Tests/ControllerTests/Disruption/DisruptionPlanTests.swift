@@ -142,6 +142,22 @@ struct DisruptionPlanTests {
         #expect(!lasts(.settings, Self.plan()))
     }
 
+    @Test("A paused cluster gives its turn back when a restart that has begun has had its time")
+    func pause() {
+        let start = Timestamp(secondsSinceEpoch: 1_000_000)
+        var cluster = EtcdCluster()
+        (cluster.spec.provider, cluster.spec.paused, cluster.status.clusterID) = (.local, true, "9")
+        cluster.status.action = ClusterAction(.restart, "m-1", id: "2", for: .settings, because: "")
+        cluster.status.action?.startTime = start
+        cluster.status.disruption = ClusterDisruption("m-1", for: .settings, hosts: ["b"], at: start)
+        let kept = [1, 180].map { seconds in
+            var change = ChangeStep(cluster, at: start + .seconds(seconds))
+            _ = change.prepare([])
+            return change.step.record.status.disruption != nil
+        }
+        #expect(kept == [true, false])
+    }
+
     @Test("A change that is stored already is made only after its new turn is stored too")
     func storedFirst() throws {
         let plan = Self.plan(Self.configured)

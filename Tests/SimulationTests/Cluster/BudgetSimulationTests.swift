@@ -97,7 +97,7 @@ enum BudgetScenario: Scenario {
             kills: life.either(0, 10, 25), lostAnswers: life.either(0, 30), lostWrites: life.either(0, 15))
         for _ in 0..<60 where !life.hasFailed {
             if life.chance(30) { budget.passOverRival(wants: life.chance(50), controller) }
-            if life.chance(2) { user.make(life.either(.flag, .pause, .drain)) }
+            if life.chance(2) { user.make(life.either(.flag, .version, .drain)) }
             if life.chance(2) { simulator.faults.strike(in: simulator.raft, among: [.crash, .hang, .silentAgent]) }
             simulator.step()
             check()
