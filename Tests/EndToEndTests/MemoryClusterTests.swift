@@ -27,6 +27,10 @@ struct MemoryClusterTests {
                 $0.status.phase == .running && $0.status.conditions[.storageApplied]?.status == .true
             }
             #expect(old.status.conditions[.resourcesEnforced]?.reason == "NotAService")
+            // The scheduled backup must not overtake the writes or the requested one.
+            try await fixture.wait(for: EtcdCluster.self, "kept", until: "has its first backup") {
+                $0.status.backup?.lastSuccessTime != nil
+            }
             let endpoint = old.status.members[0].endpoint
             try await SteadyWriter.fill(endpoint, ["saved"])
             try await fixture.succeed("backup", "kept", "--wait")
@@ -53,7 +57,9 @@ struct MemoryClusterTests {
                 try await eventually("\(name) has what it must have", timeout: .seconds(120)) {
                     let keys = try await Etcdctl.attempt(
                         new.status.members[0].endpoint, ["get", "", "--prefix", "--keys-only"])
-                    return name == "kept" ? keys.output == "saved\n\n" : keys.errors.contains("user name is empty")
+                    guard name == "kept" else { return keys.errors.contains("user name is empty") }
+                    if keys.status == 0 { #expect(keys.output == "saved\n\n", "\(new.status.restore?.message ?? "")") }
+                    return keys.status == 0
                 }
             }
         }
