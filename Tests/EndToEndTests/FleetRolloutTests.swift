@@ -133,6 +133,8 @@ struct FleetRolloutTests {
             #expect(other.status == 1 && other.errors.contains("spec.change"), "\(other)")
             try await fixture.succeed("token", "revoke", "olga")
             try await fixture.succeed("rollout", "approve", "bad")
+            try await fixture.succeed("apply", "-f", fixture.file("bad.yaml"))
+            #expect(try await fixture.record(EtcdRollout.self, "bad")?.spec.approved == ["wave-1"])
             let orphan = try await fixture.wait(
                 for: EtcdRollout.self, "bad", until: "has no author", timeout: .seconds(300)
             ) { $0.status.reason == "AuthorUnknown" }

@@ -160,7 +160,10 @@ extension FieldShape {
                 case .map(let element): shape = value == .null ? nil : element
                 default: shape = nil
                 }
-                if value != .null || shape != nil {
+                if case .whole? = shape {
+                    // A field that takes any value, such as a merge patch, has its own meaning for null.
+                    kept.append(key, value)
+                } else if value != .null || shape != nil {
                     kept.append(key, (shape ?? .whole).keepingFieldNulls(of: value))
                 }
             }

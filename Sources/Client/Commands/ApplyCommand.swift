@@ -229,7 +229,14 @@ struct Application {
                         + "again")
             ])
         }
-        let desired = Self.merge(manifest.normalised, into: current)
+        var desired = Self.merge(manifest.normalised, into: current)
+        if manifest.kind.kind == EtcdRollout.kind {
+            // A pipeline that applies the manifest again must not undo what an operator has decided with a command.
+            for field in ["approved", "skip", "acceptedStop", "paused", "aborted", "revert"]
+            where manifest.document[path: "spec", field] == nil {
+                desired["spec"]?[field] = current[path: "spec", field]
+            }
+        }
         guard desired != current else { return (.unchanged, current) }
         let result = try await client.replace(desired, query, dryRun: dryRun)
         return (Outcome(from: current, to: result, dryRun: dryRun), result)

@@ -35,7 +35,7 @@ struct FleetRolloutResumeCommand: Command {
             }
             guard let stop = seen.status.stop, stop.acceptedTime == nil, !rollout.spec.revert else { return sentence }
             rollout.spec.acceptedStop = stop.number
-            return "continues; accepted for \(stop.cluster): \(stop.message.inert)"
+            return "continues; accepted for \(stop.cluster): \(stop.message.printable)"
         }
         return .success
     }

@@ -124,7 +124,7 @@ struct FleetRolloutStartCommand: Command {
             let first = refused.first ?? status.clusters.first(where: { !$0.message.isEmpty })
         else { return }
         throw CommandFailure(
-            "no cluster can get this change, so nothing was created; \(first.name): \(first.message.inert)\n"
+            "no cluster can get this change, so nothing was created; \(first.name): \(first.message.printable). "
                 + "To see all clusters, add --dry-run.")
     }
 }

@@ -55,7 +55,7 @@ struct FleetRolloutTarget: Sendable {
             let status = rollout.status
             guard status.observedGeneration == rollout.metadata.generation else { return false }
             if status.phase.isFinal || status.phase == .stopped { return true }
-            if seen.replace(with: status.message) { try session.console.note(status.message.inert) }
+            if seen.replace(with: status.message) { try session.console.note(status.message.printable) }
             return false
         }
         var last = record
@@ -63,16 +63,17 @@ struct FleetRolloutTarget: Sendable {
             last = try await FollowedRecord(
                 client: connection.client, query: query(connection), limit: limit,
                 late: { _ in
-                    "etcdrollout/\(name) has not ended after \(limit.goText) (\(seen.text.inert)). It continues"
+                    "etcdrollout/\(name) has not ended after \(limit.goText) (\(seen.text.printable)). It continues"
                 },
                 gone: "etcdrollout/\(name) was deleted before its end"
             ).follow(from: record) { _ in isFinished }
         }
         let rollout = try EtcdRollout(answer: last)
-        let end = "etcdrollout/\(name) is \(rollout.status.phase.rawValue): \(rollout.status.message.inert)"
+        let end = "etcdrollout/\(name) is \(rollout.status.phase.rawValue): \(rollout.status.message.printable)"
         guard ["Completed", "Reverted"].contains(rollout.status.reason) else {
             let advice = FleetRolloutText(rollout, paint: session.console.paint).advice
-            throw CommandFailure(([end] + advice).joined(separator: "\n"))
+            throw CommandFailure(
+                ([advice.isEmpty ? end : end + (end.hasSuffix(".") ? "" : ".")] + advice).joined(separator: " "))
         }
         try session.console.print(end)
     }

@@ -18,7 +18,7 @@ struct FleetRolloutText {
     private var change: String {
         let change = rollout.spec.change
         return [change.version.map { "etcd \($0)" }, change.patch?.json].compactMap(\.self).joined(separator: ", ")
-            .inert
+            .printable
     }
 
     // MARK: Progress
@@ -26,10 +26,10 @@ struct FleetRolloutText {
     /// The progress, the waves, the clusters that need attention or all of them, and what a user can do.
     func progress(listsAll: Bool) -> [String] {
         var rows = [
-            ("Change", change), ("Author", rollout.author?.user.inert ?? "none"),
+            ("Change", change), ("Author", rollout.author?.user.printable ?? "none"),
             ("Phase", text.paint(status.phase.style, status.phase.rawValue)),
         ]
-        if !status.message.isEmpty { rows.append(("Message", status.message.inert)) }
+        if !status.message.isEmpty { rows.append(("Message", status.message.printable)) }
         if let start = status.startTime { rows += [("Clusters", status.counts.text), ("Started", text.moment(start))] }
         if let end = status.completionTime { rows.append(("Ended", text.moment(end))) }
         var waves = TextTable(["WAVE", "STATE", "AT ONCE", "SOAK", "CLUSTERS"], rightAligned: [2])
@@ -99,7 +99,7 @@ struct FleetRolloutText {
     var plan: [String] {
         var lines = text.facts([("Change", change), ("Clusters", status.counts.text)])
         for (index, (wave, own)) in zip(rollout.spec.waves, status.waves).enumerated() {
-            let windows = wave.windows.map { "\"\($0.schedule.inert)\" for \($0.duration.goText)" }
+            let windows = wave.windows.map { "\"\($0.schedule.printable)\" for \($0.duration.goText)" }
             let rules =
                 (wave.approval ? ["after an approval"] : []) + ["\(wave.atOnce) at once", "soak \(wave.soak.goText)"]
                 + (windows.isEmpty ? [] : ["only at \(windows.joined(separator: " or ")) (UTC)"])
@@ -133,7 +133,8 @@ struct FleetRolloutText {
         }
         return order.map { warning in
             let names = clusters[warning] ?? []
-            return "\(names.count > 3 ? "\(names.count) clusters" : names.joined(separator: ", ")): \(warning.inert)"
+            return
+                "\(names.count > 3 ? "\(names.count) clusters" : names.joined(separator: ", ")): \(warning.printable)"
         }
     }
 }

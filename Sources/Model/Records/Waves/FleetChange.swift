@@ -20,7 +20,8 @@ public struct FleetChange: Structure {
         Field("version", \.version, "The etcd version, such as \"3.5.30\". Imported clusters are skipped."),
         Field(
             "patch", \.patch,
-            "A JSON merge patch of the clusters' spec: objects are merged, lists are replaced, and null removes a field."
+            "A JSON merge patch of the clusters' spec: objects are merged, lists are replaced, and null removes a field. "
+                + "kubectl apply drops null from a new record unless it has --server-side."
         ),
     ]
 
