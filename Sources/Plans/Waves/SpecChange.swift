@@ -22,10 +22,9 @@ struct SpecChange {
     func undoing(for spec: EtcdClusterSpec) -> Value {
         let document = spec.encoded
         let fine = Self.values(of: patch, in: document, isFine: true)
-        guard let changed = applied(to: document), SpecChange(patch: fine).applied(to: changed.encoded) != spec else {
-            return fine
-        }
-        return Self.values(of: patch, in: document, isFine: false)
+        let coarse = Self.values(of: patch, in: document, isFine: false)
+        guard fine != coarse, let changed = applied(to: document) else { return fine }
+        return SpecChange(patch: fine).applied(to: changed.encoded) == spec ? fine : coarse
     }
 
     /// Whether a spec has the change, and nothing else that `former` would remove.

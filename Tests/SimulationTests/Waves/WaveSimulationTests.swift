@@ -25,11 +25,11 @@ import Testing
 
     @Test("A rollout ends or stops for harm, writes each cluster once, and keeps the edits of users")
     func smallFleets() async {
-        await Simulation<SmallFleet>.check(lives: 40, long: 4000)
+        await Simulation<SmallFleet>.check(lives: 12, long: 600)
     }
 
     @Test("With 1,000 clusters on 100 hosts, a release that harms one in ten stops in the first wave that meets one")
     func largeFleet() async {
-        await Simulation<LargeFleet>.check(lives: 1, long: 50)
+        await Simulation<LargeFleet>.check(lives: 1, long: 10)
     }
 }

@@ -44,7 +44,7 @@ final class WaveWorld {
             interfere()
             pass()
             let isSilent =
-                rollout.status.reason == "NoEvidence"
+                rollout.status.message.hasSuffix("not observed recently")
                 && rollout.status.stalledTime.map { life.now - $0 > .seconds(900) } ?? false
             if let stop = rollout.status.stop, rollout.status.reason == "NothingObserved" {
                 life.require(edited.contains(Self.index(stop.cluster)), .stopsForHarm, stop.message)
@@ -56,7 +56,7 @@ final class WaveWorld {
             life.count("stop \(rollout.status.reason)", rollout.status.message)
             let culprit =
                 isSilent
-                ? rollout.status.clusters.first { $0.state == .changed && $0.reason == "NoEvidence" }?.name
+                ? rollout.status.clusters.first { $0.state == .changed && $0.message.hasSuffix("recently") }?.name
                 : rollout.status.stop?.cluster
             life.require(
                 culprit.flatMap { fleet.clusters[Self.index($0)].harm } != nil, .stopsForHarm,
