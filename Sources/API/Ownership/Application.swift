@@ -34,7 +34,7 @@ package struct Application: Sendable {
         fields = rules.shape.fields(of: applied).union(virtual)
         erased =
             live.map { live in
-                let rest = rules.shape.merged(live, with: applied.onlyNulls ?? [:]).withoutNulls
+                let rest = rules.shape.merged(live, with: applied.onlyNulls ?? [:]).withoutNulls(rules.shape)
                 return FieldChanges(from: live, to: rest, rules.shape).removed
             } ?? FieldSet()
         var managed = Ownership.owners(of: live)
@@ -44,7 +44,7 @@ package struct Application: Sendable {
                 apiVersion: rules.apiVersion, at: rules.now)
         }
         self.managed = managed
-        let merged = (live.map { rules.shape.merged($0, with: applied) } ?? applied).withoutNulls
+        let merged = (live.map { rules.shape.merged($0, with: applied) } ?? applied).withoutNulls(rules.shape)
         document =
             rules.shape.pruned(
                 merged, of: managed.entries[self.manager]?.fields ?? FieldSet(),
@@ -86,11 +86,16 @@ package struct Application: Sendable {
 }
 
 extension Value {
-    /// The value without members that are null.
-    fileprivate var withoutNulls: Value {
+    /// The value without members that are null; a declared field that takes any value keeps those inside it.
+    fileprivate func withoutNulls(_ shape: FieldShape?) -> Value {
+        if case .whole? = shape { return self }
+        var properties: [String: FieldShape.Property] = [:]
+        if case .object(let declared)? = shape { properties = declared }
         guard let members else { return self }
         var kept = Members()
-        for (key, value) in members where value != .null { kept.append(key, value.withoutNulls) }
+        for (key, value) in members where value != .null {
+            kept.append(key, value.withoutNulls(properties[key]?.shape))
+        }
         return .object(kept)
     }
 
