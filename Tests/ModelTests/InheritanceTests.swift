@@ -9,7 +9,7 @@ struct InheritanceTests {
                   "users": [{"name": "app", "secretRef": {"name": "app"}}, {"name": "kube"}]},
          "storage": {"quota": "8Gi"}, "placement": {"hostSelector": {"zone": "a"}},
          "args": {"max-request-bytes": "8000000", "max-txn-ops": "500"}, "learners": {"backups": true},
-         "resources": {"memory": "1Gi"}, "tuning": {"batchLimit": 500},
+         "resources": {"memory": "1Gi"}, "tuning": {"batchLimit": 500}, "autopilot": {"mode": "Advise"},
          "backup": {"interval": "1h", "encryption": {"secretRef": {"name": "keys"}}},
          "inspections": {"health": {"interval": "3s"}}, "repair": "Manual", "maintenance": {"compaction": {"keep": "2h"}},
          "paused": true, "hibernated": true, "deletionPolicy": "Delete", "deletionProtection": true}
