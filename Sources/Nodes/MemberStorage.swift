@@ -155,6 +155,11 @@ struct MemberStorage {
                 "\(base) is missing, or the user of the service cannot write to it. Create the directory for this user "
                     + "on every machine of the cluster, or correct spec.storage.")
         }
+        guard base == Self.memory || !Self.isMountPoint(base) else {
+            throw refuse(
+                "\(base) is a mount point, which would look like lost data while its disk is not mounted. Create a "
+                    + "directory in it, and set spec.storage.walPath to that.")
+        }
         for above in sequence(first: base, next: { $0 == "/" ? nil : LocalFiles.parent($0) })
         where (try? MemberDirectory(above).owner()) != nil {
             throw refuse(
@@ -212,6 +217,11 @@ struct MemberStorage {
     private static func exists(_ path: String) -> Bool {
         var status = stat()
         return lstat(path, &status) == 0
+    }
+
+    private static func isMountPoint(_ directory: String) -> Bool {
+        var (own, above) = (stat(), stat())
+        return stat(directory, &own) == 0 && stat(directory + "/..", &above) == 0 && own.st_dev != above.st_dev
     }
 
     private static func isOwn(_ place: String) -> Bool {

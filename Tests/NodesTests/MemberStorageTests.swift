@@ -92,6 +92,15 @@ struct MemberStorageTests {
         #expect(member.directory.holdsData && !File.isDirectory(member.root.file("nowhere")))
     }
 
+    @Test("A mount point does not get the log, because it still exists without its disk")
+    func mountPoint() throws {
+        var (member, storage, disk) = try filled()
+        member.spec.walPath = "/dev/shm/."
+        let problem = #expect(throws: NodeError.self) { try storage.prepare(for: member.spec.spec) }
+        #expect(problem?.description.contains("is a mount point") == true)
+        #expect(storage.layout.log == disk)
+    }
+
     @Test("Deleting a home deletes its log, but deleting a copy of the home does not")
     func deletion() async throws {
         let (member, _, disk) = try filled()
