@@ -50,7 +50,7 @@ struct RandomRecords {
             let checksum = String(repeating: "0", count: 64)
             let spec = EtcdReleaseSpec(
                 version: "3.1.\(number)", architecture: "s390x", sha256: checksum, size: ByteCount(1))
-            document = EtcdRelease(spec).document
+            document = ["metadata": ["name": .string(spec.name)], "spec": spec.encoded]
         }
         for _ in 0..<12 {
             do {
