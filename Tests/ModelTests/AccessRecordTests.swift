@@ -50,7 +50,7 @@ struct AccessRecordTests {
                 #"{"rules":[{"verbs":["get"],"resources":["secrets/exec"]}]}"#,
                 [
                     #"spec.rules[0].resources[0]: "exec" is not a subresource; "#
-                        + "use one of status, scale, log, keys, values, metrics, profiles, restore, traffic"
+                        + "use one of status, scale, log, keys, values, metrics, profiles, restore, traffic, trends"
                 ]
             ),
             (

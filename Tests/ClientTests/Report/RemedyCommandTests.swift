@@ -10,6 +10,7 @@ struct RemedyCommandTests {
     private static let elsewhere: Set<String> = [
         "OrphanMembers", "CertificateFilesUnusable", "ServingCertificateExpires", "KubeconfigOutdated",
         "AuditLogIncomplete", "HostSilent", "ControllerMissing", "ControllerUnfit", "RecordsFull", "RecordsNearlyFull",
+        "DisruptionStuck",
     ]
 
     @Test("Each finding about a Local cluster names only commands of Lodestone that are valid")
@@ -41,9 +42,19 @@ struct RemedyCommandTests {
             take(health.inspect(Self.health(&random)).findings)
             take(consistency.inspect(Self.consistency(&random)).findings)
         }
+        let far = Self.withLearner(cluster)
+        for _ in 0..<300 {
+            var (seen, compared) = (Self.health(&random), Self.consistency(&random))
+            if Bool.random(using: &random) { seen.learners = [Self.learner(&random)] }
+            for index in compared.rounds.indices { compared.rounds[index].learnerKeys = ["orders-learner-0": 1] }
+            take(HealthInspector(thresholds: InspectionThresholds(), cluster: far).inspect(seen).findings)
+            take(consistency.inspect(compared).findings)
+        }
         take(CheckupSituations.findings(about: cluster))
         take(GatewaySituations.findings(about: cluster))
-        for report in Self.reports { take(report.clusters.flatMap { $0.findings.map(\.finding) }) }
+        for report in Self.reports + Self.rolloutReports {
+            take(report.clusters.flatMap { $0.findings.map(\.finding) })
+        }
 
         let root = "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
         // A check declares its codes in its own file, which has the name of its type.
@@ -174,6 +185,14 @@ struct RemedyCommandTests {
         return observation
     }
 
+    private static func learner(_ random: inout SeededRandom) -> MemberHealth {
+        var learner = MemberHealth(name: "orders-learner-0", id: 9, endpoint: "http://127.0.0.1:9", isLearner: true)
+        var behind = sample(9, &random)
+        behind.raftAppliedIndex = 1
+        (learner.status, learner.serializableRead) = (maybe(Timed(behind, .zero), &random), .answered(.zero))
+        return learner
+    }
+
     private static func consistency(_ random: inout SeededRandom) -> ConsistencyObservation {
         let members = (1...3).map { number in
             var member = ConsistencyMember(
@@ -209,6 +228,34 @@ struct RemedyCommandTests {
     }
 
     // MARK: Records
+
+    /// A cluster whose learner has not been ready for long.
+    private static func withLearner(_ original: EtcdCluster) -> EtcdCluster {
+        var (cluster, learner) = (original, original.status.members[0])
+        (learner.name, learner.lag) = ("orders-learner-0", LearnerLag())
+        learner.lag?.syncedTime = ReportFixtures.ago(900)
+        (cluster.spec.learners, cluster.status.learners) = (ClusterLearners(), [learner])
+        cluster.status.conditions.set(
+            Condition(.learnersReady, .false, reason: "LearnerLagging", message: "it is behind"),
+            at: ReportFixtures.ago(900), generation: 1)
+        return cluster
+    }
+
+    /// Reports with a rollout that has stopped, that needs an approval, and that waits for long.
+    private static var rolloutReports: [StatusReport] {
+        let cluster = ReportFixtures.cluster()
+        var (waiting, wave, entry) = (EtcdRollout(), WaveStatus(), WaveCluster())
+        (entry.name, entry.reason) = ("\(cluster.metadata.namespace)/\(cluster.metadata.name)", "NotRunning")
+        wave.clusters = [entry]
+        waiting.metadata = ObjectMeta(name: "to-3-5", namespace: cluster.metadata.namespace)
+        (waiting.status.waves, waiting.status.stalledTime) = ([wave], ReportFixtures.ago(9000))
+        var (stopped, unapproved) = (waiting, waiting)
+        (stopped.status.phase, stopped.status.stop) = (.stopped, WaveStop())
+        unapproved.status.reason = "ApprovalNeeded"
+        return [waiting, stopped, unapproved].map {
+            ReportBuilder(at: ReportFixtures.now).report([cluster], inspections: [], backups: [], rollouts: [$0])
+        }
+    }
 
     /// Reports of clusters that have each trouble a record can show.
     private static var reports: [StatusReport] {
