@@ -35,7 +35,7 @@ struct EventRecorderTests {
             recorder.normal(gadget, "Started", "The recorder runs.")
             try await eventually("it runs") { try await events(shop).count == 1 }
             for count in 2...6 {
-                recorder.normal(gadget, "Step\(count)", "It goes on.")
+                recorder.normal(gadget, "Step\(count)", "It continues.")
                 await recorder.waitUntilWritten(limit: .seconds(120))
                 #expect(try await events(shop).count == count)
             }

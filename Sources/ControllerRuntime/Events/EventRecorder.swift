@@ -122,7 +122,7 @@ public actor EventRecorder: Component {
 
     /// Waits until the events that were recorded so far are written, or for `limit`.
     ///
-    /// Whoever has seen a status then also finds the events that led to it.
+    /// A client that has seen a status then also finds the events that led to it.
     package func waitUntilWritten(limit: Duration = .seconds(5)) async {
         let awaited = flushes.last + (said.withLock(\.isEmpty) ? 0 : 1)
         let deadline = ContinuousClock.now + limit

@@ -51,7 +51,7 @@ package struct AuthoredWrite: Sendable, Equatable {
         case forbidden(String)
         /// The author's credential is no longer valid.
         case unauthorized(String)
-        /// Nobody may make this write.
+        /// This write is refused for every user.
         case refused(String)
         /// The cluster was deleted, or its spec has changed.
         case outdated

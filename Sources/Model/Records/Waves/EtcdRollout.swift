@@ -95,7 +95,7 @@ public struct EtcdRolloutSpec: Structure {
     public var acceptedStop: Int?
     /// Whether no further cluster is changed for now.
     public var paused: Bool = false
-    /// Whether no further cluster is changed, for good.
+    /// Whether the rollout ends permanently.
     public var aborted: Bool = false
     /// Whether the changed clusters get their former values back.
     public var revert: Bool = false
@@ -130,7 +130,7 @@ public struct EtcdRolloutSpec: Structure {
             "The number of the last stop (status.stop.number) after which the rollout may continue.",
             .range(0...1_000_000)),
         Field("paused", \.paused, "Whether no further cluster is changed for now. Changes under way continue."),
-        Field("aborted", \.aborted, "Whether no further cluster is changed, for good. Changed clusters stay so."),
+        Field("aborted", \.aborted, "Whether the rollout ends permanently. Changed clusters stay so."),
         Field(
             "revert", \.revert,
             "Whether the changed clusters get their former values back, the last wave first, without soak, approval "
