@@ -114,7 +114,7 @@ struct ServerDocumentsTests {
                 (
                     "/apis",
                     [
-                        "etcdhosts", "etcddisruptionbudgets",
+                        "etcdhosts", "etcdhostpools", "etcddisruptionbudgets",
                         "etcdreleases", "etcdclusters", "etcdinspections", "etcdbackups", "etcdmigrations",
                         "etcdgateways", "etcdtrafficpolicies", "etcdrollouts", "etcdnotifiers", "roles",
                         "rolebindings", "accesstokens",

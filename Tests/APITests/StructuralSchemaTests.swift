@@ -24,7 +24,7 @@ struct StructuralSchemaTests {
                 "EtcdHost", "EtcdCluster", "EtcdInspection", "EtcdBackup", "EtcdMigration", "EtcdNotifier", "Role",
                 "RoleBinding", "EtcdGateway", "EtcdTrafficPolicy", "EtcdRollout",
                 "AccessToken", "EtcdRelease",
-                "EtcdDisruptionBudget",
+                "EtcdHostPool", "EtcdDisruptionBudget",
             ])
     }
 

@@ -195,7 +195,7 @@ struct ManifestReaderTests {
             ),
             (
                 "apiVersion: v1\nkind: Deployment\n",
-                "2: kind: unknown kind \"Deployment\"; use one of Namespace, Secret, EtcdHost, EtcdDisruptionBudget, EtcdRelease, EtcdCluster, EtcdInspection, EtcdBackup, EtcdMigration, EtcdGateway, EtcdTrafficPolicy, EtcdRollout, EtcdNotifier, Role, RoleBinding, AccessToken, Event"
+                "2: kind: unknown kind \"Deployment\"; use one of Namespace, Secret, EtcdHost, EtcdHostPool, EtcdDisruptionBudget, EtcdRelease, EtcdCluster, EtcdInspection, EtcdBackup, EtcdMigration, EtcdGateway, EtcdTrafficPolicy, EtcdRollout, EtcdNotifier, Role, RoleBinding, AccessToken, Event"
             ),
             ("apiVersion: v1\nkind: List\nitems: 3\n", "3: items: must be a list of records"),
             ("apiVersion: v1\nkind: Secret\n", "1: Secret: metadata.name: must be given"),

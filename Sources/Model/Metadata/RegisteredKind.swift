@@ -64,7 +64,7 @@ public struct RegisteredKind: Sendable {
     /// All kinds, in the order in which they are listed and applied: namespaces and Secrets first.
     public static let all: [RegisteredKind] = [
         RegisteredKind(Namespace.self), RegisteredKind(Secret.self), RegisteredKind(EtcdHost.self),
-        RegisteredKind(EtcdDisruptionBudget.self),
+        RegisteredKind(EtcdHostPool.self), RegisteredKind(EtcdDisruptionBudget.self),
         RegisteredKind(EtcdRelease.self), RegisteredKind(EtcdCluster.self),
         RegisteredKind(EtcdInspection.self), RegisteredKind(EtcdBackup.self), RegisteredKind(EtcdMigration.self),
         RegisteredKind(EtcdGateway.self), RegisteredKind(EtcdTrafficPolicy.self), RegisteredKind(EtcdRollout.self),

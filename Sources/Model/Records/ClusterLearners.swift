@@ -4,6 +4,8 @@ public struct ClusterLearners: Structure {
     public var count: Int = 1
     /// The labels that the machine of a learner must have.
     public var hostSelector: [String: String] = [:]
+    /// The pool in which the learners run as Pods; empty for the default.
+    public var pool: String = ""
     /// How old the data of a learner may be before it has a finding.
     public var maxLag: Duration = .seconds(120)
     /// Whether backups are taken from a learner.
@@ -23,6 +25,10 @@ public struct ClusterLearners: Structure {
             "hostSelector", \.hostSelector,
             "The labels that a machine must have to get a learner. Such machines get no new voting members while "
                 + "the cluster has other machines."),
+        Field(
+            "pool", \.pool,
+            "The EtcdHostPool in which each learner gets a Pod. Without it and without hostSelector, that of "
+                + "spec.placement.pool."),
         Field(
             "maxLag", \.maxLag,
             "How old the data of a learner may be before the health inspection has a finding.",

@@ -315,6 +315,7 @@ public struct EtcdClusterSpec: Structure {
         problems += resources?.validate(at: path.appending("resources")) ?? []
         problems += ClusterTuning.problems(of: self, at: path)
         problems += learners?.validate(in: self, at: path.appending("learners")) ?? []
+        problems += poolProblems(at: path)
         problems += auth?.validate(at: path.appending("auth")) ?? []
         problems += backup?.validate(at: path.appending("backup")) ?? []
         problems += restore?.validate(at: path.appending("restore")) ?? []

@@ -47,6 +47,9 @@ public struct EtcdHost: SpecifiedResource {
         Column("Address", "The address at which the members listen.", wide: true) { record in
             .string(record.status.address)
         },
+        Column("Node", "The node of Kubernetes, if the machine is a Pod.", wide: true) { record in
+            record.status.pod.map { .string($0.node) } ?? .null
+        },
         Column("File System", "The type of the file system with the members' data.", wide: true) { record in
             record.status.fileSystem.map { .string($0) } ?? .null
         },
@@ -77,6 +80,8 @@ public struct EtcdHostSpec: Structure {
     public var unschedulable = false
     /// Whether the members on the machine move to others.
     public var drained = false
+    /// The pool and the record for which the machine is a Pod; nil for a machine that has joined.
+    public var pod: HostPod?
 
     /// Creates the default.
     public init() {}
@@ -87,6 +92,7 @@ public struct EtcdHostSpec: Structure {
         Field("zone", \.zone, "The zone, such as a rack or site; the members of a cluster are spread over zones."),
         Field("unschedulable", \.unschedulable, "Whether the machine gets no new members (`lodestone host cordon`)."),
         Field("drained", \.drained, "Whether its members move to other machines (`lodestone host drain`)."),
+        Field("pod", \.pod, "The pool and the record for which the machine is a Pod. Set by the controller."),
     ]
 }
 
@@ -132,6 +138,8 @@ public struct EtcdHostStatus: Structure {
     public var clockOffset: Int64?
     /// When the machine's certificate expires.
     public var certificateExpires: Timestamp?
+    /// The state of the Pod, if the machine is one.
+    public var pod: HostPodStatus?
     /// When the machine last answered.
     public var observedTime: Timestamp?
     /// The generation of the spec that was last applied.
@@ -170,6 +178,7 @@ public struct EtcdHostStatus: Structure {
         Field(
             "clockOffset", \.clockOffset, "How far the machine's clock is ahead of the controller's, in milliseconds."),
         Field("certificateExpires", \.certificateExpires, "When the certificate of the machine expires."),
+        Field("pod", \.pod, "The state of the Pod, if the machine is one."),
         Field("observedTime", \.observedTime, "When the machine last answered."),
         Field("observedGeneration", \.observedGeneration, "The generation of the spec that was last applied."),
         Field("conditions", \.conditions, "The conditions of the machine.", .keyed(by: "type")),
@@ -203,6 +212,8 @@ public struct HostCapacity: Structure {
 public struct ClusterPlacement: Structure {
     /// The labels that a machine must have.
     public var hostSelector: [String: String] = [:]
+    /// The pool in which the members run as Pods; empty for machines.
+    public var pool: String = ""
     /// How long a machine may be away before its members are replaced on others.
     public var replaceAfter = Duration.seconds(300)
 
@@ -212,6 +223,10 @@ public struct ClusterPlacement: Structure {
     /// The fields.
     public static let fields: [Field<ClusterPlacement>] = [
         Field("hostSelector", \.hostSelector, "The labels that a machine must have to get members of the cluster."),
+        Field(
+            "pool", \.pool,
+            "The EtcdHostPool in which each member gets a Pod, instead of a machine. After a change, the members move "
+                + "one after the other; for that, Pods and machines must reach each other's names and addresses."),
         Field(
             "replaceAfter", \.replaceAfter,
             "How long a machine may be away before its members are replaced on other machines.",

@@ -292,6 +292,8 @@ public struct MigrationDestination: Structure {
     public var authSecretRef: LocalReference?
     /// Additional etcd flags by name, without the leading dashes; those of the source come first.
     public var args: [String: String] = [:]
+    /// The pool in which the members run as Pods; the source's placement if not given.
+    public var pool: String?
     /// The fields of the source's spec that the destination does not inherit.
     public var without: [String] = []
 
@@ -311,6 +313,9 @@ public struct MigrationDestination: Structure {
             "args", \.args,
             "Additional etcd flags by name, without the leading dashes, such as max-request-bytes. The flags of the "
                 + "source are copied if it is Local or runs on the controller's machine.", .atMost(64)),
+        Field(
+            "pool", \.pool, "The EtcdHostPool in which the members run as Pods; the source's placement if not given.",
+            .nonEmpty),
         Field(
             "without", \.without,
             "The fields of the source's spec that the destination does not inherit, such as tls, or args.NAME for one "

@@ -88,7 +88,7 @@ public struct SourceProtection: Structure {
             check("args.\(flag)", spec.args[flag] == nil, "\(name) has this flag, but this cluster does not")
         }
         check(
-            "placement", !hostSelector.isEmpty && spec.placement?.hostSelector.isEmpty ?? true,
+            "placement", !hostSelector.isEmpty && spec.pool.isEmpty && spec.placement?.hostSelector.isEmpty ?? true,
             "\(name) runs only on selected machines, but this cluster on any")
         check("backup", backup && spec.backup == nil, "\(name) has a backup policy, but this cluster has none")
         check(

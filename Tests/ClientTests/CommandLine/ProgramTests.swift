@@ -42,7 +42,7 @@ struct ProgramTests {
             ("get ecc", .usage, "error: unknown kind \"ecc\"; did you mean \"ec\"?\nSee \"lodestone get --help\".\n"),
             (
                 "get pods", .usage,
-                "error: unknown kind \"pods\"; use one of namespaces or ns, secrets, etcdhosts or eh, etcddisruptionbudgets or edb, etcdreleases, etcdclusters or ec, etcdinspections or ei, etcdbackups or eb, etcdmigrations or em, etcdgateways or eg, etcdtrafficpolicies or etp, etcdrollouts or er, etcdnotifiers or en, roles, rolebindings, accesstokens or token, events or ev\nSee \"lodestone get --help\".\n"
+                "error: unknown kind \"pods\"; use one of namespaces or ns, secrets, etcdhosts or eh, etcdhostpools or ehp, etcddisruptionbudgets or edb, etcdreleases, etcdclusters or ec, etcdinspections or ei, etcdbackups or eb, etcdmigrations or em, etcdgateways or eg, etcdtrafficpolicies or etp, etcdrollouts or er, etcdnotifiers or en, roles, rolebindings, accesstokens or token, events or ev\nSee \"lodestone get --help\".\n"
             ),
             (
                 "get ec/", .usage,

@@ -107,6 +107,9 @@ public struct EtcdGateway: SpecifiedResource {
                 FieldProblem(
                     FieldPath("spec.tls.users").appending(index), .invalid, "a common name has 1 to 64 characters"))
         }
+        if let placement = spec.placement, !placement.pool.isEmpty, !placement.hostSelector.isEmpty {
+            problems.append(FieldProblem("spec.placement.hostSelector", .forbidden, EtcdClusterSpec.notInPool))
+        }
         if spec.hold.maxBytes.bytes < 2 << 20 {
             problems.append(
                 FieldProblem("spec.hold.maxBytes", .invalid, "must be at least 2Mi, so that the largest request fits"))
@@ -171,6 +174,8 @@ public struct EtcdGatewaySpec: Structure {
 public struct GatewayPlacement: Structure {
     /// The labels that a machine must have.
     public var hostSelector: [String: String] = [:]
+    /// The pool in which the instances run as Pods; empty for machines.
+    public var pool: String = ""
     /// How long a machine may be away before its instance moves; nil if instances keep their addresses.
     public var replaceAfter: Duration?
 
@@ -180,6 +185,10 @@ public struct GatewayPlacement: Structure {
     /// The fields.
     public static let fields: [Field<GatewayPlacement>] = [
         Field("hostSelector", \.hostSelector, "The labels that a machine must have to run an instance."),
+        Field(
+            "pool", \.pool,
+            "The EtcdHostPool in which each instance gets a Pod, behind one Service. Pods are replaced after 5 minutes "
+                + "without an answer, unless replaceAfter is set."),
         Field(
             "replaceAfter", \.replaceAfter,
             "How long a machine may be away before its instance moves to another one. If set, instances also leave "
