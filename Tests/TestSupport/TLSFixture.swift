@@ -13,12 +13,12 @@ public struct TLSFixture: Sendable {
     public let http: HTTPServerOptions.TLS
     private let directory: TemporaryDirectory
 
-    /// Creates the certificates and files, valid for an hour.
-    public init() throws {
+    /// Creates the certificates and files, valid for an hour; `hosts` are further names of the server.
+    public init(hosts: [String] = []) throws {
         directory = try TemporaryDirectory("tls")
         let authority = try CertificateAuthority(commonName: "test authority", lifetime: .seconds(3600))
         let server = try authority.issueServerCertificate(
-            commonName: "etcd", hosts: ["127.0.0.1", Self.serverName], lifetime: .seconds(3600))
+            commonName: "etcd", hosts: ["127.0.0.1", Self.serverName] + hosts, lifetime: .seconds(3600))
         let client = try authority.issueClientCertificate(commonName: "client", lifetime: .seconds(3600))
         let files = [
             "ca": authority.certificatePEM, "cert": server.certificatePEM, "key": server.privateKeyPEM,

@@ -136,7 +136,8 @@ public struct MemberOptions: Sendable {
         return MetricsAddresses.urls(like: installed.metricsURLs, for: members, isOnNode: isOnNode)
     }
 
-    private var endpointMap: [String: String] {
+    /// The reachable URL for each advertised one.
+    var endpointMap: [String: String] {
         let pairs = map.map { $0.split(separator: "=").map(String.init) }
         return Dictionary(pairs.map { ($0[0], $0[1]) }) { first, _ in first }
     }

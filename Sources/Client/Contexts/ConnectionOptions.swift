@@ -49,29 +49,7 @@ struct ConnectionOptions: Sendable {
     /// - Throws: `APIError.unreachable` if there is no kubeconfig, `CommandFailure` if it is invalid.
     func connect(in session: Session) async throws -> Connection {
         let kubeconfig = try kubeconfig(in: session)
-        for warning in kubeconfig.warnings { try session.warnOnce(warning) }
-        let credentials = CredentialKeeper(kubeconfig.credential, in: session)
-        var tls = kubeconfig.tls
-        if case .program = kubeconfig.credential {
-            let answer = try await credentials.renew()
-            if let certificate = answer.certificate {
-                tls?.clientCertificate = certificate
-                tls?.clientKey = answer.key
-            }
-        }
-        try kubeconfig.checkCertificate(tls)
-        let engine = HTTPEngine()
-        let clients = try ([kubeconfig.server] + kubeconfig.otherServers).map { url in
-            do throws(EndpointError) {
-                var endpoint = try Endpoint(url: url, tls: tls)
-                endpoint.proxy = kubeconfig.proxy
-                return HTTPClient(engine: engine, endpoint: endpoint)
-            } catch {
-                throw CommandFailure(
-                    "the server \(url) in \(kubeconfig.described) cannot be used: \(error)", code: .unreachable)
-            }
-        }
-        let servers = APIServers(clients, prefix: kubeconfig.prefix)
+        let (servers, credentials) = try await kubeconfig.open(in: session)
         let client = APIClient(
             servers: servers, prefix: kubeconfig.prefix, credentials: credentials,
             proof: kubeconfig.needsProof ? ServerProof(context: kubeconfig.context, file: kubeconfig.file) : nil,
@@ -82,8 +60,37 @@ struct ConnectionOptions: Sendable {
 }
 
 extension Kubeconfig {
+    /// Prepares the connections and the credentials, and runs the credential program if there is one.
+    ///
+    /// - Throws: `CommandFailure` for an invalid URL or certificate.
+    func open(in session: Session) async throws -> (servers: APIServers, credentials: CredentialKeeper) {
+        for warning in warnings { try session.warnOnce(warning) }
+        let credentials = CredentialKeeper(credential, in: session)
+        var tls = self.tls
+        if case .program = credential {
+            let answer = try await credentials.renew()
+            if let certificate = answer.certificate {
+                tls?.clientCertificate = certificate
+                tls?.clientKey = answer.key
+            }
+        }
+        try checkCertificate(tls)
+        let engine = HTTPEngine()
+        let clients = try ([server] + otherServers).map { url in
+            do throws(EndpointError) {
+                var endpoint = try Endpoint(url: url, tls: tls)
+                endpoint.proxy = proxy
+                return HTTPClient(engine: engine, endpoint: endpoint)
+            } catch {
+                throw CommandFailure(
+                    "the server \(url) in \(described) cannot be used: \(error)", code: .unreachable)
+            }
+        }
+        return (APIServers(clients, prefix: prefix), credentials)
+    }
+
     /// The context and its file, for messages.
-    fileprivate var described: String { "context \"\(context)\" of the kubeconfig \(file)" }
+    var described: String { "context \"\(context)\" of the kubeconfig \(file)" }
 
     /// Checks the client certificate before the TLS handshake, because errors of the handshake do not name the file.
     fileprivate func checkCertificate(_ tls: TLSOptions?) throws {

@@ -8,6 +8,7 @@ import Transport
 struct ImportCommand: Command {
     var cluster: String = ""
     var members: MemberOptions = MemberOptions()
+    var kubernetes: KubernetesOptions = KubernetesOptions()
     var protection: ProtectionOptions = ProtectionOptions()
     var isDryRun: Bool = false
     var waits: Bool = true
@@ -24,6 +25,8 @@ struct ImportCommand: Command {
 
         \(MemberOptions.discussion)
 
+        \(KubernetesOptions.discussion)
+
         The record gets the addresses that the members advertise, so the controller can run on another machine. Import
         a cluster once, on any one of its nodes.
 
@@ -36,6 +39,7 @@ struct ImportCommand: Command {
     static let operands: [Operand<ImportCommand>] = [Operand("NAME", \.cluster, "Name of the new EtcdCluster")]
     static let options: [CommandOption<ImportCommand>] =
         (MemberOptions.options + [MemberOptions.metricsOption]).map { $0.within(\.members) }
+        + KubernetesOptions.options.map { $0.within(\.kubernetes) }
         + ProtectionOptions.options.map { $0.within(\.protection) } + own
         + ConnectionOptions.options.map { $0.within(\.connection) }
     private static let own: [CommandOption<ImportCommand>] = [
@@ -51,6 +55,8 @@ struct ImportCommand: Command {
             "lodestone import edge --k3s --s3-endpoint https://s3.example.com --s3-bucket etcd --s3-secret s3",
             "Import the etcd of k3s, with backups in a bucket."),
         CommandExample(
+            "lodestone import shop --kubernetes shop/etcd", "Import the etcd behind a Service of Kubernetes."),
+        CommandExample(
             "lodestone import patroni --endpoints https://etcd:2379 --cacert ca.crt --cert me.crt --key me.key",
             "Import any cluster."),
         CommandExample(
@@ -58,12 +64,13 @@ struct ImportCommand: Command {
     ]
     static let exitCodes: [ExitCode] = [.unreachable, .timedOut]
 
-    func complaint() -> String? { members.complaint() ?? protection.storage.complaint }
+    func complaint() -> String? {
+        members.complaint() ?? kubernetes.complaint(besides: members.distribution) ?? protection.storage.complaint
+    }
 
     func run(in session: Session) async throws -> ExitCode {
         let session = session.forSeveralChanges
-        let members = try members.resolved(in: session, command: Self.name)
-        let target = try members.target(in: session, command: Self.name)
+        let (members, target) = try await find(in: session)
         if isDryRun { return try await printManifests(members, target, in: session) }
         let connection = try await connection.connect(in: session)
         let health = try await check(target, in: session)
@@ -97,6 +104,18 @@ struct ImportCommand: Command {
         return try await report.run(in: session)
     }
 
+    /// Completes the options from Kubernetes, from the files of a distribution, or from the variables of etcdctl.
+    private func find(in session: Session) async throws -> (MemberOptions, ClusterTarget) {
+        guard kubernetes.place != nil else {
+            let members = try members.resolved(in: session, command: Self.name)
+            return (members, try members.target(in: session, command: Self.name))
+        }
+        let reader = try await KubernetesReader(kubernetes, timeout: connection.requestTimeout, in: session)
+        let search = KubernetesSearch(options: kubernetes, reader: reader, session: session)
+        let etcd = try await search.find(completing: members)
+        return (etcd.members, try etcd.target(in: session, command: Self.name))
+    }
+
     /// Probes the members.
     ///
     /// The controller makes the inspections that read all data, so they are not made twice.
@@ -125,8 +144,9 @@ struct ImportCommand: Command {
                     return "if this machine reaches \(member.name) only at another address than it advertises, add "
                         + "\(ShellCommand(arguments: ["--endpoint-map", "\(member.endpoint)=\(given)"]))"
                 } as String?
+            let outside = kubernetes.place == nil || isMixed || isDryRun ? nil : KubernetesEtcd.remedy(for: failures)
             throw CommandFailure(
-                (["the cluster cannot be read; nothing was changed"] + lines + [remedy].compactMap(\.self))
+                (["the cluster cannot be read; nothing was changed"] + lines + [outside ?? remedy].compactMap(\.self))
                     .joined(separator: "\n"), code: health.clusterIDs.isEmpty ? .unreachable : .failure)
         }
         let count = health.members.count

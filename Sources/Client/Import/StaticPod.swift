@@ -36,13 +36,20 @@ struct StaticPod: Sendable {
             guard let name = variable["name"]?.string, name.hasPrefix("ETCD_") else { continue }
             flags[name.dropFirst(5).lowercased().replacing("_", with: "-")] = variable["value"]?.string
         }
-        var words = ["command", "args"].flatMap { container[$0]?.array ?? [] }.compactMap(\.string)[...]
+        let words = ["command", "args"].flatMap { container[$0]?.array ?? [] }.compactMap(\.string)
+        flags.merge(Self.flags(in: words)) { $1 }
+    }
+
+    /// The flags of a command line, without their dashes: `--name=value`, `--name value` or `--name`.
+    static func flags(in line: [String]) -> [String: String] {
+        var (flags, words): ([String: String], ArraySlice<String>) = ([:], line[...])
         while let word = words.popFirst() {
             guard word.hasPrefix("-") else { continue }
             let parts = word.drop { $0 == "-" }.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
             let isSeparate = parts.count == 1 && words.first?.hasPrefix("-") == false
             flags[String(parts[0])] = parts.count > 1 ? String(parts[1]) : isSeparate ? words.popFirst() : "true"
         }
+        return flags
     }
 
     /// The path on the node of a path in the container.

@@ -52,6 +52,22 @@ final class KubernetesServer: Sendable {
         stop()
     }
 
+    /// A kubeconfig of the administrator.
+    var kubeconfig: String {
+        let tls = client.endpoint.tls
+        func data(_ pem: String?) -> String { Base64.encode(Array((pem ?? "").utf8)) }
+        return """
+            current-context: test
+            contexts: [{name: test, context: {cluster: test, user: admin}}]
+            clusters:
+            - name: test
+              cluster: {server: "\(client.endpoint.url)", certificate-authority-data: \(data(tls?.certificateAuthority))}
+            users:
+            - name: admin
+              user: {client-certificate-data: \(data(tls?.clientCertificate)), client-key-data: \(data(tls?.clientKey))}
+            """
+    }
+
     func stop() { process.signal(SIGKILL) }
 
     /// Creates a ConfigMap as soon as the server can.

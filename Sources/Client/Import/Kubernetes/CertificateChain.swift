@@ -1,0 +1,27 @@
+import Crypto
+import Model
+
+/// The certificates of a PEM text, without a private key that the text may contain too.
+struct CertificateChain: Sendable {
+    let first: Certificate
+    private let all: [Certificate]
+
+    /// Reads a text; nil if it has no certificate.
+    init?(_ text: String?) {
+        let (begin, end) = ("-----BEGIN CERTIFICATE-----", "-----END CERTIFICATE-----")
+        all = (text ?? "").split(separator: end, omittingEmptySubsequences: false).dropLast().compactMap { part in
+            part.firstRange(of: begin).flatMap { try? Certificate(pem: "\(part[$0.lowerBound...])\(end)\n") }
+        }
+        guard let first = all.first else { return nil }
+        self.first = first
+    }
+
+    var pem: String { all.map(\.pem).joined() }
+
+    /// Whether one of the authorities has signed a certificate of the chain.
+    func isTrusted(by authorities: CertificateChain) -> Bool {
+        all.contains { own in authorities.all.contains { (try? own.isSigned(by: $0)) == true } }
+    }
+
+    func covers(_ host: String) -> Bool { (try? first.covers(host: host)) == true }
+}

@@ -1,0 +1,90 @@
+import Crypto
+import Etcd
+import Model
+import Observers
+import Transport
+
+/// An etcd that was found in Kubernetes, combined with the options of the command line.
+struct KubernetesEtcd: Sendable {
+    /// The options, with the addresses and the user that they left open.
+    private(set) var members: MemberOptions
+    /// The certificates that no option replaces.
+    private var tls: TLSOptions = TLSOptions()
+    /// Where the credentials come from.
+    private(set) var notes: [String] = []
+    private(set) var warnings: [String] = []
+
+    /// Fills in what the options leave open.
+    ///
+    /// - Throws: `CommandFailure` if a credential that the members need is missing.
+    init(_ given: MemberOptions, _ addresses: ServiceAddresses, _ credentials: PodCredentials, at now: Timestamp)
+        throws(CommandFailure)
+    {
+        members = given
+        let own = given.endpointMap
+        members.map += addresses.endpointMap.map { "\($0)=\(own[$1] ?? $1)" }
+        members.endpoints =
+            given.endpoints.isEmpty
+            ? addresses.endpoints.map { own[$0] ?? $0 }
+            : given.endpoints.map { $0.contains("://") ? $0 : "\(addresses.scheme)://\($0)" }
+        if given.metricsURLs.isEmpty { members.metricsURLs = addresses.metricsURLs }
+        if given.user == nil, let user = try credentials.user() {
+            (members.user, members.password) = (user.content.user, user.content.password)
+            notes.append("using the user \(user.content.user.inert) with \(user.origin)")
+        }
+        let encrypted = members.endpoints.compactMap { try? Endpoint(url: $0) }.filter { $0.scheme == .https }
+        guard !encrypted.isEmpty else { return }
+        if given.certificate == nil, let pair = try credentials.client(at: now) {
+            (tls.clientCertificate, tls.clientKey) = (pair.chain.pem, pair.key)
+            notes.append("using the client certificate \(pair.certificate)")
+            if credentials.isServers(pair) {
+                warnings.append(
+                    "the client certificate is that of the members, so Lodestone stores their private key; to avoid "
+                        + "this, name another with --kubernetes-secret")
+            }
+        }
+        guard !given.skipsVerification else { return }
+        if given.authority == nil { try trust(credentials) }
+        guard given.serverName == nil else { return }
+        members.serverName = credentials.serverName(for: encrypted.map(\.host), among: addresses.serviceNames)
+        if let name = members.serverName { notes.append("using the server name \(name), which the certificate has") }
+    }
+
+    private mutating func trust(_ credentials: PodCredentials) throws(CommandFailure) {
+        guard !credentials.isSelfMade else {
+            throw CommandFailure(
+                "etcd makes its own certificates (--auto-tls), which cannot be verified; give it certificates of an "
+                    + "authority, or accept any with --insecure-skip-verify")
+        }
+        guard let authority = credentials.authority else {
+            warnings += credentials.obstacles
+            return warnings.append(
+                "the authority of the members' certificates was not found, so those of the system are used; name it "
+                    + "with --kubernetes-secret or --cacert")
+        }
+        tls.certificateAuthority = authority.content
+        notes.append("using the authority \(authority.origin)")
+    }
+
+    /// Returns the endpoints and credentials of the members.
+    ///
+    /// - Throws: `UsageError` for an invalid URL, `FileError` for a file that cannot be read.
+    func target(in session: Session, command: String) throws -> ClusterTarget {
+        var target = try members.target(in: session, command: command)
+        if let authority = tls.certificateAuthority { target.tls?.certificateAuthority = authority }
+        if let certificate = tls.clientCertificate {
+            target.tls?.clientCertificate = certificate
+            target.tls?.clientKey = tls.clientKey
+        }
+        return target
+    }
+
+    /// What to do if the members do not answer with these errors; nil if they were reached.
+    static func remedy(for failures: [String]) -> String? {
+        let isUnknown = failures.contains { $0.contains("cannot be resolved") }
+        guard isUnknown || failures.contains(where: { $0.contains("no connection") }) else { return nil }
+        return "this machine \(isUnknown ? "does not resolve the names" : "may not reach the Pods") of Kubernetes. If "
+            + "the controller does, add --dry-run and give the output to \"lodestone apply -f -\". Otherwise give each "
+            + "member a reachable address with --endpoint-map URL=REACHABLE"
+    }
+}

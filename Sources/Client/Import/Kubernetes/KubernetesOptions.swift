@@ -1,0 +1,71 @@
+/// The options that find an etcd in Kubernetes by its Service.
+struct KubernetesOptions: Sendable {
+    /// `NAMESPACE/SERVICE`; a namespace or `*` alone asks for the candidates.
+    var place: String?
+    /// The kubeconfig of Kubernetes; that of kubectl if not given.
+    var kubeconfig: String?
+    var context: String?
+    /// The name or the number of the Service's port for clients.
+    var port: String?
+    /// The Secrets with certificates or a password, in the namespace of the Service.
+    var secrets: [String] = []
+
+    /// A paragraph for the help.
+    static let discussion: String = """
+        With --kubernetes, the command finds an etcd that a chart or an operator runs. It only reads from Kubernetes:
+        the Service, its Pods or EndpointSlices, and their ConfigMaps and Secrets. The flags of etcd show the port and
+        the certificates, and ETCD_ROOT_PASSWORD the password. The client certificate comes from a Secret that etcd
+        mounts, or from one such as SERVICE-client-tls; without one, that of the server is used. Name other Secrets
+        with --kubernetes-secret. --endpoints, --cacert, --cert and --user replace what is found.
+
+        The controller must resolve the names of Kubernetes and reach its Pods. If only the controller can, add
+        --dry-run and give the output to "lodestone apply -f -".
+        """
+
+    static let options: [CommandOption<KubernetesOptions>] = [
+        CommandOption(
+            "kubernetes", \.place, placeholder: "NAMESPACE/SERVICE",
+            "Find etcd and its credentials by this Service; NAMESPACE or '*' alone lists the candidates"),
+        CommandOption(
+            "kubernetes-kubeconfig", \.kubeconfig, placeholder: "FILE",
+            "Kubeconfig of Kubernetes; that of kubectl if not given, or else the service account of this Pod"),
+        CommandOption(
+            "kubernetes-context", \.context, placeholder: "NAME",
+            "Context of that kubeconfig; its current context if not given"),
+        CommandOption(
+            "kubernetes-port", \.port, placeholder: "PORT", "Name or number of the Service's port for clients of etcd"),
+        CommandOption(
+            "kubernetes-secret", \.secrets, placeholder: "NAME",
+            "Secret beside the Service with the authority, a client certificate, or username and password"),
+    ]
+
+    private var parts: [String] {
+        (place ?? "").split(separator: "/", omittingEmptySubsequences: false).map(String.init)
+    }
+
+    /// The namespace; nil for all.
+    var namespace: String? { place == "*" ? nil : parts.first }
+
+    /// The name of the Service; nil if the user asks for the candidates.
+    var service: String? { parts.dropFirst().first }
+
+    /// The problem of a combination; nil if it is valid.
+    func complaint(besides distribution: DistributionOptions) -> String? {
+        guard let place else {
+            let others = [("kubeconfig", kubeconfig), ("context", context), ("port", port), ("secret", secrets.first)]
+            return others.first { $0.1 != nil }.map { "\"--kubernetes-\($0.0)\" needs \"--kubernetes\"" }
+        }
+        if distribution.isGiven { return "use only one of \"--kubernetes\", \"--kubeadm\", \"--k3s\" and \"--rke2\"" }
+        guard place == "*" || parts.count <= 2 && parts.allSatisfy({ Self.isName($0) && !$0.contains(".") }) else {
+            return "\"--kubernetes\": \"\(place)\" is not valid; use NAMESPACE/SERVICE, such as shop/etcd"
+        }
+        return secrets.first { !Self.isName($0) }.map {
+            "\"--kubernetes-secret\": \"\($0)\" is not valid; use the name of a Secret in the namespace of the Service"
+        }
+    }
+
+    private static func isName(_ text: String) -> Bool {
+        text.first != "." && !text.isEmpty
+            && text.allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "-" || $0 == ".") }
+    }
+}
