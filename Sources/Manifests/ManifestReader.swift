@@ -54,10 +54,11 @@ public struct ManifestReader {
     ///   - sources: The files.
     ///   - namespace: The namespace of records without one.
     ///   - etcdVersion: The version for foreign clusters whose manifest has none.
+    ///   - pools: The pools for new clusters of Kstone's operator.
     /// - Returns: The records, and the warnings in the order of the input.
     /// - Throws: `ManifestError` with all problems.
     public static func convert(
-        _ sources: [ManifestSource], namespace: String, etcdVersion: String? = nil
+        _ sources: [ManifestSource], namespace: String, etcdVersion: String? = nil, pools: PoolChoice = PoolChoice()
     ) throws(ManifestError) -> (manifests: [Manifest], warnings: [ManifestProblem]) {
         var reader = ManifestReader(namespace: namespace)
         for source in sources { reader.parse(source) }
@@ -65,7 +66,7 @@ public struct ManifestReader {
             guard case .record(let root, _) = entry else { return nil }
             return root.value
         }
-        let conversion = Conversion(documents, namespace: namespace, etcdVersion: etcdVersion)
+        let conversion = Conversion(documents, namespace: namespace, etcdVersion: etcdVersion, pools: pools)
         for entry in reader.entries {
             switch entry {
             case .problem(let problem): reader.problems.append(problem)

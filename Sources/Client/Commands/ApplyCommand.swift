@@ -91,7 +91,7 @@ struct ApplyCommand: Command {
         let sources = try ManifestFiles.read(files, recursive: isRecursive, in: session)
         if dryRun == .client { return try check(sources, in: session) }
         let connection = try await connection.connect(in: session)
-        let manifests = try Self.records(in: sources, self.connection, connection.namespace, session)
+        let manifests = try await Self.records(in: sources, self.connection, for: connection, session)
         let pruning = selector.flatMap { Pruning(selector: $0, manager: isServerSide ? manager : "lodestone") }
         var problems = pruning?.problems(manifests) ?? []
         guard problems.isEmpty else { throw ManifestError(problems) }
@@ -149,14 +149,36 @@ struct ApplyCommand: Command {
         return .success
     }
 
+    /// Reads the records of manifests for a controller, whose pools and clusters decide where converted clusters run.
+    ///
+    /// - Throws: `APIError`, and the errors of reading without a controller.
+    static func records(
+        in sources: [ManifestSource], _ options: ConnectionOptions, for connection: Connection, _ session: Session
+    ) async throws -> [Manifest] {
+        var pools = PoolChoice()
+        let type = Array("kstone-etcd-operator".utf8)
+        if sources.contains(where: { $0.bytes.firstRange(of: type) != nil }) {
+            pools.pools = try await connection.client.visible(in: nil)
+            for manifest in try ManifestReader.read(sources, namespace: connection.namespace)
+            where manifest.isConverted && manifest.document[path: "spec", "provider"] == "Local" {
+                let query = RecordQuery(EtcdCluster.kind, namespace: manifest.namespace, name: manifest.name)
+                if let found = try await connection.client.find(query) {
+                    pools.existing.append(try EtcdCluster(answer: found))
+                }
+            }
+        }
+        return try records(in: sources, options, connection.namespace, session, pools: pools)
+    }
+
     /// Reads the records of manifests.
     ///
     /// - Throws: `ManifestError` with all problems, `CommandFailure` if there are no records: the file is probably
     ///   wrong, or the pipe is empty.
     static func records(
-        in sources: [ManifestSource], _ options: ConnectionOptions, _ namespace: String, _ session: Session
+        in sources: [ManifestSource], _ options: ConnectionOptions, _ namespace: String, _ session: Session,
+        pools: PoolChoice = PoolChoice()
     ) throws -> [Manifest] {
-        let manifests = try options.manifests(in: sources, namespace: namespace, session)
+        let manifests = try options.manifests(in: sources, namespace: namespace, session, pools: pools)
         guard !manifests.isEmpty else {
             throw CommandFailure("nothing to apply: \(sources.map(\.file).joined(separator: ", ")) contains no record")
         }

@@ -7,6 +7,7 @@ struct ConvertCommand: Command {
     var isRecursive: Bool = false
     var namespace: String = "default"
     var etcdVersion: String?
+    var pool: String?
 
     static let name: String = "convert"
     static let summary: String = "Print the records for manifests of Kstone, etcd-operator or etcd-druid"
@@ -21,6 +22,11 @@ struct ConvertCommand: Command {
 
         A cluster of Kstone with the annotation importedAddr becomes an Imported cluster. Every other cluster becomes a
         new, empty Local cluster.
+
+        A new cluster of the type kstone-etcd-operator runs as Pods, with its limits of CPU and memory, if it has a pool:
+        that of its annotation lodestone.dev/pool, that of --pool, or the only EtcdHostPool in the input that its
+        namespace may use. "lodestone apply" also considers the pools of the controller, and leaves an existing cluster
+        where it runs unless the annotation names a pool.
         """
     static let options: [CommandOption<ConvertCommand>] = [
         CommandOption(
@@ -31,6 +37,7 @@ struct ConvertCommand: Command {
         CommandOption(
             "etcd-version", \.etcdVersion, placeholder: "VERSION",
             "etcd version of new clusters whose manifest has none, as with etcd-druid"),
+        CommandOption("pool", \.pool, placeholder: "NAME", "EtcdHostPool for new clusters of Kstone's operator"),
     ]
     static let examples: [CommandExample] = [
         CommandExample("lodestone convert -f kstone.yaml > clusters.yaml", "Convert the manifests of a file."),
@@ -44,7 +51,8 @@ struct ConvertCommand: Command {
 
     func run(in session: Session) async throws -> ExitCode {
         let sources = try ManifestFiles.read(files, recursive: isRecursive, in: session)
-        let (manifests, warnings) = try ManifestReader.convert(sources, namespace: namespace, etcdVersion: etcdVersion)
+        let (manifests, warnings) = try ManifestReader.convert(
+            sources, namespace: namespace, etcdVersion: etcdVersion, pools: PoolChoice(named: pool))
         guard !manifests.isEmpty else {
             throw CommandFailure(
                 "nothing to convert: \(sources.map(\.file).joined(separator: ", ")) contains no record")

@@ -9,13 +9,15 @@ extension ConnectionOptions {
     ///   - sources: The files.
     ///   - namespace: The namespace of records without one.
     ///   - session: The session, which warns of records of another namespace than that of `-n`.
+    ///   - pools: The pools for new clusters of Kstone's operator.
     ///   - isDeletion: Whether such a record is an error, because a deletion there was perhaps not meant.
     /// - Returns: The records.
     /// - Throws: `ManifestError` with all problems.
     func manifests(
-        in sources: [ManifestSource], namespace: String, _ session: Session, isDeletion: Bool = false
+        in sources: [ManifestSource], namespace: String, _ session: Session, pools: PoolChoice = PoolChoice(),
+        isDeletion: Bool = false
     ) throws -> [Manifest] {
-        let (manifests, warnings) = try ManifestReader.convert(sources, namespace: namespace)
+        let (manifests, warnings) = try ManifestReader.convert(sources, namespace: namespace, pools: pools)
         for warning in warnings where !isDeletion { try session.warnOnce("\(warning)") }
         guard session.givenOptions.contains("namespace") else { return manifests }
         let remedy = isDeletion ? "remove one of them" : "the manifest decides"

@@ -53,7 +53,7 @@ struct DiffCommand: Command {
         let connection = try await connection.connect(in: session)
         var problems: [ManifestProblem] = []
         var differs = false
-        let manifests = try ApplyCommand.records(in: sources, self.connection, connection.namespace, session)
+        let manifests = try await ApplyCommand.records(in: sources, self.connection, for: connection, session)
         for manifest in manifests {
             do {
                 let query = RecordQuery(manifest.kind.kind, namespace: manifest.namespace, name: manifest.name)

@@ -14,14 +14,20 @@ struct Conversion {
     private var foreign: [(kind: ForeignKind, record: ForeignRecord)] = []
     /// The etcd version of clusters whose manifest has none.
     let etcdVersion: String?
+    /// The pools for new clusters, with those of the input.
+    private(set) var pools: PoolChoice
 
-    init(_ documents: [Value], namespace: String, etcdVersion: String?) {
+    init(_ documents: [Value], namespace: String, etcdVersion: String?, pools: PoolChoice) {
+        self.pools = pools
         self.namespace = namespace
         self.etcdVersion = etcdVersion
         for document in documents {
             let record = ForeignRecord(document, namespace: namespace)
             if let kind = ForeignKind(of: document) { foreign.append((kind, record)) }
             if Self.isSecret(document) { secrets.append(record) }
+            if document["kind"]?.string == EtcdHostPool.kind.name, let pool = try? EtcdHostPool(document: document) {
+                self.pools.pools.append(pool)
+            }
         }
     }
 

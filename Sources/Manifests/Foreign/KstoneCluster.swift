@@ -51,7 +51,9 @@ enum KstoneCluster {
 
     private static func local(_ record: inout ForeignRecord, _ input: Conversion) -> Value {
         let (version, size) = (record.text("spec.version"), record.integer("spec.size"))
-        var spec = NewCluster.spec(&record, version: version, size: size, input)
+        let pool = KstonePods.pool(of: &record, input)
+        var spec = NewCluster.spec(&record, version: version, size: size, isInPool: pool != nil, input)
+        if let pool { KstonePods.place(&record, in: pool, &spec) }
         let (scheme, isEncrypted) = (record.text(annotation("scheme")), record.bool("spec.authConfig.enableTLS"))
         if scheme == "https" || isEncrypted == true { spec.set("tls.automatic", true) }
         for (index, variable) in record.list("spec.env").enumerated() {

@@ -3,11 +3,13 @@ import Model
 /// The parts that all conversions to a Local cluster share.
 enum NewCluster {
     /// The beginning of the spec, with a warning that the cluster starts without data.
-    static func spec(_ record: inout ForeignRecord, version: String?, size: Int64?, _ input: Conversion) -> Value {
+    static func spec(
+        _ record: inout ForeignRecord, version: String?, size: Int64?, isInPool: Bool = false, _ input: Conversion
+    ) -> Value {
         record.note(
             FieldPath(),
-            "becomes a new, empty cluster on Lodestone's machines; to keep the data of a running one, use "
-                + "\"lodestone import\" and then \"lodestone migrate\"")
+            "becomes a new, empty cluster \(isInPool ? "in a pool" : "on Lodestone's machines"); to keep the data of a "
+                + "running one, use \"lodestone import\" and then \"lodestone migrate\"")
         var spec: Value = ["provider": "Local"]
         if let version = version ?? input.etcdVersion {
             spec.set("version", text: version.hasPrefix("v") ? String(version.dropFirst()) : version)

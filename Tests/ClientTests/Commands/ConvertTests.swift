@@ -27,4 +27,36 @@ struct ConvertTests {
             #expect(try await fixture.run("get namespace kstone -o name") == "namespace/kstone\n")
         }
     }
+
+    @Test("A new cluster of Kstone's operator runs in the controller's pool, and a later pool moves no cluster")
+    func pool() async throws {
+        func cluster(_ name: String) -> String {
+            """
+            apiVersion: kstone.tkestack.io/v1alpha2
+            kind: EtcdCluster
+            metadata: {name: \(name)}
+            spec: {clusterType: kstone-etcd-operator, version: 3.5.16, size: 1}
+            """
+        }
+        func pool(_ name: String) -> String {
+            """
+            apiVersion: lodestone.dev/v1alpha1
+            kind: EtcdHostPool
+            metadata: {name: \(name)}
+            spec: {namespace: etcd, image: registry.example/lodestone:1, namespaces: [default]}
+            """
+        }
+        let fixture = try await ControllerFixture()
+        try await fixture.serving { _ in
+            for manifest in [cluster("old"), pool("first"), cluster("new"), pool("second")] {
+                _ = try await fixture.run("apply -f -", input: manifest)
+            }
+            for name in ["old", "new"] {
+                #expect(try await fixture.run("apply -f -", input: cluster(name)) == "etcdcluster/\(name) unchanged\n")
+                #expect(try await fixture.run("diff -f -", input: cluster(name)) == "")
+                #expect(try await fixture.run("get ec \(name) -o yaml").contains("pool: first") == (name == "new"))
+            }
+            #expect(try await fixture.run("convert -f - --pool mine", input: cluster("a")).contains("pool: mine"))
+        }
+    }
 }
