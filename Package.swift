@@ -87,6 +87,7 @@ let package = Package(
         library("Inspectors", ["Model"]),
         library("Observers", ["Model", "Transport", "Etcd", "Crypto"]),
         library("Report", ["Model"]),
+        library("Pods", ["Model", "System", "Manifests", "Transport"], quick),
         library("Traffic", ["Model", "Etcd", "Telemetry"], hot),
         library("LogAnalysis", ["Model", "Etcd", "Kubernetes"]),
 
@@ -125,7 +126,7 @@ let package = Package(
             [
                 "Model", "System", "Threads", "Telemetry", "Transport", "Crypto", "Store", "Etcd", "Archive",
                 "Replication", "Nodes", "Inspectors", "Observers", "Report", "ControllerRuntime", "Plans", "Members",
-                "Admission", "Services", "Past", "Traffic", "Trends",
+                "Admission", "Services", "Past", "Traffic", "Trends", "Pods",
             ], quick),
         library(
             "API",
@@ -149,7 +150,7 @@ let package = Package(
             dependencies: [
                 "Model", "Telemetry", "Transport", "Crypto", "Manifests", "Store", "Etcd", "EtcdStore", "Archive",
                 "Nodes", "Inspectors", "ControllerRuntime", "Members", "Admission", "Services", "Controller", "API",
-                "Client", "Build", "CPlatform", "KeyRestore", "Gateway", "System", "Threads", "Trends",
+                "Client", "Build", "CPlatform", "KeyRestore", "Gateway", "System", "Threads", "Trends", "Plans",
             ], swiftSettings: quick),
 
         // Programs that compare with stock tools; scripts/bench runs them.
@@ -191,6 +192,7 @@ let package = Package(
         tests(of: "Nodes", ["TestSupport", "Model", "System", "Crypto", "Transport", "Etcd", "Archive"]),
         tests(of: "Kubernetes", ["Model", "TestSupport"]),
         tests(of: "KeyRestore", ["Model", "Etcd", "Kubernetes", "TestSupport"]),
+        tests(of: "Pods", ["Model", "Transport", "Crypto", "TestSupport"]),
         tests(of: "Inspectors", ["Model"]),
         tests(of: "Traffic", ["Model", "Etcd", "Telemetry", "TestSupport"]),
         tests(of: "Gateway", ["Model", "Telemetry", "Crypto", "HTTP2", "Transport", "Etcd", "Traffic", "TestSupport"]),

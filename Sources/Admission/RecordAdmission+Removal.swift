@@ -14,6 +14,7 @@ extension RecordAdmission {
             switch kind {
             case EtcdCluster.kind: return protection(of: record)
             case EtcdHost.kind: return try await residents(of: record)
+            case EtcdHostPool.kind: return try await PoolRules(store: store).objection(toRemoving: record)
             case EtcdRelease.kind: return try await ReleaseRules(store: store).objection(toRemoving: record)
             case Secret.kind: return try await needers(ofSecret: record)
             case Namespace.kind: return try await protectedContent(of: record)

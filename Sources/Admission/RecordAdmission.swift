@@ -35,6 +35,7 @@ public struct RecordAdmission: Sendable {
             } else {
                 problems += try await missingReferences(of: new, kind)
             }
+            problems += try await PoolRules(store: store).problems(new, replacing: old, of: kind)
             if kind == EtcdCluster.kind, new[path: "spec", "resources"] != nil,
                 let new = try? EtcdCluster(document: new)
             {

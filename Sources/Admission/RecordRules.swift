@@ -20,6 +20,8 @@ public enum RecordRules {
         case EtcdNotifier.kind: judge(new, old, problems(ofNotifier:replacing:))
         case EtcdRollout.kind: judge(new, old, FleetRolloutRules.problems(_:replacing:))
         case EtcdRelease.kind: judge(new, old, ReleaseRules.problems(_:replacing:))
+        case EtcdHostPool.kind: judge(new, old, PoolRules.problems(_:replacing:))
+        case EtcdHost.kind: judge(new, old, PoolRules.problems(ofHost:replacing:))
         case Secret.kind: judge(new, old, problems(ofSecret:replacing:))
         case Namespace.kind: judge(new, old, problems(ofNamespace:replacing:))
         default: []

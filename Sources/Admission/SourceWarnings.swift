@@ -41,6 +41,7 @@ struct SourceWarnings {
         else { return [] }
         var created = EtcdCluster()
         created.metadata = ObjectMeta(name: migration.spec.destinationRef.name, namespace: migration.metadata.namespace)
+        created.spec.place(in: migration.spec.destination?.pool)
         created.succeed(source, without: migration.spec.destination?.without ?? [])
         // These methods copy no users, so a new destination has only those that the controller manages.
         if created.spec.auth?.enabled == false { created.spec.auth = nil }

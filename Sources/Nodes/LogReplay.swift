@@ -1,4 +1,5 @@
 import Glibc
+import Model
 import System
 internal import Threads
 
@@ -117,8 +118,10 @@ public struct LogReplay: Sendable {
     private var arguments: [String] {
         [
             "--name=\(identity.member)", "--data-dir=\(copy)", "--force-new-cluster=true",
-            "--listen-client-urls=\(addresses.client)", "--advertise-client-urls=\(addresses.client)",
-            "--listen-peer-urls=\(addresses.peer)", "--initial-advertise-peer-urls=\(addresses.peer)",
+            "--listen-client-urls=\(ListeningAddress.of(url: addresses.client))",
+            "--advertise-client-urls=\(addresses.client)",
+            "--listen-peer-urls=\(ListeningAddress.of(url: addresses.peer))",
+            "--initial-advertise-peer-urls=\(addresses.peer)",
             "--initial-cluster=\(identity.member)=\(addresses.peer)", "--logger=zap", "--log-outputs=stderr",
         ]
     }

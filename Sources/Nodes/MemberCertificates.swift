@@ -56,7 +56,7 @@ public struct MemberCertificates: Sendable, Equatable, CustomStringConvertible, 
         }
     }
 
-    private static func certificatePath(in home: MemberDirectory) -> String { "\(home.path)/tls/member.pem" }
+    static func certificatePath(in home: MemberDirectory) -> String { "\(home.path)/tls/member.pem" }
 
     private func authoritiesPath(in home: MemberDirectory) -> String { "\(home.path)/tls/authorities-\(trust).pem" }
 }

@@ -13,9 +13,9 @@ extension MemberSpec {
         try validate()
         var flags = [
             ("name", identity.member), ("data-dir", directory.dataPath),
-            ("listen-client-urls", [clientURL, otherClientURL].compactMap(\.self).joined(separator: ",")),
+            ("listen-client-urls", Self.listening(at: [clientURL, otherClientURL])),
             ("advertise-client-urls", clientURL),
-            ("listen-peer-urls", [peerURL, otherPeerURL].compactMap(\.self).joined(separator: ",")),
+            ("listen-peer-urls", Self.listening(at: [peerURL, otherPeerURL])),
             ("initial-advertise-peer-urls", peerURL),
             ("initial-cluster", initialCluster.map { "\($0.name)=\($0.url)" }.joined(separator: ",")),
             ("initial-cluster-token", identity.incarnation), ("initial-cluster-state", initialState.rawValue),
@@ -29,6 +29,10 @@ extension MemberSpec {
         flags += extraArguments.filter { otherClientURL == nil || $0.key != "enable-pprof" }
             .sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
         return flags.map { "--\($0.0)=\($0.1)" }
+    }
+
+    private static func listening(at urls: [String?]) -> String {
+        urls.compactMap(\.self).map(ListeningAddress.of(url:)).joined(separator: ",")
     }
 
     /// The arguments that users choose, without the place, the log and the membership of the member.

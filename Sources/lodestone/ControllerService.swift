@@ -136,7 +136,7 @@ struct ControllerService {
                     services.spoolSweeper(quarantineAge: command.quarantineAge, logger: logger),
                 ]
             }
-            ?? loops(services, metrics, server.findings) + [machines]
+            ?? loops(services, metrics, machines, server.findings)
         try await Manager(
             parts + [
                 services.profileSweeper(logger: logger), TrendSweeper(services.trends, store: store, logger: logger),
@@ -205,14 +205,16 @@ struct ControllerService {
 
     /// The loops of all kinds; `findings` are those of the report that belong to no record.
     func loops(
-        _ services: ControllerAssembly, _ metrics: MetricsRegistry,
+        _ services: ControllerAssembly, _ metrics: MetricsRegistry, _ machines: HostAccess,
         _ findings: @escaping @Sendable () async -> [Finding]
     ) -> [any Component] {
         var services = services
         services.reportFindings = findings
         var options = ControllerLoops.Options()
         options.quarantineAge = command.quarantineAge
-        return ControllerLoops.components(services, options: options, logger: logger, metrics: metrics)
+        options.environment = session.environment
+        services.hostCredentials = { try await machines.credentials(for: $0) }
+        return ControllerLoops.components(services, options: options, logger: logger, metrics: metrics) + [machines]
     }
 
     /// Creates the authority for machines, and gives its credentials to the connections.

@@ -6,6 +6,7 @@ struct ExposeCommand: Command {
     var gateway: String?
     var port: Int?
     var replicas: Int?
+    var pool: String?
     var isBalanced: Bool = false
     var advertised: [String] = []
     var switches: Bool = false
@@ -30,7 +31,11 @@ struct ExposeCommand: Command {
             CommandOption(
                 "name", \.gateway, placeholder: "NAME", "Name of the gateway; that of the cluster by default"),
             CommandOption("port", \.port, placeholder: "NUMBER", "Port of all instances; a free one by default"),
-            CommandOption("replicas", \.replicas, placeholder: "NUMBER", "Number of instances; 1 by default"),
+            CommandOption(
+                "replicas", \.replicas, placeholder: "NUMBER", "Number of instances; 1 by default, 2 in a pool"),
+            CommandOption(
+                "pool", \.pool, placeholder: "NAME", completing: .records(EtcdHostPool.kind),
+                "Pool in which the instances run as Pods; that of the cluster by default"),
             CommandOption("balanced", \.isBalanced, "Send ranges and watches to followers"),
             CommandOption(
                 "advertise", \.advertised, placeholder: "URL", "URL for clients, such as that of a load balancer"),
@@ -52,7 +57,8 @@ struct ExposeCommand: Command {
         let connected = try await connection.connect(in: session)
         let (client, namespace, name) = (connected.client, connected.namespace, gateway ?? cluster)
         let query = RecordQuery(EtcdGateway.kind, namespace: namespace, name: name)
-        guard try await client.find(RecordQuery(EtcdCluster.kind, namespace: namespace, name: cluster)) != nil else {
+        guard let served = try await client.find(RecordQuery(EtcdCluster.kind, namespace: namespace, name: cluster))
+        else {
             throw CommandFailure(
                 "there is no cluster \"\(cluster)\" in namespace \(namespace); see \"lodestone get ec -A\"")
         }
@@ -64,6 +70,11 @@ struct ExposeCommand: Command {
         } else {
             var record = EtcdGateway()
             (record.metadata, record.spec.clusterRef.name) = (ObjectMeta(name: name, namespace: namespace), cluster)
+            if let pool = pool ?? served[path: "spec", "placement", "pool"]?.string {
+                // A drain of its node takes one Pod away.
+                (record.spec.placement, record.spec.replicas) = (GatewayPlacement(), 2)
+                record.spec.placement?.pool = pool
+            }
             try change(&record)
             _ = try await client.create(
                 record.document, RecordQuery(EtcdGateway.kind, namespace: namespace), dryRun: isDryRun)
@@ -91,6 +102,10 @@ struct ExposeCommand: Command {
         }
         record.spec.clusterRef.name = cluster
         (record.spec.port, record.spec.replicas) = (port ?? record.spec.port, replicas ?? record.spec.replicas)
+        if let pool {
+            record.spec.placement = record.spec.placement ?? GatewayPlacement()
+            record.spec.placement?.pool = pool
+        }
         if isBalanced { record.spec.routing = .balanced }
         if !advertised.isEmpty { record.spec.advertisedURLs = advertised }
     }

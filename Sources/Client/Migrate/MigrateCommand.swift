@@ -9,6 +9,7 @@ struct MigrateCommand: Command {
     var method = MigrationMethod.exact
     var version: String?
     var size: Int?
+    var pool: String?
     var without: String?
     var select: String?
     var conflictPolicy = MigrationConflictPolicy.refuse
@@ -62,6 +63,9 @@ struct MigrateCommand: Command {
             CommandOption(
                 "size", \.size, placeholder: "NUMBER",
                 "Number of members of a new destination; the size of the source if not given"),
+            CommandOption(
+                "pool", \.pool, placeholder: "NAME", completing: .records(EtcdHostPool.kind),
+                "Pool in which a new destination runs as Pods; the placement of the source if not given"),
             CommandOption(
                 "without", \.without, placeholder: "FIELD,...",
                 "Fields of the source's spec that a new destination does not inherit, such as tls or args.NAME"),
@@ -170,10 +174,10 @@ struct MigrateCommand: Command {
         record.spec.cutover.freeze = freeze
         // If only selected keys move, the clients of all other keys still write to the source.
         record.spec.cutover.source = releaseSource || method == .v2ToV3 || select != nil ? .released : .frozen
-        if version != nil || size != nil || without != nil {
+        if version != nil || size != nil || pool != nil || without != nil {
             var destination = MigrationDestination()
             destination.version = version
-            destination.size = size
+            (destination.size, destination.pool) = (size, pool)
             destination.without = without.fieldNames
             record.spec.destination = destination
         }

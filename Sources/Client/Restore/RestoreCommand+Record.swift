@@ -9,6 +9,7 @@ extension RestoreCommand {
         record.metadata.namespace = connection.namespace
         record.spec.version = version
         record.spec.size = size
+        record.spec.place(in: pool)
         var restore = ClusterRestore()
         (restore.inherit, restore.without) = (true, without.fieldNames)
         if let local {

@@ -17,6 +17,7 @@ struct RestoreCommand: Command {
     var revisionBump: Int?
     var version: String?
     var size: Int?
+    var pool: String?
     var authSecret: String?
     var keySecret: String?
     var without: String?
@@ -91,6 +92,9 @@ struct RestoreCommand: Command {
             CommandOption(
                 "size", \.size, placeholder: "NUMBER",
                 "Number of members: 1, 3, 5 or 7; that of the source, but at least 3, if not given"),
+            CommandOption(
+                "pool", \.pool, placeholder: "NAME", completing: .records(EtcdHostPool.kind),
+                "Pool in which the members run as Pods; the placement of the source if not given"),
             CommandOption(
                 "without", \.without, placeholder: "FIELD,...",
                 "Fields of the source's spec not to inherit, such as tls, backup or args.NAME"),

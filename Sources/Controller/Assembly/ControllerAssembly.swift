@@ -4,6 +4,7 @@ public import ControllerRuntime
 import Inspectors
 public import Members
 public import Model
+package import Nodes
 import Observers
 import Plans
 package import Services
@@ -53,6 +54,7 @@ public struct ControllerAssembly: Sendable {
     let wakeups: Wakeups
     let drillTurns: Limiter
     let budget: DisruptionKeeper
+    let pools: PoolBoard
     let profiles: ProfileShelf
     let leaks: LeakProfiler
     /// The recorder and reader of the figures of clusters over time.
@@ -120,6 +122,7 @@ public struct ControllerAssembly: Sendable {
         self.engine = engine
         drillTurns = Limiter(limit: 1)
         budget = DisruptionKeeper(store: store, wakeups: wakeups, logger: logger)
+        pools = PoolBoard(store: store, engine: engine, wakeups: wakeups)
         profiles = ProfileShelf(in: profileDirectory)
         pages = MemberPageReader(store: store, finder: members, shelf: profiles) { [access] in
             try await access.target(for: $0)
@@ -133,7 +136,7 @@ public struct ControllerAssembly: Sendable {
 
     /// Findings that belong to no cluster's record: members without one, and silent machines.
     public var findings: [Finding] {
-        orphans.findings + gatewayOrphans.findings + local.hosts.findings() + budget.findings
+        orphans.findings + gatewayOrphans.findings + local.hosts.findings() + budget.findings + pools.findings
     }
 
     /// Returns the findings of the report that belong to no record, also those of the API; nil for ``findings`` alone.
@@ -144,6 +147,11 @@ public struct ControllerAssembly: Sendable {
 
     /// Changes a cluster as the author of an EtcdRollout, through the checks of the API.
     package var authoredWriter: AuthoredWriter = { _, _, _ in .unavailable("the controller has no API") }
+
+    /// Creates the key and the certificate of a Pod.
+    package var hostCredentials: @Sendable (EtcdHost) async throws -> HostCredentials = { _ in
+        throw AccessProblem(reason: "NotSupported", description: "this controller has no authority for machines")
+    }
 
     /// Metrics that do not come from records.
     public var metrics: MetricsRegistry.Collector {
@@ -196,8 +204,16 @@ public struct ControllerAssembly: Sendable {
     var hostReconciler: HostReconciler {
         let former = FormerMembers(store: store, reader: membership, executor: local.executor, events: events)
         return HostReconciler(
-            reader: HostReader(store: store, hosts: local.hosts),
+            reader: HostReader(store: store, hosts: local.hosts, pools: pools),
             executor: HostExecutor(store: store, hosts: local.hosts, formerMembers: former, wakeups: wakeups),
+            events: events)
+    }
+
+    func poolReconciler(_ options: ControllerLoops.Options) -> PoolReconciler {
+        PoolReconciler(
+            reader: PoolReader(
+                store: store, board: pools, environment: options.environment, quarantineAge: options.quarantineAge),
+            executor: PoolExecutor(store: store, wakeups: wakeups, credentials: hostCredentials), board: pools,
             events: events)
     }
 

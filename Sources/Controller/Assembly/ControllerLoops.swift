@@ -17,6 +17,8 @@ public enum ControllerLoops {
         public var workers = 256
         /// How long data directories stay in quarantine before they are deleted.
         public var quarantineAge = Duration.seconds(7 * 86400)
+        /// The environment of the controller, which names the API server if it runs in a Pod.
+        public var environment: [String: String] = [:]
 
         /// Creates the defaults.
         public init() {}
@@ -40,6 +42,8 @@ public enum ControllerLoops {
         }
         var hosts = LoopOptions()
         hosts.workers = 64
+        var pools = LoopOptions()
+        pools.timeout = .seconds(120)
         var waves = LoopOptions()
         // The first pass makes a dry run for each cluster.
         (waves.timeout, waves.routineAge) = (.seconds(900), .seconds(300))
@@ -83,12 +87,16 @@ public enum ControllerLoops {
                 related: [releases(parts)],
                 clock: ContinuousClock(), logger: logger, metrics: metrics),
             ControllerLoop(
+                parts.poolReconciler(options), store: parts.store, wakeups: parts.wakeups, options: pools,
+                related: PoolChanges.all { parts.pools.names }, clock: ContinuousClock(), logger: logger,
+                metrics: metrics),
+            ControllerLoop(
                 parts.makeNotifierReconciler(), store: parts.store, wakeups: parts.wakeups,
                 options: notifiers, related: [secrets(parts, of: EtcdNotifier.kind)], clock: ContinuousClock(),
                 logger: logger, metrics: metrics),
             parts.observer, parts.jobs, parts.presence, parts.chores, parts.logs, parts.restores,
             parts.migrations, parts.changes, parts.readings, parts.watches,
-            parts.events, parts.leaks, parts.trends, parts.budget,
+            parts.events, parts.leaks, parts.trends, parts.budget, parts.pools,
             parts.memberWatch, parts.gatewayOrphans,
             parts.deletionWatch(logger: logger),
             OrphanWatch(store: parts.store, hosts: parts.local.hosts, orphans: parts.orphans, logger: logger),

@@ -15,7 +15,7 @@ struct GatewayReader: Sendable {
     func facts(of gateway: EtcdGateway, at now: Timestamp) async throws -> GatewayFacts {
         var facts = GatewayFacts()
         let (namespace, names) = (gateway.metadata.namespace, Set([gateway.clusterName, gateway.spec.clusterRef.name]))
-        facts.hosts = hosts.views(at: now)
+        facts.hosts = hosts.views(at: now, withPodsFor: .gateway, of: gateway.metadata)
         guard gateway.metadata.deletionTimestamp == nil else {
             board.note(RecordID(of: gateway), serves: [])
             return facts

@@ -41,20 +41,31 @@ struct HostReader: Sendable {
 
     let store: RecordStore
     let hosts: HostBoard
+    let pools: PoolBoard
 
     /// The facts of a pass; a host that cannot be connected or asked is silent.
     func facts(of record: EtcdHost) async throws -> HostFacts {
         let answer: HostFacts.Answer
         let needsClusters: Bool
         do {
-            (answer, needsClusters) = (try await ask(try hosts.connect(record)), record.spec.drained)
+            let host = try hosts.connect(record)
+            let mayAnswer = pools.sighting(of: record)?.mayAnswer(record) ?? true
+            (answer, needsClusters) = (
+                mayAnswer ? try await ask(host) : .silence("its Pod does not run"), record.spec.drained
+            )
         } catch  where !(error is CancellationError) {
             (answer, needsClusters) = (.silence("\(error)".withoutFullStop), true)
         }
         var facts = HostFacts(
             answer: answer, isOwn: record.metadata.name == hosts.own.name, hasChoice: hosts.all.count > 1)
         facts.releases = try await store.readable(EtcdRelease.self).objects.map(\.spec)
-        if needsClusters || !facts.removedReleases.isEmpty { facts.clusters = try await store.list(EtcdCluster.self) }
+        facts.pod = pools.sighting(of: record)
+        if let pod = record.spec.pod {
+            let cluster = try await store.find(EtcdCluster.self, named: pod.name, in: pod.namespace)
+            facts.clusters = [cluster].compactMap(\.self)
+        } else if needsClusters || !facts.removedReleases.isEmpty {
+            facts.clusters = try await store.list(EtcdCluster.self)
+        }
         facts.reserved = hosts.reserved(on: record.metadata.name)
         return facts
     }
@@ -90,6 +101,10 @@ struct HostExecutor: EffectExecutor {
         switch effect {
         case .publish(let silence, let missing): hosts.put(record, silence: silence, missing: missing)
         case .wakeClusters:
+            if let pod = record.spec.pod {
+                let kind = pod.purpose == .member ? EtcdCluster.kind : EtcdGateway.kind
+                return wakeups.wake(RecordID(kind, namespace: pod.namespace, name: pod.name))
+            }
             for cluster in try await store.list(EtcdCluster.self) where cluster.spec.provider == .local {
                 wakeups.wake(RecordID(of: cluster))
             }

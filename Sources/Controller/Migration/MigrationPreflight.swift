@@ -198,7 +198,8 @@ struct MigrationPreflight: MigrationJob {
                 "the source runs etcd \(newest), whose data etcd \(version) cannot read; set spec.destination.version "
                     + "to \(newest.major).\(newest.minor) or newer, or create a migration with method Copy")
         }
-        try await requireInstalled(text)
+        // The Pods of a pool do not exist yet; the destination shows a version that they lack.
+        if pool(after: source) == nil { try await requireInstalled(text) }
         // Before 3.4.20, and from 3.5.0 to 3.5.2, etcd loses leases with negative IDs at a restart (etcd pull request
         // 14239).
         guard version.losesNegativeLeases else { return }
@@ -219,9 +220,15 @@ struct MigrationPreflight: MigrationJob {
         }
     }
 
+    /// The pool of a new destination; nil for machines.
+    private func pool(after source: MigrationEnd) -> String? {
+        let (wish, inherited) = (migration.spec.destination, source.cluster.spec.pool)
+        return wish?.pool ?? (inherited.isEmpty || wish?.without.contains("placement") == true ? nil : inherited)
+    }
+
     /// Requires that a machine has the version, so that members can run there.
     private func requireInstalled(_ version: String) async throws {
-        let machines = hosts.all
+        let machines = hosts.machines
         var missing: AccessProblem?
         for machine in machines {
             do {
@@ -256,6 +263,7 @@ struct MigrationPreflight: MigrationJob {
         var planned = EtcdCluster()
         planned.spec.version = migration.spec.destination?.version ?? source.copyVersion
         planned.spec.size = migration.spec.destination?.size ?? source.copySize
+        planned.spec.place(in: pool(after: source))
         let size = source.health.members.compactMap { $0.status.answer?.answer.dbSize }.max() ?? 0
         try await requireRoom(size, in: record ?? planned)
     }

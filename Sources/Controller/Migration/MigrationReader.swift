@@ -88,6 +88,7 @@ struct MigrationReader: Sendable {
         let isLower = wish.quota.map { $0 < settings.spec.storage.quota ?? $0 } ?? false
         (restore.inherit, restore.without) = (true, wish.without + (isLower ? ["storage"] : []))
         cluster.spec.restore = migration.spec.method.restoresDestination ? restore : nil
+        cluster.spec.place(in: wish.pool)
         cluster.succeed(settings, without: wish.without)
         // Otherwise a record would be stored that cannot be read.
         if let problem = cluster.validate().first {

@@ -1,4 +1,5 @@
 import Glibc
+import Model
 import System
 
 /// The socket at which an instance accepts clients.
@@ -14,7 +15,8 @@ struct Listener: Sendable {
 
     /// Binds a port; 0 lets the system select one.
     init(address: String, port: Int) throws(GatewayError) {
-        guard let place = SocketAddress.all(host: address, port: port, asksDNS: false).first else {
+        guard let place = SocketAddress.all(host: ListeningAddress.of(host: address), port: port, asksDNS: false).first
+        else {
             throw GatewayError("the gateway cannot listen at \"\(address)\": it is not an IP address")
         }
         let socket = place.openSocket()

@@ -46,12 +46,10 @@ package struct ClusterActuator: Job {
         switch action.type {
         case .moveLeader where action.cause == .operation: try await moveLeaderOnRequest(drain)
         case .join, .promote, .moveLeader, .remove, .retire, .restart, .changePeerURL: try await changeMembers(drain)
-        case .enableDowngrade, .cancelDowngrade: try await changeMembers(drain)
+        case .stop, .enableDowngrade, .cancelDowngrade: try await changeMembers(drain)
         case .disarm: try await disarm()
         case .compact: try await compact()
         case .defragment: try await defragment(drain)
-        case .stop:
-            throw ChangeRefusal(reason: "NotSupported", description: "\(action.type.rawValue) is not supported")
         }
     }
 

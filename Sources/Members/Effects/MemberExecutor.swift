@@ -32,14 +32,14 @@ package struct MemberExecutor: EffectExecutor {
         case .leaveAlone: try await leaveAlone(cluster)
         case .stop(let grace): try await stop(cluster, grace: grace)
         case .stopReachable: try await stopIfReachable(cluster.hostedMembers, of: cluster)
-        case .stopLearner(let learner): try await stopIfReachable([learner], of: cluster)
+        case .stopMember(let member): try await stopIfReachable([member], of: cluster)
         case .retire(let member, let cause, let reason):
             return try await retire(member, of: cluster, for: cause, reason: reason)
         case .retireFormer(let member): return try await retire(member, of: cluster)
         case .quarantineData(let reason, let isComplete):
             try await quarantineData(cluster, reason: reason, isComplete ? .complete : .partial)
         case .quarantineFormerData:
-            for host in hosts.all {
+            for host in hosts.all(for: cluster) {
                 try await hosts.reach(host.name) { try await quarantineFormerData(of: cluster, on: $0) }
             }
         case .disposeOfData: try await disposeOfData(of: cluster)

@@ -83,6 +83,28 @@ package final class HostBoard: Sendable {
         [own] + entries.withLock { $0.sorted { $0.key < $1.key }.map(\.value.host) }
     }
 
+    /// The hosts that are no Pods, the controller's own first.
+    package var machines: [any MemberHost] { [own] + entries(withPodsFor: .member, of: nil).map(\.host) }
+
+    /// The hosts that can have members of a cluster: the machines, and the Pods for its name.
+    package func all(for cluster: EtcdCluster) -> [any MemberHost] {
+        [own] + entries(withPodsFor: .member, of: cluster.metadata).map(\.host)
+    }
+
+    /// The other machines and the Pods of one record, in the order of their names.
+    private func entries(withPodsFor purpose: HostPod.Purpose, of record: ObjectMeta?) -> [Entry] {
+        entries.withLock { entries in
+            entries.values.filter { entry in
+                entry.record.spec.pod.map { pod in record.map { pod.isFor(purpose, of: $0) } ?? false } ?? true
+            }
+        }.sorted { $0.record.metadata.name < $1.record.metadata.name }
+    }
+
+    /// The state of a host's Pod; nil for a machine.
+    package func pod(of name: String) -> HostPodStatus? {
+        entries.withLock { $0[name].flatMap { $0.record.spec.pod == nil ? nil : $0.record.status.pod } }
+    }
+
     /// The host with a name; nil if it has no record.
     package subscript(name: String) -> (any MemberHost)? {
         name == own.name ? own : entries.withLock { $0[name]?.host }
@@ -99,14 +121,16 @@ package final class HostBoard: Sendable {
     /// Notes that a call got no answer; the next successful heartbeat ends the silence.
     package func noteSilence(of name: String, _ reason: String) { entries.withLock { $0[name]?.note(reason) } }
 
-    /// What decides where members run, the controller's own host first.
-    package func views(at now: Timestamp) -> [HostView] {
+    /// What decides where members run: the controller's own host, the other machines, and the Pods of one record.
+    package func views(
+        at now: Timestamp, withPodsFor purpose: HostPod.Purpose = .member, of record: ObjectMeta? = nil
+    ) -> [HostView] {
         var local = HostView(name: own.name, isOwn: true)
         if let record = ownRecord.withLock(\.self) { local = HostView(record, isOwn: true, isSilent: false, at: now) }
         (local.address, local.isTemporary) = (own.address, isShared)
         let views =
             [local]
-            + entries.withLock { $0.sorted { $0.key < $1.key } }.map { _, entry in
+            + entries(withPodsFor: purpose, of: record).map { entry in
                 var host = HostView(entry.record, isOwn: false, isSilent: entry.silence != nil, at: now)
                 // The record may have the time of another clock, and the time without a controller does not count.
                 if entry.silence != nil {
@@ -223,7 +247,12 @@ package final class HostBoard: Sendable {
         let silent = entries.withLock {
             $0.filter { $0.value.silence != nil && $0.value.isAsked }.sorted { $0.key < $1.key }
         }
-        return silent.map { name, entry in
+        // A Pod without a member starts or leaves, and its cluster or gateway shows if it is missed.
+        return silent.filter { $0.value.record.spec.pod == nil || !$0.value.missing.isEmpty }.map { name, entry in
+            let check =
+                entry.record.spec.pod == nil
+                ? "Check the machine, its network and its service lodestone-host."
+                : "Check the Pod with this name and its node, and whether the controller reaches its DNS name."
             let since = entry.record.status.conditions[.ready].flatMap {
                 $0.status == .true ? nil : $0.lastTransitionTime
             }
@@ -233,7 +262,7 @@ package final class HostBoard: Sendable {
                 "machine \"\(name)\" does not answer (\(entry.silence ?? ""))"
                     + (members.isEmpty ? "" : "; the state of its members is unknown: \(members)"),
                 remedy:
-                    "Check the machine, its network and its service lodestone-host. While a quorum serves, its members "
+                    "\(check) While a quorum serves, its members "
                     + "are replaced on other machines after spec.placement.replaceAfter.")
             finding.since = since
             return finding

@@ -70,7 +70,7 @@ extension HostBoard {
 
     /// What decides where the members of a cluster run.
     package func placement(for cluster: EtcdCluster, at now: Timestamp = .now) -> Placement {
-        let hosts = views(at: now)
+        let hosts = views(at: now, of: cluster.metadata)
         return Placement(for: cluster, on: ledger.withLock { $0.hosts(hosts, for: cluster) })
     }
 
@@ -150,7 +150,7 @@ extension HostBoard {
     /// The homes and processes with the name of a cluster, on all hosts that answer.
     package func foundMembers(of cluster: EtcdCluster) async throws -> [FoundHome] {
         var found: [FoundHome] = []
-        for host in all {
+        for host in all(for: cluster) {
             let here = try await reach(host.name) { try await $0.examine(cluster.displayName) } ?? []
             found += here.map { $0.facts(on: host.name) }
         }

@@ -16,7 +16,7 @@ package struct InstalledEtcd: Sendable {
     /// The versions that each host of a cluster has or can fetch.
     package func versions(for cluster: EtcdCluster) async -> HostVersions {
         var found = HostVersions()
-        let (views, releases) = (board.views(at: .now), await board.releases())
+        let (views, releases) = (board.views(at: .now, of: cluster.metadata), await board.releases())
         for name in Set(cluster.hostedMembers.map(\.hostName)) {
             guard name != board.own.name else {
                 found.byHost[name] = await board.installedVersions()

@@ -21,7 +21,9 @@ package actor MemberPlanner {
     ///
     /// - Throws: `AccessProblem` if the version is not installed, no host fits or no ports are free.
     package func plan(_ cluster: EtcdCluster) async throws -> (incarnation: String, members: [MemberStatus]) {
-        if hosts.all.count == 1 { _ = try await hosts.version(for: cluster) }
+        if hosts.all(for: cluster).count == 1, cluster.spec.pool.isEmpty || cluster.isDrill {
+            _ = try await hosts.version(for: cluster)
+        }
         if let plan = planned[cluster.metadata.uid] { return plan }
         try await requireNoLeftovers(of: cluster)
         let members = try await planMembers(of: cluster)
@@ -61,7 +63,7 @@ package actor MemberPlanner {
         }
         var ports: [String: ArraySlice<Int>] = [:]
         for name in Set(places) {
-            ports[name] = try await allocate(places.count { $0 == name } * 2, on: hosts.named(name))[...]
+            ports[name] = try await self.ports(for: places.count { $0 == name }, on: hosts.named(name))[...]
         }
         var members: [MemberStatus] = []
         for (number, name) in places.enumerated() {
@@ -120,7 +122,7 @@ package actor MemberPlanner {
     /// - Throws: `AccessProblem` with the processes, the directories and the remedy.
     func requireNoLeftovers(of cluster: EtcdCluster) async throws {
         var homes: [MemberHome] = []
-        for host in hosts.all {
+        for host in hosts.all(for: cluster) {
             let found = try await hosts.reach(host.name) { try await $0.examine(cluster.displayName) } ?? []
             homes += found.map(\.home).filter { $0.pid != nil || $0.holdsData }
         }
@@ -160,11 +162,12 @@ package actor MemberPlanner {
             taken.insert(member.name)
             // A member that was replaced while the host was away may still have its home there.
         } while try await !host.isUntouched(cluster.identity(of: member))
-        let vacant = ClientPorts(of: cluster).vacant(on: host.name, among: others + [cluster])
+        let isPod = hosts.pod(of: host.name) != nil
+        let vacant = isPod ? [] : ClientPorts(of: cluster).vacant(on: host.name, among: others + [cluster])
         let used = vacant.isEmpty ? [] : try await host.portsInUse(among: vacant)
         var allocated = Array(vacant.filter { !used.contains($0) }.prefix(1))
         try await host.reservePorts(allocated)
-        allocated += try await allocate(2 - allocated.count, on: host)
+        allocated += try await allocated.isEmpty ? ports(on: host) : allocate(1, on: host)
         member = try await planMember(member.ordinal, of: cluster, on: host, ports: allocated[...])
         member.joiningFor = cause
         return member
@@ -177,7 +180,7 @@ package actor MemberPlanner {
         let host = try host(for: cluster) { placement throws(ChangeRefusal) in
             try placement.nextForLearner(of: cluster.status)
         }
-        return MemberStatus(learnerOf: cluster, on: host.name, at: host.address, ports: try await allocate(2, on: host))
+        return MemberStatus(learnerOf: cluster, on: host.name, at: host.address, ports: try await ports(on: host))
     }
 
     /// Plans other hosts for members whose host does not answer or was removed.
@@ -193,7 +196,7 @@ package actor MemberPlanner {
             let host = try host(for: cluster) { placement throws(ChangeRefusal) in
                 try placement.refuge(besides: members)
             }
-            let ports = try await allocate(2, on: host)
+            let ports = try await ports(on: host)
             var member = try await planMember(former.ordinal, of: cluster, on: host, ports: ports[...])
             (member.name, member.settings) = (former.name, former.settings)
             cluster.status.members[index] = member
@@ -308,6 +311,12 @@ package actor MemberPlanner {
         hosts.notePlan(on: [name])
         hosts.ledger.withLock { $0.note(cluster, planned: [name]) }
         return try hosts.named(name)
+    }
+
+    /// A client port and a peer port for each member; those of a Pod are fixed, because its Service names them.
+    private func ports(for members: Int = 1, on host: any MemberHost) async throws -> [Int] {
+        guard hosts.pod(of: host.name) == nil else { return [PodNames.clientPort, PodNames.peerPort] }
+        return try await allocate(members * 2, on: host)
     }
 
     private func allocate(_ count: Int, on host: any MemberHost) async throws -> [Int] {

@@ -63,8 +63,10 @@ package final class MemberProcesses: Sendable {
             }
             guard let reports else {
                 for member in members {
+                    let problem = hosts.pod(of: name)?.problem ?? ""
                     views[member.name] = ProcessView(
-                        newRestarts: 0, message: "its machine \(name) does not answer", isUnknown: true)
+                        newRestarts: 0, message: problem.isEmpty ? "its machine \(name) does not answer" : problem,
+                        isUnknown: true)
                 }
                 continue
             }
@@ -75,6 +77,12 @@ package final class MemberProcesses: Sendable {
                 view.isOutdated = Self.isOutdated(report, member)
                 (view.resources, view.hasStorage) = (report.process?.resources, report.process?.hasStorageOfSpec)
                 view.memoryKills = report.memoryKills
+                // Kubernetes limits the whole container, and kills the agent too.
+                if let pod = hosts.pod(of: name) {
+                    view.resources = MemberResourceStatus(enforcing: pod.limits ?? ClusterResources())
+                    view.memoryKills = pod.memoryKills
+                    view.memoryKills?.member = member.name
+                }
                 // A learner has no former settings to return to, and its data is still good.
                 if case .blocked(.storageUnusable) = report.state, cluster.status.hasLearner(named: member.name) {
                     view.trouble = .environment

@@ -104,7 +104,7 @@ package struct SnapshotStaging: Sendable {
     private func passOn(to host: any MemberHost, for cluster: EtcdCluster) async throws {
         let uid = cluster.metadata.uid
         guard try await stagedSize(of: uid, on: host) ?? 0 == 0 else { return }
-        for origin in hosts.all where origin.name != host.name {
+        for origin in hosts.all(for: cluster) where origin.name != host.name {
             // A host that does not answer may have the snapshot, but another one can too.
             guard let size = try await hosts.reach(origin.name, { try await stagedSize(of: uid, on: $0) }) ?? nil,
                 size > 0
@@ -167,7 +167,7 @@ package struct SnapshotStaging: Sendable {
     ///
     /// A host would use an older snapshot that a former leader has sent to it.
     func removeStaging(of cluster: EtcdCluster, besides other: (any MemberHost)? = nil) async throws {
-        for host in hosts.all where host.name != other?.name {
+        for host in hosts.all(for: cluster) where host.name != other?.name {
             try await hosts.reach(host.name) { try await $0.removeStaged(for: cluster.metadata.uid) }
         }
     }

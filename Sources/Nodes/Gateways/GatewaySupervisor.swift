@@ -41,6 +41,11 @@ final class GatewaySupervisor: Sendable {
         try await gateway(instance).ask(order)
     }
 
+    /// Ends an instance after its calls, and keeps its files.
+    func stop(_ instance: String) async throws {
+        try await turns.run(instance) { try await gateway(instance, isWanted: false).stop() }
+    }
+
     func remove(_ instance: String) async throws {
         try await turns.run(instance) {
             let gateway = try gateway(instance, isWanted: false)

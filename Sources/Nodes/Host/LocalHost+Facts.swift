@@ -1,4 +1,5 @@
 public import Model
+import Synchronization
 
 extension LocalHost {
     /// What the machine reports about itself: its space, memory, disk and clock.
@@ -24,6 +25,11 @@ extension LocalHost {
         facts.fsyncDuration = try MachineReading.writeTime(in: root.path)
         // The data root exists now.
         MachineReading.describeDisk(of: root.path, in: &facts)
+        if isPod {
+            facts.pod = HostPodStatus()
+            facts.pod?.ending = isEnding.withLock(\.self)
+            (facts.sourceAddresses, facts.limits) = ([], "Enforced")
+        }
         facts.observedTime = .now
         return facts
     }

@@ -24,6 +24,8 @@ public final class LocalHost: MemberHost {
         public var version: String
         /// Whether the members run again after a restart of this machine although no controller answers.
         public var keepsOrders = false
+        /// Whether the machine is a Pod, whose address changes and whose limits Kubernetes enforces.
+        public var isPod: Bool = false
         /// The executable of `lodestone`, which runs gateways; by default that of this process.
         public var program: String = MachineReading.ownProgram
         /// The cgroups in which members get their limits.
@@ -54,6 +56,9 @@ public final class LocalHost: MemberHost {
     public let address: String
 
     let keepsOrders: Bool
+    let isPod: Bool
+    /// Whether the Pod ends, so that nothing starts any more.
+    let isEnding: Mutex<Bool> = Mutex(false)
     let root: MemberDirectory
     package let quarantine: Quarantine
     package let supervisor: MemberSupervisor
@@ -69,11 +74,13 @@ public final class LocalHost: MemberHost {
     public init(_ options: Options, engine: HTTPEngine) throws(NodeError) {
         root = try MemberDirectory(options.root)
         (address, name, version) = (options.address, options.name, options.version)
-        keepsOrders = options.keepsOrders
+        (keepsOrders, isPod) = (options.keepsOrders, options.isPod)
         supervisor = MemberSupervisor(groups: options.groups)
         quarantine = Quarantine(root: root)
         instances = GatewaySupervisor(below: root, program: options.program)
-        ports = PortAllocator(range: options.ports, address: options.address, file: "\(root.path)/.retired-ports")
+        ports = PortAllocator(
+            range: options.ports, address: ListeningAddress.of(host: options.address),
+            file: "\(root.path)/.retired-ports")
         fetched = FetchedReleases(below: root)
         binaries = EtcdBinaries(directories: options.binaries, fetched: fetched.directory)
         self.engine = engine
@@ -145,6 +152,7 @@ public final class LocalHost: MemberHost {
     @discardableResult
     public func ensureRunning(_ member: MemberSpec) async throws -> MemberState {
         let placed = try await place(member)
+        guard !isEnding.withLock(\.self) else { return await supervisor.observe(placed.directory).state }
         await MemberLauncher.moveData(of: placed)
         let state = await supervisor.ensureRunning(placed)
         // Without the order, the member runs until the machine restarts, and then waits for a controller.
@@ -196,7 +204,8 @@ public final class LocalHost: MemberHost {
 
     /// Starts an instance of a gateway if its process does not run, and gives it the configuration.
     public func runGateway(_ configuration: GatewayConfiguration) async throws -> GatewayReport {
-        try await instances.run(configuration)
+        guard !isEnding.withLock(\.self) else { return try await instances.ask(configuration.instance, GatewayOrder()) }
+        return try await instances.run(configuration)
     }
 
     /// Gives an order to an instance.

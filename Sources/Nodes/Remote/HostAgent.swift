@@ -28,6 +28,8 @@ public final class HostAgent: Sendable {
     private let handler: Handler
     private let silence: Duration
     private let registry: (any HostRegistry)?
+    /// When the agent last looked for members to start by itself.
+    private let lastCheck: Mutex<ContinuousClock.Instant> = Mutex(.now)
 
     /// Starts to serve a machine.
     ///
@@ -77,7 +79,15 @@ public final class HostAgent: Sendable {
     }
 
     /// Whether no controller has called for a while.
-    private var isAlone: Bool { ContinuousClock.now - handler.lastCall.withLock(\.self) > silence }
+    private var isAlone: Bool {
+        ContinuousClock.now - max(lastCheck.withLock(\.self), handler.lastCall.withLock(\.self)) > silence
+    }
+
+    /// The time since a controller last called, or since the start.
+    var timeSinceCall: Duration { ContinuousClock.now - handler.lastCall.withLock(\.self) }
+
+    /// Serves with other certificates from now on.
+    func replace(_ credentials: HostCredentials) throws { try identity.replace(credentials, install: handler.install) }
 
     /// Starts members that should run, such as after a restart of the machine, if no controller decides about them.
     ///
@@ -102,7 +112,7 @@ public final class HostAgent: Sendable {
                     log(.warning("No controller calls, so the agent started \(started.joined(separator: ", "))"))
                 }
             }
-            handler.lastCall.withLock { $0 = .now }
+            lastCheck.withLock { $0 = .now }
         }
     }
 }

@@ -1,12 +1,12 @@
 import Crypto
-import Model
+package import Model
 import Synchronization
 import System
 import Transport
 
 /// The name and the certificates of this machine, kept in one file that only its owner can read.
 ///
-/// The private key is made here and never leaves the machine.
+/// The private key is made here and never leaves the machine; only a Pod gets it from the controller, in a Secret.
 public final class HostIdentity: Sendable {
     private struct State {
         var credentials: HostCredentials
@@ -63,12 +63,7 @@ public final class HostIdentity: Sendable {
     public var credentials: HostCredentials { state.withLock(\.credentials) }
 
     private func store(_ credentials: HostCredentials) throws(NodeError) {
-        let document: Value = [
-            "name": .string(name), "address": .string(address), "port": .integer(Int64(port)),
-            "server": .string(server),
-            "authority": .string(credentials.authority),
-            "certificate": .string(credentials.certificate), "key": .string(credentials.key),
-        ]
+        let document = credentials.identity(named: name, address: address, port: Int(port), server: server)
         try LocalFiles.makeDirectory(LocalFiles.parent(path))
         try LocalFiles.replace(path, with: Array(document.prettyJSON.utf8))
     }
@@ -80,6 +75,15 @@ public final class HostIdentity: Sendable {
         let request = try CertificateRequest(commonName: name)
         state.withLock { $0.next = request }
         return request.pem
+    }
+
+    /// Replaces key and certificates with those that a Pod has got; `install` gives them to the server.
+    func replace(_ credentials: HostCredentials, install: (HTTPServerOptions.TLS) throws -> Void) throws {
+        try state.withLock { state in
+            try install(credentials.server)
+            try store(credentials)
+            state.credentials = credentials
+        }
     }
 
     /// Replaces the certificate with that of the last request.
@@ -98,5 +102,24 @@ public final class HostIdentity: Sendable {
             try store(credentials)
             (state.credentials, state.next) = (credentials, nil)
         }
+    }
+}
+
+extension HostCredentials {
+    /// The content of the file of an identity.
+    fileprivate func identity(named name: String, address: String, port: Int, server: String) -> Value {
+        [
+            "name": .string(name), "address": .string(address), "port": .integer(Int64(port)),
+            "server": .string(server),
+            "authority": .string(authority), "certificate": .string(certificate), "key": .string(key),
+        ]
+    }
+
+    /// The same for a host that does not join, with the URL of its agent.
+    ///
+    /// - Throws: `EndpointError`.
+    package func identity(named name: String, at url: String) throws -> Value {
+        let endpoint = try Endpoint(url: url)
+        return identity(named: name, address: endpoint.host, port: endpoint.port, server: "")
     }
 }

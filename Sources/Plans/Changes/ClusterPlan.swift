@@ -70,7 +70,7 @@ package struct ClusterPlan {
         guard situation.voters.contains(where: \.isServing) else {
             return rollout.undoing ?? repair.withoutQuorum
         }
-        if let urgent = frozen ?? operation.strayRemoval { return urgent }
+        if let urgent = frozen ?? moves.departure ?? operation.strayRemoval { return urgent }
         let steps: [Decision?] = [
             members.retirement, moves.replacement, members.arrival ?? members.addition, rollout.restart ?? repair.next,
             members.vacancy,

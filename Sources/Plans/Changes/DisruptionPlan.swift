@@ -60,8 +60,13 @@ struct DisruptionPlan {
         let own = situation.spec.provider == .local ? planned(name)?.hostName : nil
         let hosts = Set([own, target].compactMap(\.self))
         let zones = (situation.placement?.hosts ?? []).filter { hosts.contains($0.name) }.map(\.zone)
+        // The machine of a Pod is its node.
+        let machines = hosts.map { name in
+            let node = situation.placement?.hosts.first { $0.name == name }?.podStatus?.node ?? ""
+            return node.isEmpty ? name : node
+        }
         return ClusterDisruption(
-            name, for: cause, hosts: hosts.sorted(), zones: Set(zones).subtracting([""]).sorted(),
+            name, for: cause, hosts: Set(machines).sorted(), zones: Set(zones).subtracting([""]).sorted(),
             at: situation.status.disruption?.requestTime ?? situation.now)
     }
 

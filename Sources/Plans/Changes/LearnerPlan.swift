@@ -220,7 +220,7 @@ struct LearnerPlan {
             return isRemote && situation.spec.tls == nil
                 ? .requireTLS(because: "spec.learners.count is \(wanted)") : .learner(.extend)
         } catch {
-            return .stop(reason: error.reason, "spec.learners: \(error.description)")
+            return .lacking(error, "spec.learners: \(error.description)")
         }
     }
 

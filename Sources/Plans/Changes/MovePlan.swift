@@ -6,6 +6,18 @@ struct MovePlan {
 
     let situation: ClusterSituation
 
+    /// Stops a member whose Pod ends, after gateways and the leadership have left it; the next Pod starts it again.
+    var departure: Decision? {
+        let serving = situation.health?.servingMembers ?? []
+        let leaving = situation.planned.first { member in
+            situation.placement?.host(of: member)?.isEnding == true && serving.contains(member.name)
+                && !member.isJoining && situation.processes[member.name]?.pid != nil
+        }
+        return leaving.map {
+            .act(ClusterAction(.stop, $0.name, id: $0.id, for: .placement, because: "Pod \($0.hostName) ends"))
+        }
+    }
+
     /// Replaces a member whose host is gone: it leaves first, because etcd adds none while a voting member is away.
     ///
     /// A member that serves is kept, even if only the host's agent is silent.
@@ -31,7 +43,7 @@ struct MovePlan {
         do throws(ChangeRefusal) {
             _ = try placement.next(besides: placement.staying(situation.planned))
         } catch {
-            return .stop(reason: error.reason, "\(why), and \(gone.name) cannot be replaced: \(error.description)")
+            return .lacking(error, "\(why), and \(gone.name) cannot be replaced: \(error.description)")
         }
         return .act(ClusterAction(.remove, gone.name, id: gone.id, for: .placement, because: why))
     }
@@ -72,11 +84,19 @@ struct MovePlan {
         do throws(ChangeRefusal) {
             target = try placement.next(besides: placement.staying(situation.planned))
         } catch {
-            return .stop(reason: error.reason, error.description)
+            return .lacking(error, error.description)
         }
         guard !target.isOwn else { return .extend(because: reason) }
         guard situation.spec.tls != nil else { return .requireTLS(because: reason) }
         // The steps below change the connections.
         return situation.planned.allSatisfy { $0.isMoved(toTLS: true) } ? .extend(because: reason) : nil
+    }
+}
+
+extension ClusterPlan.Decision {
+    /// The decision without a host for a member: a Pod comes by itself, and a machine needs a person.
+    static func lacking(_ refusal: ChangeRefusal, _ message: String) -> ClusterPlan.Decision {
+        refusal.reason == Placement.waiting
+            ? .hold(reason: refusal.reason, message) : .stop(reason: refusal.reason, message)
     }
 }

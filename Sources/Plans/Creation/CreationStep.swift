@@ -51,7 +51,8 @@ package enum CreationStep {
         let isTakeOver = [EtcdCluster.adoptionKey, EtcdCluster.undeletionKey].contains {
             cluster.metadata.annotations[$0] != nil
         }
-        if cluster.spec.learners?.hostSelector.isEmpty == false, cluster.spec.restore == nil, !isTakeOver {
+        let hasFarLearner = cluster.spec.learners?.hostSelector.isEmpty == false || !cluster.spec.learnerPool.isEmpty
+        if hasFarLearner, cluster.spec.restore == nil, !isTakeOver {
             step.record.requireTLS()
         }
         if !cluster.status.incarnation.isEmpty, !cluster.status.members.isEmpty { step.next = stored }

@@ -14,7 +14,8 @@ extension EtcdGateway {
     /// The hosts for which the certificate that clients see must be valid.
     package var certificateHosts: [String] {
         let advertised = spec.advertisedURLs.compactMap(MemberStatus.host(of:))
-        return Set(status.instances.map(\.address) + advertised + (spec.tls?.hosts ?? [])).sorted()
+        let own = status.instances.flatMap { [$0.address] + PodNames.serviceHosts(ofPodAt: $0.address) }
+        return Set(own + advertised + (spec.tls?.hosts ?? [])).sorted()
     }
 
     /// The URLs for clients: an instance is listed once it has answered, and until another one has taken its place.

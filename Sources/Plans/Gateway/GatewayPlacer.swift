@@ -42,15 +42,19 @@ package struct GatewayPlacer {
             guard let host = fitting.min(by: { order($0, taken) < order($1, taken) }) else { break }
             // A host that starts together with the controller must not lose its instance to a neighbour.
             if taken.contains(host.name), facts.hosts.contains(where: \.isExpected) { break }
-            sites.append(Site(host: host.name, address: address(on: host), port: gateway.spec.port))
+            let port = gateway.spec.port ?? (host.pod == nil ? nil : PodNames.clientPort)
+            sites.append(Site(host: host.name, address: address(on: host), port: port))
         }
         return sites
     }
 
     /// Why each host gets no further instance.
     var refusal: String {
-        let reasons = facts.hosts.map { host in
+        let reasons = facts.hosts.filter { $0.pool == pool }.map { host in
             "\(host.name) \(objection(to: host, besides: settled.map(\.host)) ?? "may get one when all have answered")"
+        }
+        guard pool.isEmpty else {
+            return (["an instance waits for a Pod of pool \(pool)"] + reasons).joined(separator: "; ")
         }
         return "no machine can run another instance: \(reasons.joined(separator: "; "))"
     }
@@ -69,18 +73,24 @@ package struct GatewayPlacer {
         guard let host = facts.hosts.first(where: { $0.name == instance.host }) else {
             return "the controller no longer has machine \(instance.host)"
         }
-        if let port = gateway.spec.port, port != instance.port { return "spec.port has changed" }
+        if let port = gateway.spec.port ?? (host.pod == nil ? nil : PodNames.clientPort), port != instance.port {
+            return "spec.port has changed"
+        }
         if let misfit = misfit(of: host, hasInstance: true) { return "machine \(host.name) \(misfit)" }
         if host.silentSince == nil, !HostName.isLoopback(instance.address), instance.address != address(on: host) {
             return "the address on machine \(host.name) has changed"
         }
-        guard let patience = gateway.spec.placement?.replaceAfter else { return nil }
+        // Clients know the Service of Pods.
+        let usual = host.pod.map { _ in ClusterPlacement().replaceAfter }
+        guard let patience = gateway.spec.placement?.replaceAfter ?? usual else { return nil }
         if host.isDrained { return "machine \(host.name) is drained" }
         guard let since = host.silentSince, now - since >= patience else { return nil }
         return "machine \(host.name) has not answered for \(patience.goText)"
     }
 
     // MARK: Rules
+
+    private var pool: String { gateway.spec.placement?.pool ?? "" }
 
     private var hasLoopbackMembers: Bool {
         cluster.gatewayMembers.contains { HostName.isLoopback(MemberStatus.host(of: $0.endpoint) ?? "") }
@@ -97,6 +107,7 @@ package struct GatewayPlacer {
 
     /// Why a host runs no instance, whether it has one or not.
     private func misfit(of host: HostView, hasInstance: Bool = false) -> String? {
+        if host.pool != pool { return pool.isEmpty ? "is a Pod" : "is not in pool \(pool)" }
         let selector = gateway.spec.placement?.hostSelector ?? [:]
         if let label = selector.sorted(by: { $0.key < $1.key }).first(where: { host.labels[$0.key] != $0.value }) {
             return "does not have the label \(label.key)=\(label.value)"
@@ -114,7 +125,12 @@ package struct GatewayPlacer {
         if host.isTemporary { return "is one of several controllers; let machines with `lodestone host` run gateways" }
         if host.isDrained { return "is drained" }
         if host.isCordoned { return "is cordoned" }
-        if host.silentSince != nil { return "does not answer" }
+        if host.silentSince != nil { return host.silence }
+        if host.pod != nil,
+            taken.contains(host.name) || gateway.status.instances.contains(where: { $0.host == host.name })
+        {
+            return "already has an instance"
+        }
         if let port = gateway.spec.port, taken.contains(host.name) { return "already has an instance at port \(port)" }
         if let objection = facts.objections[host.name] { return objection }
         // Clients list the addresses of all instances, so they must be able to reach each.

@@ -27,7 +27,9 @@ package struct DrainOutline {
                     lines.append("\(member) moves to \(target)")
                 } catch {
                     members.remove(at: leaving)
-                    lines.append("\(member) stays: \(error.description)")
+                    lines.append(
+                        placement.pool.isEmpty
+                            ? "\(member) stays: \(error.description)" : "\(member) moves to a new Pod")
                 }
             }
             cluster.status.members = members

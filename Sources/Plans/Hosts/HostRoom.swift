@@ -33,9 +33,10 @@ package struct HostRoom {
     package func objection(toPlacing spec: EtcdClusterSpec) -> String? {
         let (selector, size) = (spec.placement?.hostSelector ?? [:], spec.size ?? 3)
         let usable = hosts.filter { host in
-            !host.isDrained && !host.isCordoned && selector.allSatisfy { host.labels[$0.key] == $0.value }
+            host.pod == nil && !host.isDrained && !host.isCordoned
+                && selector.allSatisfy { host.labels[$0.key] == $0.value }
         }
-        guard let limits = spec.resources, !usable.isEmpty, size > 0 else { return nil }
+        guard let limits = spec.resources, spec.pool.isEmpty, !usable.isEmpty, size > 0 else { return nil }
         let places = usable.map { host in (1...size).count { host.shortage(for: limits, times: $0) == nil } }
         let count = places.reduce(0, +)
         guard count < size else { return nil }

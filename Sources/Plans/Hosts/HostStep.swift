@@ -20,6 +20,8 @@ package struct HostFacts: Sendable {
     package var reserved: ClusterResources = ClusterResources()
     /// The releases of etcd that were added.
     package var releases: [EtcdReleaseSpec] = []
+    /// What Kubernetes says, if the host is a Pod.
+    package var pod: PodSighting?
 
     /// The versions that the host has fetched from an archive which was removed since.
     package var removedReleases: [String] {
@@ -37,7 +39,7 @@ package struct HostFacts: Sendable {
 package enum HostEffect: Equatable, Sendable {
     /// Shows the record to the passes over clusters; for a silent host, with the reason and its members.
     case publish(silence: String? = nil, missing: [String] = [])
-    /// Wakes all Local clusters, because their members may belong elsewhere now.
+    /// Wakes all Local clusters, or the one record of a Pod, because their members may belong elsewhere now.
     case wakeClusters
     /// Retires the members that were replaced while the host was away, if a search is due.
     case retireFormerMembers
@@ -59,6 +61,7 @@ package enum HostStep {
         var step = Step<EtcdHost, HostEffect>(record)
         let (old, members) = (record.status, members(on: record.metadata.name, of: facts.clusters))
         let ready: Condition
+        var pod = facts.pod?.status(after: old.pod, isEnding: false)
         switch facts.answer {
         case .status(var status, let offset):
             status.observedTime = now.wholeSeconds
@@ -68,16 +71,19 @@ package enum HostStep {
             status.conditions = old.conditions
             status.diskLoad = status.diskLoad?.following(old.diskLoad, at: now)
             status.fetchableVersions = facts.releases.versions(for: status.architecture)
+            pod?.ending = status.pod?.ending ?? false
             step.record.status = status
             ready = readiness(isDrained: record.spec.drained, members)
             step.effects = [.publish()]
-        case .silence(let problem):
+        case .silence(let error):
+            let problem = pod.flatMap { $0.problem.isEmpty ? nil : $0.problem } ?? error
             // The members on a silent host may still serve, so their state is unknown.
             let count = members.count
             let what = count == 0 ? "" : "; the state of its \(count == 1 ? "member" : "\(count) members") is unknown"
             ready = Condition(.ready, .unknown, reason: "NoAnswer", message: problem + what)
             step.effects = [.publish(silence: problem, missing: members)]
         }
+        step.record.status.pod = pod
         step.record.status.reserved = facts.reserved.isEmpty ? nil : facts.reserved
         step.record.status.conditions.set(ready, at: now, generation: record.metadata.generation)
         step.record.status.observedGeneration = record.metadata.generation
@@ -91,9 +97,20 @@ package enum HostStep {
         step.effects += facts.removedReleases
             .filter { !ReleaseUse(clusters: facts.clusters).isNeeded($0, on: record.metadata.name) }
             .map(HostEffect.removeRelease)
-        step.next = .again(
-            after: ready.reason == "Draining" ? .seconds(2) : interval, because: "the machine is asked again")
+        step.next = .again(after: pause(after: step.record.status, at: now), because: "the machine is asked again")
         return step
+    }
+
+    /// A Pod that ends has little time, and one that starts is awaited.
+    private static func pause(after status: EtcdHostStatus, at now: Timestamp) -> Duration {
+        guard let ready = status.conditions[.ready] else { return interval }
+        if let pod = status.pod, pod.ending || !pod.problem.isEmpty || ready.status != .true {
+            let isRecent = ready.lastTransitionTime.map { now - $0 < HostView.patience } ?? true
+            if ready.status == .true || isRecent || pod.problem.isEmpty && status.observedTime == nil {
+                return .seconds(1)
+            }
+        }
+        return ready.reason == "Draining" ? .seconds(2) : interval
     }
 
     private static func readiness(isDrained: Bool, _ members: [String]) -> Condition {
@@ -123,7 +140,7 @@ package enum HostStep {
     private static func isNews(_ status: EtcdHostStatus, since old: EtcdHostStatus) -> Bool {
         status.observedGeneration != old.observedGeneration
             || status.conditions[.ready]?.status != old.conditions[.ready]?.status
-            || status.etcdVersions != old.etcdVersions
+            || status.etcdVersions != old.etcdVersions || status.pod != old.pod
     }
 
     private static func report(_ step: inout Step<EtcdHost, HostEffect>, since before: EtcdHostStatus) {
@@ -136,7 +153,10 @@ package enum HostStep {
                 "the clock is \(abs(offset) / 1000)s \(offset > 0 ? "ahead of" : "behind") the controller's; synchronize "
                     + "both, for example with chrony")
         }
-        guard old?.status != new?.status, let new else { return }
+        // A Pod is silent until it has started for the first time.
+        guard old?.status != new?.status, let new, step.record.spec.pod == nil || before.observedTime != nil else {
+            return
+        }
         if new.status != .true {
             step.warning("HostSilent", new.message)
         } else if old != nil {

@@ -37,12 +37,29 @@ package struct HostView: Equatable, Sendable {
     /// What other clusters, and the learners of this one, have reserved.
     package var reserved: ClusterResources = ClusterResources()
 
+    /// The pool and the record for which it is a Pod; nil for a machine.
+    package var pod: HostPod?
+    /// The state of its Pod.
+    package var podStatus: HostPodStatus?
+
     package init(name: String, isOwn: Bool = false, address: String = "") {
         (self.name, self.isOwn, self.address) = (name, isOwn, address)
     }
 
     /// How long a silent host is expected to answer again.
     package static let patience = Duration.seconds(60)
+
+    /// The name of its pool; empty for a machine.
+    package var pool: String { pod?.pool ?? "" }
+
+    /// Whether its Pod ends, and waits until its member has stopped.
+    package var isEnding: Bool { silentSince == nil && podStatus?.ending == true }
+
+    /// Why it does not answer, as far as Kubernetes knows.
+    var silence: String {
+        guard let problem = podStatus?.problem, !problem.isEmpty else { return "does not answer" }
+        return "does not answer (\(problem))"
+    }
 
     /// Whether only members on the same host can connect to its members.
     package var isLoopback: Bool { HostName.isLoopback(address) }
@@ -73,5 +90,10 @@ extension HostView {
         freeTenths =
             [status.disk, status.memory].compactMap { $0 }.filter { $0.total.bytes > 0 }
             .map { Int($0.available.bytes * 10 / $0.total.bytes) }.min() ?? 0
+        guard let owner = record.spec.pod else { return }
+        // Kubernetes reserves processors and memory, and the agent sees those of the whole node.
+        (pod, podStatus, capacity) = (owner, status.pod, ClusterResources())
+        address = MemberStatus.host(of: record.spec.url) ?? address
+        isDrained = isDrained || record.metadata.deletionTimestamp != nil
     }
 }

@@ -3,7 +3,10 @@ package import Model
 extension Placement {
     /// What decides where the members of a cluster run.
     package init(for cluster: EtcdCluster, on hosts: [HostView]) {
+        let hosts = hosts.filter { $0.pod?.isFor(.member, of: cluster.metadata) ?? true }
         self.hosts = hosts
+        if !cluster.isDrill { (pool, learnerPool) = (cluster.spec.pool, cluster.spec.learnerPool) }
+        learnerHosts = cluster.status.learners.map(\.hostName)
         selector = cluster.spec.placement?.hostSelector ?? [:]
         learnerSelector = cluster.spec.learners?.hostSelector ?? [:]
         let versions = cluster.plannedMembers.compactMap { $0.settings.flatMap { EtcdVersion($0.version) } }
@@ -74,8 +77,10 @@ extension Placement {
     /// Whether the members of this cluster leave a host that answers.
     private func isLeft(_ host: HostView) -> Bool { host.isDrained || host.isTemporary && !isHomebound }
 
-    /// Whether a host has the labels that the cluster asks for.
-    private func matches(_ host: HostView) -> Bool { selector.allSatisfy { host.labels[$0.key] == $0.value } }
+    /// Whether a host has the pool and the labels that the cluster asks for.
+    private func matches(_ host: HostView) -> Bool {
+        host.pool == pool && selector.allSatisfy { host.labels[$0.key] == $0.value }
+    }
 
     // MARK: Learners
 
@@ -83,14 +88,15 @@ extension Placement {
     package var forLearners: Placement {
         var placement = self
         (placement.selector, placement.learnerSelector, placement.clientPorts) = (learnerSelector, [:], ClientPorts())
-        if !learnerSelector.isEmpty { placement.isHomebound = false }
+        (placement.pool, placement.learnerHosts) = (learnerPool, [])
+        if !learnerSelector.isEmpty || !learnerPool.isEmpty { placement.isHomebound = false }
         return placement
     }
 
     /// Whether a host gets no new voting member, because it may be far away and the cluster has another one.
     func isMeantForLearners(_ host: HostView) -> Bool {
         func isFar(_ host: HostView) -> Bool { learnerSelector.allSatisfy { host.labels[$0.key] == $0.value } }
-        return !learnerSelector.isEmpty && !isHomebound && isFar(host)
+        return !learnerSelector.isEmpty && !isHomebound && host.pod == nil && isFar(host)
             && hosts.contains { !isFar($0) && matches($0) && !isLeft($0) }
     }
 
@@ -148,7 +154,9 @@ extension Placement {
                     ? "machine \(leaving.hostName) is drained"
                     : host?.isTemporary ?? true
                         ? "machine \(leaving.hostName) is one of several controllers"
-                        : "machine \(leaving.hostName) does not have the labels of spec.placement.hostSelector")
+                        : host?.pool != pool
+                            ? "spec.placement.pool has changed"
+                            : "machine \(leaving.hostName) does not have the labels of spec.placement.hostSelector")
         }
         let taken = members.map(\.hostName)
         guard !isHomebound, !members.contains(where: mustLeave), let target = try? next(besides: taken) else {
@@ -198,14 +206,15 @@ extension Placement {
 
     /// The condition Placed of a cluster with these members; nil if there is only one host to choose from.
     package func verdict(on members: [MemberStatus], replaceAfter: Duration) -> Condition? {
-        guard hosts.count > 1 || !selector.isEmpty || hosts.first?.isDrained ?? false, !members.isEmpty else {
+        guard hosts.count > 1 || !selector.isEmpty || !pool.isEmpty || hosts.first?.isDrained ?? false, !members.isEmpty
+        else {
             return nil
         }
         if let lost = members.first(where: { host(of: $0)?.silentSince != nil || host(of: $0) == nil }) {
             return Condition(
                 .placed, .unknown, reason: "HostSilent",
-                message: "machine \(lost.hostName) does not answer; \(lost.name) is replaced after "
-                    + "\(replaceAfter.goText) if it does not serve")
+                message: "machine \(lost.hostName) \(host(of: lost)?.silence ?? "does not answer"); \(lost.name) is "
+                    + "replaced after \(replaceAfter.goText) if it does not serve")
         }
         if let leaving = members.first(where: mustLeave) {
             do throws(ChangeRefusal) {
@@ -216,6 +225,7 @@ extension Placement {
                 return Condition(.placed, .false, reason: error.reason, message: error.description)
             }
         }
+        guard pool.isEmpty else { return verdict(onPodsOf: members) }
         let taken = members.map(\.hostName)
         let used = Set(taken)
         guard used.count < members.count else {
@@ -227,5 +237,20 @@ extension Placement {
         let advice = isHomebound ? "to spread the members over the other machines, set spec.placement" : "add a machine"
         return Condition(
             .placed, .false, reason: "MachineShared", message: "machine \(shared) runs \(names); \(advice)")
+    }
+
+    private func verdict(onPodsOf members: [MemberStatus]) -> Condition {
+        let nodes = members.map { host(of: $0)?.podStatus?.node ?? "" }
+        guard !nodes.contains("") else {
+            return Condition(.placed, .unknown, reason: "NodeUnknown", message: "Kubernetes has not named the nodes")
+        }
+        guard let shared = nodes.sorted().first(where: { node in nodes.count { $0 == node } > 1 }) else {
+            return Condition(.placed, .true, reason: "Spread", message: "each member runs on a node of its own")
+        }
+        let sharing = zip(members, nodes).filter { $1 == shared }.map(\.0)
+        return Condition(
+            .placed, .false, reason: "MachineShared",
+            message: "node \(shared) runs \(sharing.map(\.name).joined(separator: ", ")); when another node has room, "
+                + "run `lodestone host drain \(sharing.last?.hostName ?? "")`")
     }
 }

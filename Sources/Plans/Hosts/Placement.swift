@@ -7,6 +7,8 @@ package import Model
 /// hosts, the members share them evenly.
 ///
 /// A new cluster waits up to a minute for a host that does not answer, before its members share the others.
+///
+/// In a pool, Kubernetes has made these choices, and each member gets one of the cluster's Pods for itself.
 package struct Placement: Equatable, Sendable {
     /// The hosts, the controller's own first.
     package var hosts: [HostView] = []
@@ -14,6 +16,12 @@ package struct Placement: Equatable, Sendable {
     package var selector: [String: String] = [:]
     /// The labels of the hosts that are meant for the learners.
     package var learnerSelector: [String: String] = [:]
+    /// The pool of the hosts; empty for machines.
+    package var pool: String = ""
+    /// The pool of the learners' hosts; empty for machines.
+    package var learnerPool: String = ""
+    /// The hosts of the learners, whose Pods have no room for another member.
+    package var learnerHosts: [String] = []
     /// The etcd version that must be installed.
     package var version = ""
     /// The size of the cluster's database, for which a host needs room.
@@ -38,7 +46,7 @@ package struct Placement: Equatable, Sendable {
     /// - Throws: `ChangeRefusal` that names the rule which each host fails.
     package func next(besides taken: [String]) throws(ChangeRefusal) -> HostView {
         let group = reachable(from: taken)
-        let fitting = group.filter { objection(to: $0) == nil && shortage(of: $0, taken) == nil }
+        let fitting = group.filter { objection(to: $0) == nil && shortage(of: $0, taken) == nil && isFree($0, taken) }
         guard let best = fitting.min(by: { order($0, taken) < order($1, taken) }) else { throw refusal(taken) }
         return best
     }
@@ -47,6 +55,11 @@ package struct Placement: Equatable, Sendable {
     ///
     /// - Throws: `ChangeRefusal` that names the rule which each host fails.
     package func spread(_ count: Int) throws(ChangeRefusal) -> [HostView] {
+        guard pool.isEmpty else {
+            var chosen: [HostView] = []
+            for _ in 0..<count { chosen.append(try next(besides: chosen.map(\.name))) }
+            return chosen
+        }
         // Members cannot reach each other if only some of their hosts listen on a loopback address.
         let groups = [true, false].map { isLoopback in
             hosts.filter { $0.isLoopback == isLoopback && objection(to: $0) == nil }
@@ -113,7 +126,9 @@ package struct Placement: Equatable, Sendable {
         if let hiddenMember, !host.isOwn {
             return "cannot reach \(hiddenMember), which listens on a loopback address"
         }
+        if host.pool != pool { return pool.isEmpty ? "is a Pod" : "is not in pool \(pool)" }
         if host.isDrained { return "is drained" }
+        if host.isEnding { return "ends" }
         if host.isTemporary, !isHomebound {
             return "is one of several controllers; let machines with `lodestone host` run the members"
         }
@@ -125,10 +140,11 @@ package struct Placement: Equatable, Sendable {
         if isMeantForLearners(host) { return "has the labels of spec.learners.hostSelector" }
         // A cluster on the only host is checked when its members start.
         guard hosts.count > 1 else { return nil }
-        if host.silentSince != nil { return "does not answer" }
+        if host.silentSince != nil { return host.silence }
         if !version.isEmpty, !host.versions.contains(where: { EtcdVersion($0) == EtcdVersion(version) }) {
             let remedy = host.architecture.map { " (\(HostVersions.remedy(forArchitecture: $0)))" } ?? ""
-            return "has no etcd \(version)\(remedy)"
+            let image = pool.isEmpty ? "" : "; or name its image in spec.etcdImages of the pool"
+            return "has no etcd \(version)\(remedy)\(image)"
         }
         let needed = dataSize * 2 + Self.memberOverhead
         if let free = host.freeDisk, free < needed {
@@ -153,6 +169,11 @@ package struct Placement: Equatable, Sendable {
         host.shortage(for: limits, times: taken.count { $0 == host.name } + 1)
     }
 
+    /// Whether a host is a machine, or a Pod without a member.
+    private func isFree(_ host: HostView, _ taken: [String]) -> Bool {
+        host.pod == nil || !taken.contains(host.name) && !learnerHosts.contains(host.name)
+    }
+
     private func zones(of taken: [String]) -> [String] {
         taken.compactMap { name in hosts.first { $0.name == name }?.zone }
     }
@@ -168,7 +189,7 @@ package struct Placement: Equatable, Sendable {
 
     private func refusal(_ taken: [String]) -> ChangeRefusal {
         let group = reachable(from: taken).map(\.name)
-        let reasons = hosts.map { host in
+        let reasons = hosts.filter { $0.pool == pool && isFree($0, taken) }.map { host in
             let reason =
                 objection(to: host) ?? shortage(of: host, taken)
                 ?? (group.contains(host.name)
@@ -176,6 +197,14 @@ package struct Placement: Equatable, Sendable {
                     : "cannot reach the other members, because only one side listens on a loopback address; start the "
                         + "controller with --member-address and an address that the other machines reach")
             return "\(host.name) \(reason)"
+        }
+        guard pool.isEmpty else {
+            let cause =
+                reasons.isEmpty
+                ? "it has not created one yet; `lodestone describe ehp \(pool)` shows whether it works, and for which "
+                    + "namespaces" : reasons.joined(separator: "; ")
+            return ChangeRefusal(
+                reason: Self.waiting, description: "a member waits for a Pod of pool \(pool): \(cause)")
         }
         return ChangeRefusal(
             reason: "NoMachineFits",

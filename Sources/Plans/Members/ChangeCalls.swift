@@ -84,7 +84,7 @@ package struct ChangeCalls: Equatable, Sendable {
                 if !member.isLearner { try QuorumGuard.checkRemoval(of: member.id, among: list.voters) }
                 // A log that contains the member's own removal is of no use for a recovery.
                 let own = cluster.status.learners.filter { member.isLearner && member.peerURLs.contains($0.peerURL) }
-                calls = own.map { .member(.stopLearner($0)) } + [.remove(member.id)]
+                calls = own.map { .member(.stopMember($0)) } + [.remove(member.id)]
             }
             result.message = "removed \(action.member) from the member list"
         case .retire: try retire(try Self.planned(action, in: cluster), for: action, list)
@@ -92,6 +92,11 @@ package struct ChangeCalls: Equatable, Sendable {
             if let id { try QuorumGuard.checkStop(of: id, among: list.voters) }
             handOver(to: list.successor(of: id), in: list)
             try restart(action, in: cluster)
+        case .stop:
+            if let id { try QuorumGuard.checkStop(of: id, among: list.voters) }
+            let next = handOver(to: list.successor(of: id), in: list)
+            calls.append(.member(.stopMember(try Self.planned(action, in: cluster))))
+            result.message = "stopped \(action.member): \(action.reason)" + (next.map { "; \($0) leads instead" } ?? "")
         case .changePeerURL:
             // The member listens at its second URL already.
             let (url, member) = (try Self.planned(action, in: cluster).otherPeerURL, try Self.listed(action, in: list))
@@ -109,7 +114,7 @@ package struct ChangeCalls: Equatable, Sendable {
         case .cancelDowngrade:
             calls = [.downgrade(to: nil, at: id ?? 0)]
             result.message = action.reason
-        case .stop, .disarm, .compact, .defragment:
+        case .disarm, .compact, .defragment:
             throw ChangeRefusal(reason: "NotSupported", description: "\(action.type.rawValue) is not supported")
         }
     }

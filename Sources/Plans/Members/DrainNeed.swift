@@ -10,11 +10,11 @@ package struct DrainNeed: Equatable, Sendable {
     /// Returns nil for a change that clients do not notice.
     package init?(_ action: ClusterAction) {
         switch action.type {
-        case .restart, .defragment: members = [action.member]
+        case .restart, .stop, .defragment: members = [action.member]
         case .remove: (members, outlastsChange) = ([action.member], true)
         // A leader with wrong data hands over before a member joins.
         case .moveLeader, .join: break
-        case .promote, .retire, .changePeerURL, .disarm, .compact, .stop, .enableDowngrade, .cancelDowngrade:
+        case .promote, .retire, .changePeerURL, .disarm, .compact, .enableDowngrade, .cancelDowngrade:
             return nil
         }
     }

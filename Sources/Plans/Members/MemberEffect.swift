@@ -27,8 +27,8 @@ package enum MemberEffect: Equatable, Sendable {
     case stop(grace: Duration = MemberEffect.stopGrace)
     /// Stops the members on all hosts that answer.
     case stopReachable
-    /// Stops a member of `spec.learners` if its host answers.
-    case stopLearner(MemberStatus)
+    /// Stops one member if its host answers.
+    case stopMember(MemberStatus)
 
     // MARK: Data
 

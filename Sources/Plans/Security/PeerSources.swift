@@ -11,7 +11,13 @@ package struct PeerSources {
     package init(byHost: [String: [String]] = [:]) { self.byHost = byHost }
 
     /// The source addresses of a member's host; empty until the host has reported them.
-    package subscript(member: MemberStatus) -> [String] { byHost[member.hostName] ?? [] }
+    ///
+    /// The address of a Pod changes, so etcd checks its name. Clients also know it by the names of its Service.
+    package subscript(member: MemberStatus) -> [String] {
+        let address = MemberStatus.host(of: member.peerURL) ?? ""
+        let services = PodNames.serviceHosts(ofPodAt: address)
+        return services.isEmpty ? byHost[member.hostName] ?? [] : [address] + services
+    }
 
     /// Why other members probably reject a user's certificate that covers these addresses; nil if nothing shows that.
     package func objection(of members: [MemberStatus], covers: (String) -> Bool) -> String? {

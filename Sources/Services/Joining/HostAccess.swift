@@ -100,6 +100,15 @@ public actor HostAccess: Component {
         return (certificate, authority.certificatePEM)
     }
 
+    /// Creates a key and a certificate for a Pod, which gets both in a Secret and never calls the controller.
+    ///
+    /// - Throws: `StoreError`, `CryptoError`.
+    public func credentials(for host: EtcdHost) async throws -> HostCredentials {
+        let request = try CertificateRequest(commonName: host.metadata.name.prefixText)
+        let issued = try await issue(request.pem, for: host)
+        return HostCredentials(authority: issued.authority, certificate: issued.certificate, key: request.privateKeyPEM)
+    }
+
     // MARK: Renewal
 
     /// Renews certificates in their last third until the task is cancelled.

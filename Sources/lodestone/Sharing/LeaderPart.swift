@@ -86,7 +86,7 @@ struct LeaderPart: Component {
         try await service.prepare(services, store)
         current.replace(by: services)
         services.beginTerm(in: basis.directories)
-        try await Manager(service.loops(services, basis.metrics, findings) + [machines], logger: service.logger).run()
+        try await Manager(service.loops(services, basis.metrics, machines, findings), logger: service.logger).run()
     }
 
     /// Keeps up with the leader: with the state that it shows, and with machines that were added, so that a follower can

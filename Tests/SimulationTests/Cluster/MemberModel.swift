@@ -25,7 +25,7 @@ struct MemberModel {
             let homes = reachableHomes(of: cluster)
             requireNoClients(at: homes, of: cluster)
             for home in homes { world.stop(home) }
-        case .stopLearner(let learner):
+        case .stopMember(let learner):
             life.count("a learner is stopped")
             if let home = world.home(of: learner, in: cluster), home.host.answers { world.stop(home) }
         case .retire(let member, let cause, let reason):

@@ -1,0 +1,49 @@
+import Model
+import System
+import Transport
+
+/// Finds out whether a Pod belongs into the Service for clients; this needs no controller.
+struct PodReadiness: Sendable {
+    let host: LocalHost
+    /// The port at which the member serves clients; it has another one while it is verified after a restore.
+    let port: Int
+    let engine: HTTPEngine
+
+    /// Why the Pod is not ready; nil if its gateway answers, or if its member votes and has a leader.
+    func objection() async -> String? {
+        do {
+            if let instance = try host.gateways().first {
+                _ = try await host.askGateway(instance, GatewayOrder())
+                return nil
+            }
+            guard let owner = try await host.homes().first(where: { $0.pid != nil })?.owner else {
+                return "no member runs"
+            }
+            return Self.objection(inMetrics: try await metrics(of: owner))
+        } catch {
+            // Anybody can send the probe, and the status of the cluster has the details.
+            return "its process does not answer"
+        }
+    }
+
+    /// Judges the metrics of a member, which need no user, unlike its status.
+    static func objection(inMetrics text: String) -> String? {
+        let lines = text.utf8.split(separator: 0x0A)
+        func has(_ line: String) -> Bool { lines.contains { $0.elementsEqual(line.utf8) } }
+        guard has("etcd_server_is_learner 0") else { return "the member is a learner" }
+        return has("etcd_server_has_leader 1") ? nil : "the member has no leader"
+    }
+
+    private func metrics(of member: MemberIdentity) async throws -> String {
+        let file = try LocalFiles.read(MemberCertificates.certificatePath(in: try host.home(of: member)))
+        let own = String(decoding: file ?? [], as: UTF8.self)
+        // The connection does not leave the Pod, and carries no secret.
+        let tls = TLSOptions(clientCertificate: own, clientKey: own, skipsVerification: true)
+        let client = HTTPClient(engine: engine, endpoint: try Endpoint(url: "https://127.0.0.1:\(port)", tls: tls))
+        // An open connection would count as a client of the member.
+        defer { client.close() }
+        let response = try await client.send(HTTPClientRequest(path: "/metrics", timeout: .seconds(2)))
+        guard response.status == 200 else { throw WireError("the member answers with status \(response.status)") }
+        return response.text
+    }
+}

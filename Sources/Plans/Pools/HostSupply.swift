@@ -1,0 +1,98 @@
+import Model
+
+/// Decides how many hosts one cluster or gateway has in a pool; only records take part.
+///
+/// A host is created before a member needs it, and leaves after its member has. The plans of the cluster do everything
+/// in between, as on machines.
+struct HostSupply {
+    /// The finalizer that keeps the record of a host until its Pod is deleted and its claim is in quarantine.
+    static let finalizer: String = "lodestone.dev/pod"
+    /// The annotation with the time at which a host was found to be idle.
+    private static let idleKey: String = "lodestone.dev/idle-since"
+    /// The annotation with the time at which a host was created for a claim or a Pod that had no record.
+    private static let foundKey: String = "lodestone.dev/found"
+    /// A pass that has just chosen a host has stored its choice by then.
+    private static let notice: Duration = .seconds(10)
+    /// The time that a person has for `lodestone adopt` or `undelete`, if no member runs.
+    private static let visit: Duration = .seconds(3600)
+
+    let user: PoolUser
+    /// The hosts of the user whose records are not being deleted.
+    let hosts: [EtcdHost]
+    let objects: [PoolObject.Key: PoolObject]
+    let now: Timestamp
+
+    /// The record of a new host; `isFound` if its claim or Pod exists already.
+    static func host(_ name: String, of owner: HostPod, in pool: EtcdHostPool, foundAt time: Timestamp? = nil)
+        -> EtcdHost
+    {
+        var host = EtcdHost()
+        host.metadata = ObjectMeta(name: name, namespace: "")
+        host.metadata.finalizers = [finalizer]
+        host.metadata.labels = [PodNames.poolLabel: pool.metadata.name]
+        host.metadata.annotations[foundKey] = time?.wholeSeconds.description
+        host.spec.url =
+            "https://\(PodNames.address(of: "\(name).\(PodNames.domain(of: pool))", in: pool)):\(PodNames.agentPort)"
+        host.spec.pod = owner
+        return host
+    }
+
+    /// How many hosts are missing.
+    var shortage: Int { user.isPaused ? 0 : max(0, user.demand - hosts.count(where: isUsable)) }
+
+    /// Takes hosts away that nothing needs: first from the choice of the plans, and then for good.
+    var releases: [PoolEffect] {
+        guard !user.isPaused else { return [] }
+        let idle = hosts.filter { !user.occupied.contains($0.metadata.name) }
+        let needed = max(0, user.demand - hosts.count { isUsable($0) && user.occupied.contains($0.metadata.name) })
+        let spares = idle.filter(isUsable).sorted { rank($0) < rank($1) }.prefix(needed).map(\.metadata.name)
+        return idle.filter { !spares.contains($0.metadata.name) && !mayHoldMember($0) }.compactMap { host in
+            guard host.spec.drained, let since = time(Self.idleKey, of: host) else {
+                var marked = host
+                marked.spec.drained = true
+                marked.metadata.annotations[Self.idleKey] = now.wholeSeconds.description
+                return .updateHost(marked)
+            }
+            return now - since >= Self.notice ? .deleteHost(host) : nil
+        }
+    }
+
+    /// Whether a host leaves or is replaced at a time that no change of a record announces.
+    var isWaiting: Bool { hosts.contains { $0.spec.drained || !answers($0) } }
+
+    /// Whether a host has been silent for as long as the record allows.
+    ///
+    /// A Pod that has never run is not lost: its successor would wait for the same node or image.
+    func isLost(_ host: EtcdHost) -> Bool {
+        guard !answers(host), let since = host.status.conditions[.ready]?.lastTransitionTime,
+            now - since >= user.patience
+        else { return false }
+        return host.status.observedTime != nil || objects[.init(.pod, host.metadata.name)]?.isDeleting == true
+    }
+
+    private func isUsable(_ host: EtcdHost) -> Bool {
+        !host.spec.drained && !isLost(host) && (!host.spec.unschedulable || user.occupied.contains(host.metadata.name))
+    }
+
+    /// Whether a host may have a member that no record knows; such a one is adopted or removed only on request.
+    private func mayHoldMember(_ host: EtcdHost) -> Bool {
+        if let found = time(Self.foundKey, of: host), user.owner.purpose == .member, !host.spec.drained,
+            host.status.observedTime == nil || now - found < Self.visit
+        {
+            return true
+        }
+        // The member of a silent host was replaced, if its cluster exists.
+        return host.status.members > 0 && (answers(host) || !user.exists)
+    }
+
+    private func answers(_ host: EtcdHost) -> Bool { host.status.conditions[.ready]?.status == .true }
+
+    /// Orders spare hosts from the best.
+    private func rank(_ host: EtcdHost) -> (Int, Int, String) {
+        (answers(host) ? 0 : host.status.observedTime == nil ? 1 : 2, host.metadata.name.count, host.metadata.name)
+    }
+
+    private func time(_ key: String, of host: EtcdHost) -> Timestamp? {
+        host.metadata.annotations[key].flatMap { Timestamp($0) }
+    }
+}

@@ -1,0 +1,139 @@
+import Model
+
+/// Decides the Secret, the claim and the Pod of each host of one cluster or gateway.
+///
+/// What is missing is created. Nothing is deleted because something else is missing, so a list that an API server cut
+/// short costs only requests that fail.
+struct PodPlan {
+    let pool: EtcdHostPool
+    let supply: HostSupply
+    let documents: PoolDocuments
+    /// After which time a host gets a new certificate.
+    let identityAge: Duration
+
+    private var user: PoolUser { supply.user }
+
+    private func object(_ kind: PoolObject.Kind, _ name: String) -> PoolObject? { supply.objects[.init(kind, name)] }
+
+    // MARK: Hosts that stay
+
+    /// The writes that a host needs; a Pod follows in the pass that sees its Secret and its claim.
+    func upkeep(of host: EtcdHost) -> [PoolEffect] {
+        let name = host.metadata.name
+        let (identity, claim) = (object(.secret, PodNames.identity(of: name)), object(.claim, name))
+        var effects = certify(host, identity)
+        let needsClaim = user.owner.purpose == .member
+        if needsClaim { effects += provide(claim, of: name) }
+        guard let pod = object(.pod, name), let state = pod.pod else {
+            guard let identity, !identity.isDeleting, !needsClaim || claim?.isDeleting == false else { return effects }
+            let needed = missingVersions(of: host).filter(user.versions.contains)
+            return effects + [.create(.pod, documents.pod(of: name, identity: identity, copying: needed))]
+        }
+        guard !pod.isDeleting else { return effects }
+        if state.hasEnded { return effects + [.delete(pod)] }
+        guard state.isRunning, host.status.conditions[.ready]?.status == .true else { return effects }
+        let added = missingVersions(of: host).filter { version in
+            let container = documents.copierName(of: version)
+            return !state.preparations.contains(container) && state.additions[container] == nil
+        }
+        return added.isEmpty ? effects : effects + [.extend(pod, containers: added.map(documents.copier(of:)))]
+    }
+
+    /// Why versions of etcd did not reach a host that runs.
+    func problems(of host: EtcdHost) -> [String] {
+        let additions = object(.pod, host.metadata.name)?.pod?.additions ?? [:]
+        return missingVersions(of: host).compactMap { version in
+            guard let failure = additions[documents.copierName(of: version)], !failure.isEmpty else { return nil }
+            return "Pod \(host.metadata.name) does not get etcd \(version): \(failure)"
+        }
+    }
+
+    private func certify(_ host: EtcdHost, _ identity: PoolObject?) -> [PoolEffect] {
+        let (uid, now) = (host.metadata.uid, supply.now)
+        let parts = identity?.revision.split(separator: " ") ?? []
+        if parts.first == uid[...], let issued = parts.last.flatMap({ Timestamp(String($0)) }),
+            now - issued < identityAge
+        {
+            return []
+        }
+        let document = documents.identity(of: host.metadata.name, revision: "\(uid) \(now.wholeSeconds)")
+        guard let identity else { return [.create(.secret, document, adding: .identity(host))] }
+        return [.patch(identity, document, adding: .identity(host))]
+    }
+
+    private func provide(_ claim: PoolObject?, of host: String) -> [PoolEffect] {
+        guard let claim else {
+            return user.claimSize.map { [.create(.claim, documents.claim(of: host, size: $0))] } ?? []
+        }
+        // The records are from before the member left.
+        if claim.quarantineTime != nil {
+            return [.patch(claim, ["metadata": ["labels": [PodNames.quarantineLabel: nil]]])]
+        }
+        guard !claim.isDeleting, !user.isPaused, let wanted = user.claimSize, let size = claim.boundSize, size < wanted
+        else { return [] }
+        return [.patch(claim, ["spec": ["resources": PoolDocuments.request(wanted)]])]
+    }
+
+    private func missingVersions(of host: EtcdHost) -> [String] {
+        guard user.owner.purpose == .member else { return [] }
+        return pool.spec.etcdImages.keys.filter { !host.status.etcdVersions.contains($0) }.sorted()
+    }
+
+    // MARK: Hosts that leave
+
+    /// The writes that end a host whose record was deleted; its claim stays as the quarantine.
+    static func removal(of host: EtcdHost, among objects: [PoolObject.Key: PoolObject], at now: Timestamp)
+        -> [PoolEffect]
+    {
+        let name = host.metadata.name
+        if let claim = objects[.init(.claim, name)], claim.quarantineTime == nil, !claim.isDeleting {
+            let label: Value = [PodNames.quarantineLabel: .string("\(now.secondsSinceEpoch)")]
+            return [.patch(claim, ["metadata": ["labels": label]])]
+        }
+        let left = [objects[.init(.pod, name)], objects[.init(.secret, PodNames.identity(of: name))]]
+            .compactMap(\.self).filter { !$0.isDeleting }
+        guard left.isEmpty else { return left.map(PoolEffect.delete) }
+        guard host.metadata.finalizers.contains(HostSupply.finalizer) else { return [] }
+        var released = host
+        released.metadata.finalizers.removeAll { $0 == HostSupply.finalizer }
+        return [.updateHost(released)]
+    }
+
+    // MARK: Pods that are replaced
+
+    /// The Pods that differ from a new one, or whose claim a person has deleted; the leader's is the last.
+    var outdated: [PoolObject] {
+        guard user.exists else { return [] }
+        let current = ["tools"] + pool.spec.etcdImages.keys.map(documents.copierName(of:))
+        let pods = supply.hosts.compactMap { object(.pod, $0.metadata.name) }.filter { pod in
+            guard let state = pod.pod, !pod.isDeleting, !state.hasEnded else { return false }
+            let waitsForFormerImage = !state.isRunning && !state.preparations.allSatisfy(current.contains)
+            return pod.revision != documents.revision || waitsForFormerImage
+                || object(.claim, pod.key.name)?.isDeleting == true
+        }
+        return pods.filter { $0.key.name != user.leader } + pods.filter { $0.key.name == user.leader }
+    }
+
+    /// Whether a Pod is away or does not serve, so that no other one is taken.
+    var isDisturbed: Bool {
+        supply.hosts.contains { host in
+            let name = host.metadata.name
+            guard user.occupied.contains(name) else { return false }
+            guard let pod = object(.pod, name), !pod.isDeleting, let state = pod.pod else { return true }
+            return !state.isRunning || user.serving.contains(name) && !state.isReady
+        }
+    }
+
+    /// Whether the replacement of an outdated Pod takes nothing away: it does not run, or dies at its former limit.
+    func isBroken(_ pod: PoolObject) -> Bool {
+        guard let state = pod.pod else { return false }
+        let isTooSmall = state.limits.memory.map { $0 < user.limits.memory ?? ByteCount(.max) } ?? false
+        return !state.isRunning || !state.isReady && state.memoryKillTime != nil && isTooSmall
+    }
+
+    /// The outdated Pod that can be taken now.
+    var renewal: PoolObject? {
+        // A spare Pod may get a member at any moment; it is replaced when it has one.
+        user.isSettled && !isDisturbed ? outdated.first { user.occupied.contains($0.key.name) } : nil
+    }
+}

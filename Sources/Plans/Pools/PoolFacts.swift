@@ -1,0 +1,57 @@
+package import Model
+
+/// What is known in one pass over a pool.
+package struct PoolFacts: Sendable {
+    /// The objects with the label of the pool; they may be a moment old, and a broken API server may leave some out.
+    package var objects: [PoolObject.Key: PoolObject] = [:]
+    /// All hosts, also those of other pools.
+    package var hosts: [EtcdHost] = []
+    package var clusters: [EtcdCluster] = []
+    package var gateways: [EtcdGateway] = []
+    /// The resource version of each cluster's client Secret, by `NAMESPACE/CLUSTER`.
+    package var clientSecrets: [String: String] = [:]
+    /// How long the claims of removed members are kept.
+    package var quarantineAge: Duration = .seconds(7 * 86400)
+    /// After which time a host gets a new certificate.
+    package var identityAge: Duration = .seconds(30 * 86400)
+    /// The limit of the budget of disruption for the whole fleet.
+    package var disruptions: Int?
+
+    package init() {}
+}
+
+/// One write to the records of hosts or to Kubernetes; each can be repeated.
+package enum PoolEffect: Equatable, Sendable {
+    /// What the executor adds to a Secret, because no step sees keys or passwords.
+    package enum Content: Equatable, Sendable {
+        /// A new key and certificate for this host.
+        case identity(EtcdHost)
+        /// The data of this Secret.
+        case copy(namespace: String, name: String)
+    }
+
+    case createHost(EtcdHost)
+    /// Stores a host's record, unless it has changed.
+    case updateHost(EtcdHost)
+    /// Marks the record of a host as deleted; its finalizer keeps it until the Pod is gone.
+    case deleteHost(EtcdHost)
+    /// Creates an object, unless one has its name.
+    case create(PoolObject.Kind, Value, adding: Content? = nil)
+    /// Changes an object by a JSON merge patch.
+    case patch(PoolObject, Value, adding: Content? = nil)
+    /// Adds ephemeral containers to a Pod.
+    case extend(PoolObject, containers: [Value])
+    /// Asks for the end of a Pod, which its budget may refuse.
+    case evict(PoolObject)
+    /// Deletes exactly this object, and never by force: a Pod on a silent node may still run.
+    case delete(PoolObject)
+
+    /// The object of Kubernetes that the effect concerns; for a record, the Pod of the host.
+    package var key: PoolObject.Key {
+        switch self {
+        case .createHost(let host), .updateHost(let host), .deleteHost(let host): .init(.pod, host.metadata.name)
+        case .create(let kind, let document, _): .init(kind, document[path: "metadata", "name"]?.string ?? "")
+        case .patch(let object, _, _), .extend(let object, _), .evict(let object), .delete(let object): object.key
+        }
+    }
+}

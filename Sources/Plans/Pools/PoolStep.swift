@@ -1,0 +1,246 @@
+package import Model
+
+/// Decides one pass over a pool: a pure function of the records and of what Kubernetes has.
+///
+/// The executor performs all effects, also after one has failed, and ``status(of:refusals:now:)`` shows the failures.
+package struct PoolStep {
+    /// How many clusters lose a Pod to a new image or template at once; a bad one stops there.
+    private static let renewals: Int = 3
+    /// How many problems the condition names.
+    private static let named: Int = 3
+
+    package private(set) var effects: [PoolEffect] = []
+    private var problems: [String] = []
+    /// What users should know although the pool works.
+    private var notes: [String] = []
+    private var figures: EtcdHostPoolStatus = EtcdHostPoolStatus()
+    private var isWaiting: Bool = false
+
+    private let pool: EtcdHostPool
+    private let facts: PoolFacts
+    private let now: Timestamp
+    /// The objects of this pool's record.
+    private let objects: [PoolObject.Key: PoolObject]
+    private let hosts: [EtcdHost]
+    /// The names that no new host can get.
+    private var taken: Set<String>
+
+    package init(_ pool: EtcdHostPool, _ facts: PoolFacts, now: Timestamp) {
+        (self.pool, self.facts, self.now) = (pool, facts, now)
+        objects = facts.objects.filter { $0.value.poolUID == pool.metadata.uid }
+        hosts = facts.hosts.filter { $0.spec.pod?.pool == pool.metadata.name }
+        taken = Set(facts.hosts.map(\.metadata.name))
+        noteStrangers()
+        recover()
+        taken.formUnion(facts.objects.keys.filter { $0.kind == .pod || $0.kind == .claim }.map(\.name))
+        let plans = plans()
+        var shared: Set<PoolObject.Key> = []
+        if !hosts.isEmpty { keep(.service, PoolDocuments.domain(of: pool), of: nil, in: &shared) }
+        for plan in plans { serve(plan, &shared) }
+        for host in hosts where host.metadata.deletionTimestamp != nil {
+            effects += PodPlan.removal(of: host, among: objects, at: now)
+        }
+        renew(plans)
+        sweep(besides: shared)
+        let staying = hosts.filter { $0.metadata.deletionTimestamp == nil }
+        figures.pods = Int64(staying.count)
+        figures.runningPods = Int64(staying.count { objects[.init(.pod, $0.metadata.name)]?.pod?.isRunning == true })
+        figures.quarantinedClaims = Int64(objects.values.count { $0.quarantineTime != nil })
+    }
+
+    /// A plan for each record that needs hosts or has some, in the order of their names.
+    private func plans() -> [PodPlan] {
+        let name = pool.metadata.name
+        let byOwner = Dictionary(grouping: hosts.filter { $0.metadata.deletionTimestamp == nil }, by: \.spec.pod)
+        var users = Dictionary(uniqueKeysWithValues: byOwner.keys.compactMap(\.self).map { ($0, PoolUser($0)) })
+        for user in facts.clusters.map({ PoolUser($0, of: name) }) + facts.gateways.map({ PoolUser($0, of: name) })
+        where user.demand > 0 || users[user.owner] != nil {
+            users[user.owner] = user
+        }
+        return users.values.map { user in
+            let own = (byOwner[user.owner] ?? []).sorted { $0.metadata.name < $1.metadata.name }
+            return PodPlan(
+                pool: pool, supply: HostSupply(user: user, hosts: own, objects: objects, now: now),
+                documents: PoolDocuments(for: user, in: pool), identityAge: facts.identityAge)
+        }.sorted {
+            ($0.documents.names.base, $0.supply.user.owner.namespace) < (
+                $1.documents.names.base, $1.supply.user.owner.namespace
+            )
+        }
+    }
+
+    // MARK: Clusters and gateways
+
+    private mutating func serve(_ plan: PodPlan, _ shared: inout Set<PoolObject.Key>) {
+        let (supply, user, documents) = (plan.supply, plan.supply.user, plan.documents)
+        let record = "\(user.owner.namespace)/\(user.owner.name)"
+        if supply.shortage > 0, !pool.grants(user.owner.namespace) {
+            notes.append("\(record) gets no Pod, because spec.namespaces lacks its namespace")
+        } else if supply.shortage > 0 {
+            let free = (0...).lazy.map(documents.names.host).filter { [taken] in !taken.contains($0) }
+            for name in Array(free.prefix(supply.shortage)) {
+                taken.insert(name)
+                effects.append(.createHost(HostSupply.host(name, of: user.owner, in: pool)))
+            }
+        }
+        effects += supply.releases + supply.hosts.flatMap(plan.upkeep(of:))
+        problems += supply.hosts.flatMap(plan.problems(of:))
+        isWaiting = isWaiting || supply.isWaiting
+        guard user.servers > 0, !supply.hosts.isEmpty else { return }
+        keep(.service, documents.service, of: user.owner, in: &shared)
+        keep(.budget, documents.budget, of: user.owner, in: &shared)
+        guard user.owner.purpose == .member, let version = facts.clientSecrets[record] else { return }
+        let original = PoolEffect.Content.copy(namespace: user.owner.namespace, name: "\(user.owner.name)-client")
+        keep(.secret, documents.clientSecret(ofVersion: version), adding: original, of: user.owner, in: &shared)
+    }
+
+    /// Creates an object, or changes it if it was made from something else.
+    private mutating func keep(
+        _ kind: PoolObject.Kind, _ document: Value, adding content: PoolEffect.Content? = nil, of owner: HostPod?,
+        in kept: inout Set<PoolObject.Key>
+    ) {
+        let wanted = PoolObject(document, of: kind)
+        guard let found = objects[wanted.key] else {
+            if kept.insert(wanted.key).inserted { effects.append(.create(kind, document, adding: content)) }
+            return
+        }
+        guard found.owner == owner else {
+            return problems.append("two records need the name of \(wanted.key); create one of them with another name")
+        }
+        kept.insert(wanted.key)
+        if found.revision != wanted.revision { effects.append(.patch(found, document, adding: content)) }
+    }
+
+    /// Replaces outdated Pods through the Eviction API, so that their budget and their cluster decide the moment.
+    private mutating func renew(_ plans: [PodPlan]) {
+        var room = min(Self.renewals, facts.disruptions ?? .max) - plans.count(where: \.isDisturbed)
+        var count = 0
+        for plan in plans {
+            let outdated = plan.outdated
+            count += outdated.count
+            guard !outdated.isEmpty, !plan.supply.user.isPaused else { continue }
+            isWaiting = true
+            effects += outdated.filter(plan.isBroken).map(PoolEffect.evict)
+            guard room > 0, let next = plan.renewal else { continue }
+            room -= 1
+            effects.append(.evict(next))
+        }
+        figures.outdatedPods = Int64(count)
+        if count > 0 { notes.append("\(count == 1 ? "1 Pod waits" : "\(count) Pods wait") to be replaced") }
+    }
+
+    // MARK: Objects without a record
+
+    /// Gives a record to each claim and Pod that has none, as after a restore of older records.
+    ///
+    /// A person takes a claim out of the quarantine in the same way, by removing its label.
+    private mutating func recover() {
+        for object in sorted(objects.values) where [.claim, .pod].contains(object.key.kind) {
+            let name = object.key.name
+            guard let owner = object.owner, !object.isDeleting, objects[.init(.claim, name)]?.quarantineTime == nil,
+                taken.insert(name).inserted
+            else { continue }
+            effects.append(.createHost(HostSupply.host(name, of: owner, in: pool, foundAt: now)))
+        }
+    }
+
+    /// Deletes the claims whose quarantine has ended, and what records without hosts have left.
+    private mutating func sweep(besides kept: Set<PoolObject.Key>) {
+        let names = Set(hosts.map(\.metadata.name))
+        let holders = objects.values.filter { $0.key.kind == .pod && !$0.isDeleting }
+        let owners = Set(hosts.compactMap(\.spec.pod) + holders.compactMap(\.owner))
+        let leftovers = objects.values.filter { object in
+            guard !object.isDeleting, !kept.contains(object.key) else { return false }
+            switch object.key.kind {
+            case .pod: return false
+            case .claim:
+                guard let since = object.quarantineTime, since < now else { return false }
+                return now - since >= facts.quarantineAge && !names.contains(object.key.name)
+            case .secret where object.key.name.hasSuffix(PodNames.identity(of: "")):
+                // Kubernetes deletes the Pod of such a Secret; it leaves only with the record of its host.
+                return false
+            case .secret, .service, .budget: return object.owner.map { !owners.contains($0) } ?? owners.isEmpty
+            }
+        }
+        effects += sorted(leftovers).map(PoolEffect.delete)
+    }
+
+    /// Names the objects that a pool with the same name has created for other records.
+    private mutating func noteStrangers() {
+        let others = sorted(facts.objects.values.filter { $0.poolUID != pool.metadata.uid && !$0.isDeleting })
+        guard let first = others.first else { return }
+        let command =
+            "kubectl -n \(pool.spec.namespace) label pod,pvc,service,secret,pdb -l \(PodNames.poolLabel)="
+            + "\(pool.metadata.name) \(PodNames.uidLabel)=\(pool.metadata.uid) --overwrite"
+        notes.append(
+            "\(first.key)\(others.count > 1 ? " and \(others.count - 1) more belong" : " belongs") to another pool with "
+                + "this name; if its records are lost, take them over with `\(command)`")
+    }
+
+    private func sorted(_ objects: some Sequence<PoolObject>) -> [PoolObject] {
+        objects.sorted { ($0.key.name, $0.key.kind.rawValue) < ($1.key.name, $1.key.kind.rawValue) }
+    }
+
+    // MARK: The status
+
+    /// The status after the effects; `refusals` are the errors of those that failed.
+    package func status(refusals: [String]) -> Step<EtcdHostPool, Never> {
+        let all = refusals + problems
+        var condition = Condition(
+            .ready, .true, reason: "Connected",
+            message: (["Kubernetes answers"] + notes.prefix(Self.named)).joined(separator: "; "))
+        if !all.isEmpty {
+            let more = all.count > Self.named ? ["\(all.count - Self.named) more"] : []
+            condition = Condition(
+                .ready, .false, reason: "Refused",
+                message: (all.prefix(Self.named) + more + notes.prefix(Self.named)).joined(separator: "; "))
+        }
+        var step = Self.show(condition, figures, in: pool, at: now)
+        let pause: Int = !refusals.isEmpty ? 10 : isWaiting ? 2 : 30
+        step.next = .again(after: .seconds(pause), because: "the Pods are compared with the records again")
+        return step
+    }
+
+    /// The status of a pool whose objects are unknown; nothing is changed meanwhile, and the members keep serving.
+    package static func status(of pool: EtcdHostPool, without problem: AccessProblem, now: Timestamp) -> Step<
+        EtcdHostPool, Never
+    > {
+        let condition = Condition(.ready, .unknown, reason: problem.reason, message: problem.description)
+        var step = show(condition, EtcdHostPoolStatus(), in: pool, at: now)
+        step.next = .again(after: .seconds(10), because: "Kubernetes is asked again")
+        return step
+    }
+
+    /// The reason while the first lists are read, which is no problem.
+    package static let connecting: String = "Connecting"
+
+    private static func show(
+        _ condition: Condition, _ figures: EtcdHostPoolStatus, in pool: EtcdHostPool, at now: Timestamp
+    ) -> Step<EtcdHostPool, Never> {
+        var step = Step<EtcdHostPool, Never>(pool)
+        step.record.status = figures
+        step.record.status.conditions = pool.status.conditions
+        step.record.status.conditions.set(condition, at: now, generation: pool.metadata.generation)
+        step.record.status.observedGeneration = pool.metadata.generation
+        let isNews = pool.status.conditions[.ready]?.reason != condition.reason
+        if isNews, condition.status != .true, condition.reason != connecting {
+            step.warning(condition.reason, condition.message)
+        }
+        return step
+    }
+
+    /// The finding of a pool that does not work; nil if it does.
+    package static func finding(of pool: EtcdHostPool) -> Finding? {
+        guard let ready = pool.status.conditions[.ready], ready.status != .true, ready.reason != connecting else {
+            return nil
+        }
+        var finding = Finding(
+            .poolProblem, .warning, members: [],
+            "pool \"\(pool.metadata.name)\" cannot keep its Pods: \(ready.message)",
+            remedy:
+                "Members keep serving, but a Pod that ends may not come back. See `lodestone describe ehp \(pool.metadata.name)`."
+        )
+        finding.since = ready.lastTransitionTime
+        return finding
+    }
+}
