@@ -176,6 +176,11 @@ final class ControllerFixture: Sendable {
         try await reader.records(type)
     }
 
+    /// Changes a record with a merge patch.
+    func patch(_ type: (some Resource).Type, _ name: String, _ patch: Value) async throws {
+        try await reader.patch(type, name, patch)
+    }
+
     /// Watches a record until it meets a condition; `what` continues a sentence that begins with its name.
     @discardableResult
     func wait<Record: Resource>(
@@ -219,7 +224,7 @@ final class ControllerFixture: Sendable {
         guard joined.status == 0 else { throw TestSupportError(joined.errors) }
         let agent = try await startAgent(try FreePort.range(of: 20), arguments: arguments)
         try await wait(for: EtcdHost.self, "rack2", until: "answers") { $0.status.conditions[.ready]?.status == .true }
-        try await reader.label(EtcdHost.self, "rack2", ["rack": "2"])
+        try await patch(EtcdHost.self, "rack2", ["metadata": ["labels": ["rack": "2"]]])
         return agent
     }
 

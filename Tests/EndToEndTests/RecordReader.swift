@@ -4,7 +4,7 @@ import TestSupport
 
 @testable import Client
 
-/// Reads, watches and labels the records of a controller over one connection, in the process of the test.
+/// Reads, watches and patches the records of a controller over one connection, in the process of the test.
 final class RecordReader: Sendable {
     private let kubeconfig: String
     private let connected = Mutex<(text: String?, client: APIClient)?>(nil)
@@ -34,10 +34,9 @@ final class RecordReader: Sendable {
         try await client().list(RecordQuery(Record.kind, namespace: "default")).items.map { try Record(document: $0) }
     }
 
-    /// Adds labels to a record.
-    func label(_ type: (some Resource).Type, _ name: String, _ labels: Value) async throws {
-        _ = try await client().patch(
-            ["metadata": ["labels": labels]], RecordQuery(type.kind, namespace: "default", name: name))
+    /// Changes a record with a merge patch.
+    func patch(_ type: (some Resource).Type, _ name: String, _ patch: Value) async throws {
+        _ = try await client().patch(patch, RecordQuery(type.kind, namespace: "default", name: name))
     }
 
     /// Watches a record until it meets a condition; at the deadline, the error has its last state.

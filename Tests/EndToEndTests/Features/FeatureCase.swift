@@ -7,7 +7,7 @@ import Testing
 /// A new feature adds a value to a dimension, and a row to `fixed`.
 struct FeatureCase: Hashable, Sendable, CustomTestStringConvertible {
     enum Protection: CaseIterable { case open, tls, users, both }
-    enum Provider: CaseIterable { case local, hosts, imported }
+    enum Provider: CaseIterable { case local, hosts, pods, imported }
     enum Beside: CaseIterable { case nothing, changeLog, standby, trialRestore, learner }
     enum Route: CaseIterable { case direct, gateway }
     enum Operation: CaseIterable {
@@ -90,6 +90,7 @@ struct FeatureCase: Hashable, Sendable, CustomTestStringConvertible {
         FeatureCase(.restoreKeys, .v3_5_30, .imported, .nothing),
         FeatureCase(.maintain, .v3_5_30, .local, .nothing, through: .gateway),
         FeatureCase(.migrateAndReturn, .v3_5_30, .local, .nothing, through: .gateway),
+        FeatureCase(.recover, .v3_5_30, .pods, .nothing),
     ]
 
     /// All combinations that are possible with these versions.

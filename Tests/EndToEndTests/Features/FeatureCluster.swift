@@ -9,6 +9,8 @@ struct FeatureCluster {
     let controller: ControllerFixture
     /// The members of an Imported cluster.
     let imported: RealEtcd?
+    /// The Kubernetes cluster in which Pods run.
+    var rig: PodRig?
     /// The record that clients use; a restore or a migration leads to another one.
     var name = "orders"
 
@@ -18,12 +20,16 @@ struct FeatureCluster {
     }
 
     /// Runs `body` with a controller and a cluster that is ready.
-    static func run(_ features: FeatureCase, _ body: (FeatureCluster) async throws -> Void) async throws {
+    static func run(
+        _ features: FeatureCase, in rig: PodRig? = nil, _ body: (FeatureCluster) async throws -> Void
+    ) async throws {
         let versions = etcdDirectories
-        try await ControllerFixture.run(extraArguments: versions + ["--upgrade-watch", "1s"]) { controller, _ in
+        let arguments = versions + ["--upgrade-watch", "1s"] + (rig == nil ? [] : PodRig.controllerArguments)
+        try await ControllerFixture.run(extraArguments: arguments) { controller, _ in
+            try await rig?.addPool(to: controller, versions: [features.etcd, features.newer].compactMap(\.self))
             let agent = features.provider == .hosts ? try await controller.addHost(arguments: versions) : nil
             let imported = features.provider == .imported ? try await startMembers(features, controller) : nil
-            let cluster = FeatureCluster(features: features, controller: controller, imported: imported)
+            let cluster = FeatureCluster(features: features, controller: controller, imported: imported, rig: rig)
             try await cluster.create()
             if features.route == .gateway { try await cluster.createGateway() }
             try await body(cluster)
@@ -64,9 +70,10 @@ struct FeatureCluster {
 
     /// Creates the gateway, or sends it to the present record, and waits until both instances serve.
     func createGateway() async throws {
+        var spec: Value = ["clusterRef": ["name": .string(name)], "replicas": 2, "hold": ["maxWait": "2m"]]
+        if features.provider == .pods { spec["placement"] = ["pool": "kubernetes"] }
         try await apply([
-            "apiVersion": "lodestone.dev/v1alpha1", "kind": "EtcdGateway", "metadata": ["name": "front"],
-            "spec": ["clusterRef": ["name": .string(name)], "replicas": 2, "hold": ["maxWait": "2m"]],
+            "apiVersion": "lodestone.dev/v1alpha1", "kind": "EtcdGateway", "metadata": ["name": "front"], "spec": spec,
         ])
         try await controller.wait(for: EtcdGateway.self, "front", until: "serves \(name)") { [name] in
             $0.status.route?.cluster == name && $0.status.readyInstances == 2
@@ -97,6 +104,11 @@ struct FeatureCluster {
         return try await record
     }
 
+    /// Takes the data of a member away, and kills it.
+    func destroy(_ member: MemberStatus) async throws {
+        if let rig { try await rig.destroy(member) } else { try controller.destroy(member) }
+    }
+
     /// Stores the password of root.
     func setPassword(_ password: String) async throws {
         try await store("orders-root", ["username": "root", "password": .string(password)])
@@ -106,7 +118,8 @@ struct FeatureCluster {
     static func issueCertificates(_ controller: ControllerFixture) throws -> Value {
         let life = Duration.seconds(400 * 86_400)
         let authority = try CertificateAuthority(commonName: "authority \(uniqueName())", lifetime: life)
-        let issued = try authority.issueServerCertificate(commonName: "etcd", hosts: ["127.0.0.1"], lifetime: life)
+        let hosts = ["127.0.0.1", PodRig.router, "*.lodestone-kubernetes.etcd.svc.cluster.local"]
+        let issued = try authority.issueServerCertificate(commonName: "etcd", hosts: hosts, lifetime: life)
         var secret: Value = [:]
         let files = [
             "ca.crt": authority.certificatePEM, "tls.crt": issued.certificatePEM, "tls.key": issued.privateKeyPEM,
@@ -145,7 +158,8 @@ struct FeatureCluster {
         return etcd
     }
 
-    private func create() async throws {
+    /// Creates the record, and waits until the cluster is ready.
+    func create() async throws {
         // Versions with known defects are a subject here, so their findings must not count against the report.
         var spec: Value = [
             "backup": features.beside == .changeLog
@@ -163,6 +177,7 @@ struct FeatureCluster {
             if features.isUnnoticed { flags["election-timeout"] = "5000" }
             spec["args"] = flags
             if features.provider == .hosts { spec["placement"] = ["hostSelector": ["rack": "2"]] }
+            if features.provider == .pods { spec["placement"] = ["pool": "kubernetes"] }
             if features.beside == .learner { spec["learners"] = ["count": 1] }
             if features.operation == .fillQuota { spec["storage"] = ["quota": "64Mi"] }
         }
@@ -185,5 +200,8 @@ struct FeatureCluster {
         ])
         let record = try await settle()
         if features.provider == .hosts { #expect(record.status.members.allSatisfy { $0.host == "rack2" }) }
+        if let rig, features.provider == .pods {
+            #expect(Set(rig.processes.keys).isSuperset(of: record.status.members.map(\.name)))
+        }
     }
 }

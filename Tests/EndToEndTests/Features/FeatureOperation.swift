@@ -96,7 +96,7 @@ struct FeatureOperation {
             try await controller.succeed("move-leader", "orders", "orders-1")
         }
         let victim = try #require(try await cluster.record.status.members.last)
-        try controller.destroy(victim)
+        try await cluster.destroy(victim)
         try await cluster.settle("has replaced \(victim.name)") { record in
             let voters = record.status.members.filter(\.isVoter)
             return voters.count == 3 && !voters.contains { $0.id == victim.id }
@@ -126,7 +126,7 @@ struct FeatureOperation {
         for _ in 0..<2 { try await verifier.waitForProgress() }
         try await verifier.pause()
         let (old, newest) = (try await cluster.record, verifier.history.revision)
-        for member in old.status.members { try controller.destroy(member) }
+        for member in old.status.members { try await cluster.destroy(member) }
         try await controller.wait(for: EtcdCluster.self, "orders", until: "has no quorum") {
             [.quorumLost, .failed].contains($0.status.phase)
         }

@@ -5,21 +5,30 @@ import Testing
 /// Features together, on real etcd, beside an independent client, and without a restart of the controller.
 @Suite(.enabled(if: Verifier.isInstalled && RealEtcd.isAvailable(.v3_5_30), "needs python3-h2 and etcd 3.5.30"))
 struct FeatureTests {
-    // Each test is a process, so these three can run side by side.
-    @Test(
-        .timeLimit(.minutes(10)), arguments: FeatureCase.chosen.filter { $0.route == .direct && $0.provider == .local })
+    // Each test is a process, so these can run side by side.
+    @Test(.timeLimit(.minutes(10)), arguments: cases([.local], .direct))
     func local(_ features: FeatureCase) async throws { try await Self.check(features) }
 
-    @Test(
-        .timeLimit(.minutes(10)), arguments: FeatureCase.chosen.filter { $0.route == .direct && $0.provider != .local })
+    @Test(.timeLimit(.minutes(10)), arguments: cases([.hosts, .imported], .direct))
     func elsewhere(_ features: FeatureCase) async throws { try await Self.check(features) }
 
-    @Test(.timeLimit(.minutes(10)), arguments: FeatureCase.chosen.filter { $0.route == .gateway })
+    @Test(.timeLimit(.minutes(10)), arguments: cases([.local, .hosts, .imported], .gateway))
     func throughGateway(_ features: FeatureCase) async throws { try await Self.check(features) }
 
-    private static func check(_ features: FeatureCase) async throws {
+    @Test(
+        .enabled(if: PodRig.isPossible, PodRig.needs), .timeLimit(.minutes(10)), .serialized,
+        arguments: FeatureCase.chosen.filter { $0.provider == .pods })
+    func inPods(_ features: FeatureCase) async throws {
+        try await PodRig.run(features.testDescription) { try await Self.check(features, in: $0) }
+    }
+
+    private static func cases(_ providers: [FeatureCase.Provider], _ route: FeatureCase.Route) -> [FeatureCase] {
+        FeatureCase.chosen.filter { providers.contains($0.provider) && $0.route == route }
+    }
+
+    private static func check(_ features: FeatureCase, in rig: PodRig? = nil) async throws {
         let start = ContinuousClock.now
-        try await FeatureCluster.run(features) { original in
+        try await FeatureCluster.run(features, in: rig) { original in
             let controller = original.controller
             let verifier = try await Verifier(original.clientAccess, isPatient: features.isUnnoticed)
             try await Self.begin(features.beside, controller)
