@@ -55,8 +55,14 @@ struct KubernetesImportTests {
                     unknown.status == 4 && unknown.errors.contains("does not resolve the names"), "\(unknown.errors)")
                 #expect(try await controller.records(Secret.self).isEmpty)
 
-                let printed = try await run("default/db", "--dry-run")
-                #expect(printed.output.contains("kind: EtcdCluster"), "\(printed.errors)")
+                // This Service has no selector, so nothing shows the domain or the credentials.
+                let printed = try await run(
+                    "default/members", "--dry-run", "--kubernetes-secret", "db,db-server,db-client-tls", "--endpoints",
+                    etcd.endpoints[0])
+                for text in ["leads to https://db-0.members.default.svc.cluster.local:7", "1 of 1 members serve"] {
+                    #expect(printed.errors.contains(text), "\(printed.errors)")
+                }
+                #expect(printed.output.contains("kind: EtcdCluster"))
                 let done = try await run("default/db", "--change-log=false")
                 #expect(done.status == 0 && done.output.contains("holds revision"), "\(done.errors)")
                 #expect(!done.output.contains("sesame"))
@@ -78,7 +84,7 @@ struct KubernetesImportTests {
         ]
         let service = """
             {"metadata": {"name": "db"}, "spec": {"selector": {"app": "db"},
-              "ports": [{"name": "a", "port": 2, "targetPort": 2}, {"name": "b", "port": 1, "targetPort": "client"}]}}
+              "ports": [{"name": "a", "port": 2379}, {"name": "b", "port": 1, "targetPort": "client"}]}}
             """
         let pod = """
             {"metadata": {"name": "db-0", "labels": {"app": "db"}}, "spec": {"hostname": "db-0", "subdomain": "members",
@@ -93,13 +99,24 @@ struct KubernetesImportTests {
                   {"name": "ETCD_ROOT_PASSWORD",
                     "valueFrom": {"secretKeyRef": {"name": "db", "key": "etcd-root-password"}}}]}]}}
             """
+        let headless = """
+            {"metadata": {"name": "members"}, "spec": {"clusterIP": "None", "ports": [{"name": "client", "port": 7}]}}
+            """
+        let slice = """
+            {"metadata": {"name": "members", "labels": {"kubernetes.io/service-name": "members"}},
+              "addressType": "IPv4", "ports": [{"name": "client", "port": 7}],
+              "endpoints": [{"addresses": ["192.0.2.7"], "hostname": "db-0", "targetRef": {"name": "db-0"}}]}
+            """
         let all: [(String, Value)] =
             secrets.map { ("secrets", ["metadata": ["name": .string($0)], "stringData": $1]) } + [
                 ("serviceaccounts", ["metadata": ["name": "default"]]), ("services", try Value(json: service)),
-                ("pods", try Value(json: pod)),
+                ("services", try Value(json: headless)), ("pods", try Value(json: pod)),
             ]
         for (plural, object) in all {
             try await server.request("POST", "\(objects)/\(plural)", object, accepting: [201, 409])
         }
+        try await server.request(
+            "POST", "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices", try Value(json: slice),
+            accepting: [201, 409])
     }
 }

@@ -17,7 +17,7 @@ struct KubernetesSearch: Sendable {
         let settings = documents.compactMap { EtcdPod($0, sources: sources) }.flatMap(\.settings)
         try await read(named + settings, into: &sources, service)
         let pods = documents.compactMap { EtcdPod($0, sources: sources) }
-        for name in settings where !name.isSecret {
+        for name in settings {
             if let refusal = sources.refusals[name], refusal.isForbidden { try session.warnOnce("\(refusal)") }
         }
         var credentials = PodCredentials(pod: pods.first, service: service.name, named: named, sources: sources)
