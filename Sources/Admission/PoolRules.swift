@@ -30,7 +30,8 @@ struct PoolRules {
         var problems: [FieldProblem] = []
         let namespace = new[path: "metadata", "namespace"]?.string ?? "default"
         for field in Self.fields[kind] ?? [] {
-            guard let name = new[path: "spec", field, "pool"]?.string, name != old?[path: "spec", field, "pool"]?.string
+            guard let name = new[path: "spec", field, "pool"]?.string, !name.isEmpty,
+                name != old?[path: "spec", field, "pool"]?.string
             else { continue }
             let path = FieldPath("spec").appending(field).appending("pool")
             guard let pool = try await store.find(EtcdHostPool.self, named: name) else {

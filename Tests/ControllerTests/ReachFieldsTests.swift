@@ -9,7 +9,8 @@ struct ReachFieldsTests {
     /// The fields that name nothing outside the namespace, by kind; each line has a parent and some of its fields.
     ///
     /// References are looked up in the record's namespace. In every bucket and under every prefix, the keys of backups
-    /// continue with that namespace. Machines serve all namespaces. The controller never follows the fields of an Event.
+    /// continue with that namespace. Machines serve all namespaces, and a pool lists its own (`PoolRules`). The controller
+    /// never follows the fields of an Event.
     private static let inside: [String: String] = [
         "EtcdCluster": """
         spec: provider version size repair hibernated paused deletionPolicy deletionProtection
@@ -21,8 +22,8 @@ struct ReachFieldsTests {
         spec.resources: cpu memory
         spec.tuning: batchInterval batchLimit compactionBatchLimit compactionPause freelist heartbeatInterval
         spec.tuning: electionTimeout
-        spec.placement: hostSelector replaceAfter
-        spec.learners: count hostSelector maxLag backups
+        spec.placement: hostSelector pool replaceAfter
+        spec.learners: count hostSelector pool maxLag backups
         spec.restore: migrationRef.name backupRef.name snapshot.name snapshot.size snapshot.sha256 storage.type
         spec.restore: cluster.name cluster.incarnation backup latest revision time revisionBump inherit without[]
         spec.restore: encryption.secretRef.name
@@ -57,7 +58,7 @@ struct ReachFieldsTests {
         spec: sourceRef.name destinationRef.name method hiddenPaths[] conflictPolicy padRevisions rollbackWindow
         spec: wayBack reverses.name
         spec: failoverRevisionBump goal paused
-        spec.destination: version size quota authSecretRef.name without[]
+        spec.destination: version size quota authSecretRef.name pool without[]
         spec.selection[]: prefix rewriteTo
         spec.cutover: mode approved maxLag maxPause freeze source
         spec.verification: interval kubernetesPrefix accept[]
@@ -66,7 +67,7 @@ struct ReachFieldsTests {
         spec: clusterRef.name replicas routing hold.maxWait hold.maxBytes advertisedURLs[]
         spec.analysis: prefixDepth slow large coldAfter
         spec.analysis.growth: factor requestsPerSecond bytesPerSecond learnFor
-        spec.placement: hostSelector replaceAfter
+        spec.placement: hostSelector pool replaceAfter
         spec.tls: secretRef.name hosts[] clientCASecretRef.name users[] clientSecretRefs[].name
         """,
         "EtcdTrafficPolicy": """

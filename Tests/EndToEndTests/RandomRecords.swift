@@ -46,6 +46,14 @@ struct RandomRecords {
             let change: Value = ["version": nil, "patch": ["repair": "Manual"]]
             document["spec"] = ["change": change, "stopWhen": document[path: "spec", "stopWhen"] ?? [:]]
         }
+        if registered.kind == EtcdHostPool.kind {
+            // Without a Secret, the controller would call the Kubernetes in which the test runs.
+            let own: Value = [
+                "kubeconfigSecretRef": ["name": "missing"], "namespace": .string(word()),
+                "image": "registry.example/lodestone:1", "namespaces": ["*"],
+            ]
+            document = document.merging(patch: ["spec": own])
+        }
         if registered.kind == EtcdRelease.kind {
             let checksum = String(repeating: "0", count: 64)
             let spec = EtcdReleaseSpec(
@@ -174,6 +182,7 @@ struct RandomRecords {
                 "credentialsSecretRef": reference(Secret.kind, &random),
             ]
         case "clusterRef", "sourceRef": return reference(EtcdCluster.kind, &random)
+        case "pool": return reference(EtcdHostPool.kind, &random)["name"]
         case "gatewayRef": return reference(EtcdGateway.kind, &random)
         case "destinationRef": return ["name": .string("moved-\(latest)")]
         case "backupRef": return reference(EtcdBackup.kind, &random)

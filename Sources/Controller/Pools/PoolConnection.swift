@@ -19,6 +19,8 @@ final class PoolConnection: Sendable {
     let api: KubernetesAPI
     /// Why Kubernetes has refused to create the objects of a host, by the name of the host.
     let refusals: Mutex<[String: String]> = Mutex([:])
+    /// The names of hosts for which Kubernetes has an object with another owner.
+    let foreignNames: Mutex<Set<String>> = Mutex([])
     private let mirrors: [PoolObject.Kind: ObjectMirror<PoolObject>]
     private let life: (stream: AsyncStream<Void>, continuation: AsyncStream<Void>.Continuation) =
         AsyncStream.makeStream()

@@ -61,7 +61,13 @@ struct PoolExecutor: Sendable {
         case .deleteHost(let host): try await store.delete(host)
         case .create(let kind, let document, let content):
             guard let document = try await adding(content, to: document) else { return }
-            try await create(document, as: kind, at: path, connection)
+            do throws(KubernetesError) {
+                try await create(document, as: kind, at: path, connection)
+            } catch {
+                let host = [.pod, .claim].contains(kind) ? effect.key.name : Self.host(of: effect)
+                if let host, error.status == 409 { _ = connection.foreignNames.withLock { $0.insert(host) } }
+                throw error
+            }
         case .patch(let object, let patch, let content):
             guard var patch = try await adding(content, to: patch) else { return }
             for key in object.keys where content != nil && patch[path: "data", key] == nil {
@@ -86,11 +92,12 @@ struct PoolExecutor: Sendable {
     }
 
     private func create(_ document: Value, as kind: PoolObject.Kind, at path: String, _ connection: PoolConnection)
-        async throws
+        async throws(KubernetesError)
     {
         do throws(KubernetesError) {
             try await connection.api.send("POST", connection.path(of: kind), document)
-        } catch  where error.status == 409 {
+        } catch {
+            guard error.status == 409 else { throw error }
             // The watch has not shown an earlier attempt yet, or the object belongs to somebody else.
             guard let found = try? await connection.api.send("GET", path) else { return }
             let (own, other) = (PoolObject(document, of: kind), PoolObject(found, of: kind))

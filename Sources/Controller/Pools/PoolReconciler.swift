@@ -5,6 +5,7 @@ import Plans
 import Pods
 import Services
 import Store
+import Synchronization
 
 /// Gives clusters and gateways the hosts that they need of a pool, and each host its Pod.
 struct PoolReconciler: Reconciler {
@@ -76,6 +77,7 @@ struct PoolReader: Sendable {
         var facts = PoolFacts()
         // A record is stored before its objects are created, so the objects are read first.
         facts.objects = try connection.objects()
+        facts.foreignNames = connection.foreignNames.withLock(\.self)
         facts.hosts = try await store.list(EtcdHost.self)
         facts.clusters = try await store.list(EtcdCluster.self)
         facts.gateways = try await store.list(EtcdGateway.self)

@@ -20,6 +20,8 @@ struct HostSupply {
     /// The hosts of the user whose records are not being deleted.
     let hosts: [EtcdHost]
     let objects: [PoolObject.Key: PoolObject]
+    /// The names of hosts for which Kubernetes has an object with another owner.
+    let foreignNames: Set<String>
     let now: Timestamp
 
     /// The record of a new host; `isFound` if its claim or Pod exists already.
@@ -40,7 +42,7 @@ struct HostSupply {
     /// How many hosts are missing.
     var shortage: Int { user.isPaused ? 0 : max(0, user.demand - hosts.count(where: isUsable)) }
 
-    /// Takes hosts away that nothing needs: first from the choice of the plans, and then for good.
+    /// Takes hosts away that nothing needs: first from the choice of the plans, and then permanently.
     var releases: [PoolEffect] {
         guard !user.isPaused else { return [] }
         let idle = hosts.filter { !user.occupied.contains($0.metadata.name) }
@@ -64,25 +66,33 @@ struct HostSupply {
     ///
     /// A Pod that has never run is not lost: its successor would wait for the same node or image.
     func isLost(_ host: EtcdHost) -> Bool {
-        guard !answers(host), let since = host.status.conditions[.ready]?.lastTransitionTime,
-            now - since >= user.patience
-        else { return false }
-        return host.status.observedTime != nil || objects[.init(.pod, host.metadata.name)]?.isDeleting == true
+        guard isSilent(host, for: user.patience) else { return false }
+        // A record that was created again does not know that its Pod has run.
+        return host.status.observedTime != nil || time(Self.foundKey, of: host) != nil
+            || objects[.init(.pod, host.metadata.name)]?.isDeleting == true
+    }
+
+    /// Whether a host has not answered for at least this time.
+    func isSilent(_ host: EtcdHost, for time: Duration) -> Bool {
+        !answers(host) && host.status.conditions[.ready]?.lastTransitionTime.map { now - $0 >= time } ?? false
     }
 
     private func isUsable(_ host: EtcdHost) -> Bool {
-        !host.spec.drained && !isLost(host) && (!host.spec.unschedulable || user.occupied.contains(host.metadata.name))
+        guard !host.spec.drained, !isLost(host) else { return false }
+        let name = host.metadata.name
+        return user.occupied.contains(name) || !host.spec.unschedulable && !foreignNames.contains(name)
     }
 
     /// Whether a host may have a member that no record knows; such a one is adopted or removed only on request.
     private func mayHoldMember(_ host: EtcdHost) -> Bool {
+        // The member of a silent host was replaced, if its cluster is complete without it.
+        let isComplete = user.exists && user.isSettled
         if let found = time(Self.foundKey, of: host), user.owner.purpose == .member, !host.spec.drained,
-            host.status.observedTime == nil || now - found < Self.visit
+            host.status.observedTime == nil && !isComplete || now - found < Self.visit
         {
             return true
         }
-        // The member of a silent host was replaced, if its cluster exists.
-        return host.status.members > 0 && (answers(host) || !user.exists)
+        return host.status.members > 0 && (answers(host) || !isComplete)
     }
 
     private func answers(_ host: EtcdHost) -> Bool { host.status.conditions[.ready]?.status == .true }

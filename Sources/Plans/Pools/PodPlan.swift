@@ -5,6 +5,9 @@ import Model
 /// What is missing is created. Nothing is deleted because something else is missing, so a list that an API server cut
 /// short costs only requests that fail.
 struct PodPlan {
+    /// How long the agent of a Pod that runs may take to answer.
+    private static let patience: Duration = .seconds(60)
+
     let pool: EtcdHostPool
     let supply: HostSupply
     let documents: PoolDocuments
@@ -24,6 +27,12 @@ struct PodPlan {
         var effects = certify(host, identity)
         let needsClaim = user.owner.purpose == .member
         if needsClaim { effects += provide(claim, of: name) }
+        // The only member moves to another claim while its Pod still keeps the deleted one.
+        if claim?.isDeleting == true, user.serving == [name], !user.isPaused, !host.spec.drained {
+            var drained = host
+            drained.spec.drained = true
+            effects.append(.updateHost(drained))
+        }
         guard let pod = object(.pod, name), let state = pod.pod else {
             guard let identity, !identity.isDeleting, !needsClaim || claim?.isDeleting == false else { return effects }
             let needed = missingVersions(of: host).filter(user.versions.contains)
@@ -124,16 +133,28 @@ struct PodPlan {
         }
     }
 
-    /// Whether the replacement of an outdated Pod takes nothing away: it does not run, or dies at its former limit.
+    /// Whether the replacement of an outdated Pod takes nothing away.
+    ///
+    /// Such a Pod does not run, dies at its former limit, or neither serves nor answers.
     func isBroken(_ pod: PoolObject) -> Bool {
-        guard let state = pod.pod else { return false }
+        guard let state = pod.pod, !holdsNeededData(pod) else { return false }
         let isTooSmall = state.limits.memory.map { $0 < user.limits.memory ?? ByteCount(.max) } ?? false
-        return !state.isRunning || !state.isReady && state.memoryKillTime != nil && isTooSmall
+        let isMute = supply.hosts.contains {
+            $0.metadata.name == pod.key.name && supply.isSilent($0, for: Self.patience)
+        }
+        return !state.isRunning || !state.isReady && (isMute || state.memoryKillTime != nil && isTooSmall)
+    }
+
+    /// Whether data that the cluster cannot replace may end with a Pod: Kubernetes keeps a deleted claim only for it.
+    private func holdsNeededData(_ pod: PoolObject) -> Bool {
+        user.owner.purpose == .member && user.occupied.contains(pod.key.name) && !user.canRepair
+            && object(.claim, pod.key.name)?.isDeleting != false && pod.pod?.node != ""
     }
 
     /// The outdated Pod that can be taken now.
     var renewal: PoolObject? {
         // A spare Pod may get a member at any moment; it is replaced when it has one.
-        user.isSettled && !isDisturbed ? outdated.first { user.occupied.contains($0.key.name) } : nil
+        guard user.isSettled, !isDisturbed else { return nil }
+        return outdated.first { user.occupied.contains($0.key.name) && !holdsNeededData($0) }
     }
 }

@@ -17,8 +17,8 @@ struct PoolDocuments {
 
     init(for user: PoolUser, in pool: EtcdHostPool) {
         (self.pool, self.user, names) = (pool, user, PodNames(user.owner))
-        revision = PodNames.digest(
-            spec(of: "", copying: []).json + (pool.spec.podTemplate?.metadata.encoded.json ?? ""))
+        let metadata = pool.spec.podTemplate?.metadata ?? PodTemplateMetadata()
+        revision = PodNames.digest(spec(of: "", copying: []).json + metadata.encoded.json)
     }
 
     // MARK: The whole pool
@@ -69,10 +69,12 @@ struct PoolDocuments {
     ///
     /// Kubernetes computes `maxUnavailable` only for Pods of its own controllers.
     var budget: Value {
-        document(
+        // Two members are a quorum only together.
+        let isPair = user.owner.purpose == .member && user.servers == 2
+        return document(
             .budget, names.base,
             [
-                "minAvailable": Self.number(user.servers - 1), "selector": ["matchLabels": names.selector],
+                "minAvailable": Self.number(isPair ? 2 : user.servers - 1), "selector": ["matchLabels": names.selector],
                 "unhealthyPodEvictionPolicy": "AlwaysAllow",
             ])
     }

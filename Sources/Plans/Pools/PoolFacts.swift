@@ -4,6 +4,8 @@ package import Model
 package struct PoolFacts: Sendable {
     /// The objects with the label of the pool; they may be a moment old, and a broken API server may leave some out.
     package var objects: [PoolObject.Key: PoolObject] = [:]
+    /// The names of hosts for which Kubernetes has an object with another owner, such as the claim of another pool.
+    package var foreignNames: Set<String> = []
     /// All hosts, also those of other pools.
     package var hosts: [EtcdHost] = []
     package var clusters: [EtcdCluster] = []

@@ -36,7 +36,7 @@ package struct PoolObject: Equatable, Sendable {
 
     package let key: Key
     package let uid: String
-    /// The resource version of a claim in quarantine, which is deleted only if nobody has changed it.
+    /// The resource version of a claim in quarantine, which is deleted only if it has not changed.
     package let version: String?
     /// The uid of the pool that it belongs to.
     package let poolUID: String
@@ -95,7 +95,7 @@ package struct PodState: Equatable, Sendable {
     /// Whether the container of the agent runs, as far as its node has reported.
     package let isRunning: Bool
     let isReady: Bool
-    /// Whether its containers have ended for good, as after an eviction by the kubelet.
+    /// Whether its containers have ended permanently, as after an eviction by the kubelet.
     let hasEnded: Bool
     /// Why the agent does not run or cannot be reached; empty if Kubernetes knows no reason.
     let problem: String

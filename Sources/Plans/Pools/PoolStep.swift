@@ -2,7 +2,7 @@ package import Model
 
 /// Decides one pass over a pool: a pure function of the records and of what Kubernetes has.
 ///
-/// The executor performs all effects, also after one has failed, and ``status(of:refusals:now:)`` shows the failures.
+/// The executor performs all effects, also after one has failed, and ``status(refusals:)`` shows the failures.
 package struct PoolStep {
     /// How many clusters lose a Pod to a new image or template at once; a bad one stops there.
     private static let renewals: Int = 3
@@ -33,16 +33,17 @@ package struct PoolStep {
         noteStrangers()
         recover()
         taken.formUnion(facts.objects.keys.filter { $0.kind == .pod || $0.kind == .claim }.map(\.name))
+        taken.formUnion(facts.foreignNames)
         let plans = plans()
         var shared: Set<PoolObject.Key> = []
-        if !hosts.isEmpty { keep(.service, PoolDocuments.domain(of: pool), of: nil, in: &shared) }
+        let staying = hosts.filter { $0.metadata.deletionTimestamp == nil }
+        if !staying.isEmpty { keep(.service, PoolDocuments.domain(of: pool), of: nil, in: &shared) }
         for plan in plans { serve(plan, &shared) }
         for host in hosts where host.metadata.deletionTimestamp != nil {
             effects += PodPlan.removal(of: host, among: objects, at: now)
         }
         renew(plans)
         sweep(besides: shared)
-        let staying = hosts.filter { $0.metadata.deletionTimestamp == nil }
         figures.pods = Int64(staying.count)
         figures.runningPods = Int64(staying.count { objects[.init(.pod, $0.metadata.name)]?.pod?.isRunning == true })
         figures.quarantinedClaims = Int64(objects.values.count { $0.quarantineTime != nil })
@@ -59,8 +60,10 @@ package struct PoolStep {
         }
         return users.values.map { user in
             let own = (byOwner[user.owner] ?? []).sorted { $0.metadata.name < $1.metadata.name }
+            let supply = HostSupply(
+                user: user, hosts: own, objects: objects, foreignNames: facts.foreignNames, now: now)
             return PodPlan(
-                pool: pool, supply: HostSupply(user: user, hosts: own, objects: objects, now: now),
+                pool: pool, supply: supply,
                 documents: PoolDocuments(for: user, in: pool), identityAge: facts.identityAge)
         }.sorted {
             ($0.documents.names.base, $0.supply.user.owner.namespace) < (
@@ -145,21 +148,31 @@ package struct PoolStep {
     }
 
     /// Deletes the claims whose quarantine has ended, and what records without hosts have left.
+    ///
+    /// Only a host that leaves, or its claim in quarantine, shows that a record has left; an empty list does not.
     private mutating func sweep(besides kept: Set<PoolObject.Key>) {
         let names = Set(hosts.map(\.metadata.name))
-        let holders = objects.values.filter { $0.key.kind == .pod && !$0.isDeleting }
-        let owners = Set(hosts.compactMap(\.spec.pod) + holders.compactMap(\.owner))
+        let unrecorded = objects.values.filter { [.pod, .claim].contains($0.key.kind) && !names.contains($0.key.name) }
+        // A list has left these objects out while their host was removed.
+        let removed = unrecorded.filter { $0.quarantineTime != nil }
+        let remains = Set(
+            removed.map(\.key.name).flatMap { [PoolObject.Key(.pod, $0), .init(.secret, PodNames.identity(of: $0))] })
+        let holders = unrecorded.filter { !$0.isDeleting && $0.quarantineTime == nil }
+        let owners = Set(hosts.filter { $0.metadata.deletionTimestamp == nil }.compactMap(\.spec.pod))
+            .union(holders.compactMap(\.owner))
+        let former = Set(hosts.compactMap(\.spec.pod) + removed.compactMap(\.owner)).subtracting(owners)
         let leftovers = objects.values.filter { object in
             guard !object.isDeleting, !kept.contains(object.key) else { return false }
             switch object.key.kind {
-            case .pod: return false
+            case .pod: return remains.contains(object.key)
             case .claim:
                 guard let since = object.quarantineTime, since < now else { return false }
                 return now - since >= facts.quarantineAge && !names.contains(object.key.name)
             case .secret where object.key.name.hasSuffix(PodNames.identity(of: "")):
-                // Kubernetes deletes the Pod of such a Secret; it leaves only with the record of its host.
-                return false
-            case .secret, .service, .budget: return object.owner.map { !owners.contains($0) } ?? owners.isEmpty
+                // Kubernetes deletes the Pod of such a Secret; it leaves only with its host.
+                return remains.contains(object.key)
+            case .secret, .service, .budget:
+                return object.owner.map(former.contains) ?? (owners.isEmpty && !former.isEmpty)
             }
         }
         effects += sorted(leftovers).map(PoolEffect.delete)

@@ -27,6 +27,8 @@ struct PoolUser {
     private(set) var isPaused: Bool = false
     /// Whether the record is healthy and has no change under way, so that it can spare one Pod.
     private(set) var isSettled: Bool = true
+    /// Whether the other members would replace one that loses its data now.
+    private(set) var canRepair: Bool = false
 
     /// The needs of a record that no longer exists.
     init(_ owner: HostPod) { self.owner = owner }
@@ -53,6 +55,7 @@ struct PoolUser {
         isPaused = spec.paused
         guard status.phase != .hibernated else { return }
         serving = Set(voters.map(\.hostName))
+        canRepair = voters.count > 2 && spec.repair == .automatic && status.conditions[.available]?.status == .true
         let isChanging =
             status.action != nil || status.conditions[.progressing]?.status == .true
             || status.conditions[.ready]?.observedGeneration != cluster.metadata.generation

@@ -1,0 +1,29 @@
+import Model
+import Testing
+
+@testable import Nodes
+
+/// When a Pod is in the Service for clients, and where its processes listen.
+struct PodReadinessTests {
+    @Test(
+        "A member is ready if it votes and has a leader",
+        arguments: [
+            ("etcd_server_has_leader 1\netcd_server_is_learner 0\n", nil),
+            ("etcd_server_has_leader 0\netcd_server_is_learner 0", "the member has no leader"),
+            ("etcd_server_has_leader 1\netcd_server_is_learner 1\n", "the member is a learner"),
+            ("# HELP etcd_server_has_leader 1 is existence\netcd_server_is_learner 0\n", "the member has no leader"),
+            ("", "the member is a learner"),
+        ] as [(String, String?)])
+    func metrics(text: String, objection: String?) { #expect(PodReadiness.objection(inMetrics: text) == objection) }
+
+    @Test(
+        "A process with a DNS name listens at all addresses",
+        arguments: [
+            ("10.0.0.1", "10.0.0.1"), ("localhost", "localhost"), ("[fd00::a]", "[fd00::a]"),
+            ("default-orders-0.lodestone-main.etcd.svc.cluster.local", "0.0.0.0"),
+        ])
+    func listening(host: String, address: String) {
+        #expect(ListeningAddress.of(host: host) == address)
+        #expect(ListeningAddress.of(url: "https://\(host):2379") == "https://\(address):2379")
+    }
+}
