@@ -42,7 +42,8 @@ final class ControllerModel {
 
     /// The newest observation, with the number of processes that had started or ended before it.
     private var health: (seen: HealthObservation, generation: Int64?, events: Int)?
-    private var startTime: Timestamp
+    /// When the controller has started, or starts again.
+    private(set) var startTime: Timestamp
     /// When the next pass is due, and when it is made: passes that change nothing follow each other ever more slowly.
     private var due: Timestamp?
     private var quietUntil: Timestamp?
@@ -289,7 +290,8 @@ final class ControllerModel {
             if case .running = evidence { return .evidence(evidence) }
             return .evidence(evidence, processes: members.views(of: cluster))
 
-        case .placement where cluster.spec.resources != nil || cluster.spec.storage.medium != nil:
+        case .placement
+        where cluster.spec.resources != nil || cluster.spec.storage.medium != nil || !cluster.spec.pool.isEmpty:
             return .placement(members.placement(for: cluster))
         case .operation: return .operation(backups: backups.records)
         case .action: return .action(changes.peek(ChangeModel.change), at: life.now)

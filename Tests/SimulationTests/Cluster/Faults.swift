@@ -55,7 +55,8 @@ final class Faults {
         strike(kind, home)
     }
 
-    private func survives(_ raft: Raft, without lost: [Home]) -> Bool {
+    /// Whether a quorum still has its data without these homes.
+    func survives(_ raft: Raft, without lost: [Home]) -> Bool {
         let intact = world.homes.filter { home in
             guard let data = home.data, data.raft === raft, data.damage == nil else { return false }
             return raft[data.id]?.isLearner == false && !lost.contains { $0 === home }
@@ -127,7 +128,7 @@ final class Faults {
     }
 
     /// Ends a fault after a time that is shorter or longer than the controller's patience.
-    private func later(_ text: @autoclosure @escaping () -> String, _ work: @escaping () -> Void) {
+    func later(_ text: @autoclosure @escaping () -> String, _ work: @escaping () -> Void) {
         let time = life.now + .seconds(life.either(2, 8, 40, 100, 400, 1200))
         ends.append(
             (

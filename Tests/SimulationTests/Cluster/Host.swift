@@ -29,19 +29,34 @@ final class Host {
     var homes: [Home] = []
     /// The homes in quarantine, the oldest first.
     var quarantine: [(home: Home, time: Timestamp, reason: String, isCopy: Bool)] = []
+    /// Whether it is a Pod, whose homes are on its claim.
+    let isPod: Bool
+    /// The record of a Pod, which its views are read from.
+    var record: EtcdHost?
+    /// Whether the last heartbeat of a Pod has failed, so that the controller does not call it.
+    var isUnheard = false
+    /// Whether the agent of a Pod was told to end, and starts nothing any more.
+    var isEnding = false
     private var lastPort = 20_000
 
-    init(name: String, address: String) { (self.name, self.address) = (name, address) }
+    init(name: String, address: String, isPod: Bool = false) {
+        (self.name, self.address, self.isPod) = (name, address, isPod)
+    }
 
     var isOwn: Bool { name == HostName.own }
     /// Whether the controller gets answers from it.
-    var answers: Bool { trouble == nil }
+    var answers: Bool { trouble == nil && !isUnheard }
     /// Whether the network reaches its members.
     var isOnline: Bool { trouble == nil || trouble == .agentSilent }
 
     func allocatePort() -> Int {
         lastPort += 1
         return lastPort
+    }
+
+    /// The client port and the peer port of a new member.
+    func allocatePorts() -> [Int] {
+        isPod ? [PodNames.clientPort, PodNames.peerPort] : [allocatePort(), allocatePort()]
     }
 
     func home(_ name: String, of incarnation: String) -> Home? {

@@ -25,9 +25,11 @@ struct MemberModel {
             let homes = reachableHomes(of: cluster)
             requireNoClients(at: homes, of: cluster)
             for home in homes { world.stop(home) }
-        case .stopMember(let learner):
-            life.count("a learner is stopped")
-            if let home = world.home(of: learner, in: cluster), home.host.answers { world.stop(home) }
+        case .stopMember(let member):
+            if cluster.status.hasLearner(named: member.name) { life.count("a learner is stopped") }
+            guard let home = world.home(of: member, in: cluster), home.host.answers else { return }
+            requireQuorum(without: home, "is stopped")
+            world.stop(home)
         case .retire(let member, let cause, let reason):
             guard world.host(member.hostName)?.answers ?? false else {
                 guard cause == .repair else { return }
@@ -89,7 +91,7 @@ struct MemberModel {
 
     private func start(_ launch: MemberLaunch, of cluster: EtcdCluster, isFenced: Bool = false) {
         let member = launch.member
-        guard let host = world.host(member.hostName), host.answers else { return }
+        guard let host = world.host(member.hostName), host.answers, !host.isEnding else { return }
         world.ensureRunning(
             host.claim(member.name, of: cluster.status.incarnation),
             Home.Launch(
@@ -128,6 +130,11 @@ struct MemberModel {
     func requireDispensable(_ home: Home, _ what: String) {
         guard home.serves, let data = home.data, data.raft.voters.count > 1 else { return }
         requireNoOtherChange(than: home, what)
+        requireQuorum(without: home, what)
+    }
+
+    private func requireQuorum(without home: Home, _ what: String) {
+        guard home.serves, let data = home.data, data.raft.voters.count > 1 else { return }
         life.require(
             data.raft.isQuorum(among: data.raft.voters, without: data.id), .quorumKept,
             "\(home.name) \(what), and the others are no quorum")
@@ -193,6 +200,11 @@ struct MemberModel {
 
     func placement(for cluster: EtcdCluster) -> Placement {
         let hosts = world.hosts.filter { !$0.isRemoved }.map { host in
+            if let record = host.record {
+                var view = HostView(record, isOwn: false, isSilent: host.isUnheard, at: life.now)
+                if host.isUnheard { view.silentSince = host.silentSince ?? life.now }
+                return view
+            }
             var view = HostView(name: host.name, isOwn: host.isOwn)
             (view.address, view.isDrained, view.silentSince) = (host.address, host.isDrained, host.silentSince)
             view.isExpected = host.silentSince.map { life.now - $0 < HostView.patience } ?? false
@@ -240,7 +252,7 @@ struct MemberModel {
         }
         let host = try host(place.name)
         return MemberStatus(
-            learnerOf: cluster, on: host.name, at: host.address, ports: [host.allocatePort(), host.allocatePort()])
+            learnerOf: cluster, on: host.name, at: host.address, ports: host.allocatePorts())
     }
 
     /// The peer URL of a member for the other way of connecting.
@@ -250,8 +262,7 @@ struct MemberModel {
     }
 
     private func planMember(_ number: Int, of cluster: EtcdCluster, on host: Host) -> MemberStatus {
-        let ports = [host.allocatePort(), host.allocatePort()]
-        var member = MemberStatus(number, of: cluster, on: host.name, at: host.address, ports: ports)
+        var member = MemberStatus(number, of: cluster, on: host.name, at: host.address, ports: host.allocatePorts())
         if member.settings?.tls == .optional { member.otherPeerURL = (try? planOtherPeerURL(of: member)) ?? "" }
         return member
     }

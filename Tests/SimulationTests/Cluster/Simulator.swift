@@ -8,6 +8,8 @@ final class Simulator {
     let world: World
     let faults: Faults
     let controller: ControllerModel
+    /// Kubernetes and the loops around it, if the cluster can use a pool.
+    var pools: PoolModel?
 
     /// Stores the record of a new cluster.
     init(_ life: Life, hosts: Int, _ configure: (inout EtcdCluster) -> Void) {
@@ -30,7 +32,8 @@ final class Simulator {
     /// Advances the clock to the next thing that is due, and lets it happen.
     func step() {
         let own = [world.nextEvent, faults.nextEnd].compactMap(\.self).min()
-        let next = [own, controller.nextEvent, life.now + .seconds(120)].compactMap(\.self).min() ?? life.now
+        let next =
+            [own, controller.nextEvent, pools?.nextEvent, life.now + .seconds(120)].compactMap(\.self).min() ?? life.now
         life.advance(by: max(next - life.now, .milliseconds(10)))
         if let own, own <= life.now {
             faults.end()
@@ -39,6 +42,7 @@ final class Simulator {
         }
         world.clients.work(in: world)
         controller.work()
+        pools?.work()
     }
 
     func run(steps: Int) {
@@ -61,14 +65,15 @@ final class Simulator {
         faults.end(all: true)
         controller.mishaps = ControllerModel.Mishaps()
         let intact = world.homes.filter { $0.data != nil }
-        let isReached = run(atMost: 600) {
+        let isReached = run(atMost: pools == nil ? 600 : 1500) {
             help()
             return gap == nil
         }
         guard !life.hasFailed || isReached else { return }
         life.require(isReached, .converges, gap ?? "")
         life.count("the spec is reached")
-        for home in intact where controller.record == nil {
+        // The data in a Pod ends with the quarantine of its claim.
+        for home in intact where controller.record == nil && !home.host.isPod {
             life.require(home.data != nil, .quarantined, "the data of \(home.name) is gone after the deletion")
             if world.homes.contains(where: { $0 === home }) { life.count("an orphan keeps its data") }
         }
@@ -84,7 +89,9 @@ final class Simulator {
     }
 
     /// How the world or the status differs from the spec; nil if it does not.
-    var gap: String? {
+    var gap: String? { gapOfMembers ?? pools?.gap }
+
+    private var gapOfMembers: String? {
         guard let cluster = controller.record else {
             return world.homes.first { $0.data != nil && $0.host.answers && !isOrphan($0) }.map {
                 "\($0.name) is left after the deletion"

@@ -14,10 +14,11 @@ import Model
 /// | what a host does with processes, homes and its quarantine | `MemberHostConformance` |
 /// | a killed controller | `KilledControllerTests` |
 /// | faults of hosts | `MachineFaultTests`, `MachineFailureTests` |
+/// | Pods that end, return and lose their claim | the tests in `Tests/EndToEndTests/Pods` |
 /// | full databases, operations | `OperationTests` |
 /// | an empty member has the same cluster ID; lost writes and raised revisions | `LostHistoryTests`, `RecoverTests` |
 ///
-/// Not modelled: members whose data differs, users, the end of certificates, taken ports, and the time that elections and
+/// Not modelled: members whose data differs, users, the end of certificates, taken ports of machines, and the time that elections and
 /// defragmentations take.
 final class World {
     /// The etcd versions of every host.
@@ -29,7 +30,7 @@ final class World {
 
     let life: Life
     /// The controller's own host first.
-    let hosts: [Host]
+    var hosts: [Host]
     let clients: Clients
     private(set) var rafts: [Raft] = []
     /// Whether a process has ended since this was last reset, which wakes its cluster.
@@ -172,7 +173,11 @@ final class World {
     private func boot(_ home: Home, _ launch: Home.Launch) {
         home.process?.readyTime = nil
         if launch.settings.args[Self.badFlag] != nil { return exit(home, .settingsRefused) }
-        if home.host.isDiskFull { return exit(home, .environment) }
+        // All members in a Pod have the same ports.
+        let isTaken =
+            home.host.isPod
+            && home.host.homes.contains { $0 !== home && $0.process.map { $0.readyTime == nil } == true }
+        if home.host.isDiskFull || isTaken { return exit(home, .environment) }
         if home.data == nil { launch.isJoining ? join(home, launch) : bootstrap(home, launch) }
         guard let data = home.data else { return }
         if let damage = data.damage { return exit(home, damage == .corrupt ? .dataDamaged : .crashing(1)) }

@@ -94,6 +94,11 @@ enum Invariant: String, Sendable {
     case converges = "once faults end, the spec is reached and no operation waits for ever"
     case verified = "no client reaches a cluster that is not verified"
     case learnersStay = "a member of spec.learners never gets a vote"
+    case oneProcess = "no member has two processes, and no claim two Pods"
+    case claimKept = "a claim is deleted only after its quarantine"
+    case deletedOnPurpose = "no missing list or answer of Kubernetes causes a deletion"
+    case oneRenewal = "at most one Pod that serves is taken for a renewal"
+    case hostsBounded = "the number of hosts stays bounded"
     case modelled = "the model knows every effect that a step asks for"
 }
 
