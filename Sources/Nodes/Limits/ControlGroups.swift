@@ -6,8 +6,8 @@ import System
 ///
 /// Each member with limits has a group directly below that of the service, and all other processes are in the group
 /// `service` beside them. The tree must stay this flat: members outlive the service, and systemd can start it again only
-/// after it has disabled the controllers here, which the kernel refuses if a deeper group uses them (systemd issue 24064).
-/// The limits are therefore set again after each start of the service.
+/// after `ExecStopPost=` of the unit has disabled the controllers here, which the kernel refuses if a deeper group uses
+/// them (systemd issue 24064). The limits are therefore set again after each start of the service.
 public struct ControlGroups: Sendable, Equatable {
     /// How often the kernel has acted on a group (`memory.events`).
     struct MemoryEvents: Equatable {
