@@ -1,12 +1,14 @@
 # `make quickstart` and `make test` also install and build what they need.
 .PHONY: setup build release test check soak reference lint format quickstart quickstart-stop bench clean install \
-	uninstall package test-package
+	uninstall package test-package image
 SHELL := /bin/bash
 SWIFT := swift
 PREFIX ?= /usr/local
 DESTDIR ?=
 BUILT ?= .build/release/lodestone
 PACKAGES ?= .build/packages
+IMAGE ?= localhost/lodestone
+ENGINE ?= $(if $(shell command -v podman),podman,docker)
 ROOT = $(DESTDIR)$(PREFIX)
 INSTALLED = $(ROOT)/bin/lodestone $(ROOT)/bin/kubectl-lodestone $(ROOT)/bin/kubectl_complete-lodestone \
 	$(ROOT)/share/man/man1/lodestone.1 $(ROOT)/share/bash-completion/completions/lodestone \
@@ -94,6 +96,12 @@ uninstall:
 # lodestone_VERSION_ARCH.deb and its symbols, in PACKAGES.
 package:
 	@scripts/package $(PACKAGES)
+
+# The container image IMAGE, on this machine's Debian release or on BASE. BUILT is an existing executable to use.
+image: $(if $(filter file,$(origin BUILT)),release)
+	install -D -s $(BUILT) .build/image/lodestone
+	$(ENGINE) build -f packaging/Containerfile -t $(IMAGE) \
+		--build-arg BASE=$(or $(BASE),debian:$$(. /etc/os-release; echo $$VERSION_CODENAME)-slim) .build/image
 
 test-package:
 	@scripts/test-package

@@ -1,0 +1,81 @@
+# The image of the controllers, and of the Pods of members. `make image` builds it.
+image:
+  repository: ""                # required, such as REGISTRY/lodestone
+  tag: ""                       # the version of the chart's application if empty
+  digest: ""                    # such as sha256:...; used instead of the tag
+imagePullSecrets: []            # such as [{name: registry}]; also for members, so their namespace needs them too
+
+# The versions of etcd, for members and for the controllers' trial restores. An image needs only etcd, etcdctl and
+# etcdutl in /usr/local/bin. Without a repository and images, add releases with `lodestone etcd add`.
+etcd:
+  repository: ""                # such as REGISTRY/etcd; the tag is "v" and the version
+  versions: ["3.5.30"]
+  images: {}                    # further or other images by version, such as {"3.6.4": REGISTRY/etcd@sha256:...}
+
+# The EtcdHostPool that clusters name in spec.placement.pool. The controllers apply it at each start of their Pods.
+pool:
+  create: true                  # if false, the controllers get no rights in Kubernetes
+  name: kubernetes
+  namespace: ""                 # an existing namespace of Kubernetes for the members; that of the release if empty
+  storageClass: ""              # the default class if empty
+  podTemplate: {}               # such as {spec: {nodeSelector: {disk: ssd}}}
+  namespaces: [default]         # the namespaces of Lodestone that may use the pool; "*" means all
+
+clusterDomain: cluster.local
+
+# More than one controller needs store.endpoints and keys.secretName.
+replicas: 1
+
+# An etcd for the records, which Lodestone does not run itself. Without endpoints, the records are a file on the claim.
+store:
+  endpoints: []
+  prefix: /lodestone
+  tlsSecretName: ""             # a Secret with ca.crt, tls.crt and tls.key
+  user: ""
+  passwordSecretName: ""        # a Secret with the user's password under the key "password"
+
+# A Secret with records.key, authority.pem and admin.token, copied from the first controller; `helm status` shows how.
+# Without it, the keys exist only on the claim, beside the records that they encrypt.
+keys:
+  secretName: ""
+
+# The claim of each controller: records, keys, audit log and scratch space. `helm uninstall` keeps it.
+# Kubernetes does not allow a later change of these values; enlarge the claim itself.
+persistence:
+  size: 20Gi
+  storageClass: ""
+
+# Backups of clusters that name no storage are on the controller's claim, unless claimName names another one.
+backups:
+  claimName: ""                 # an existing claim; several controllers need ReadWriteMany
+  s3Buckets: []                 # buckets that all clusters may use with the credentials below
+  s3SecretName: ""              # a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY
+
+service:
+  type: ClusterIP
+  port: 7420
+  annotations: {}
+listenAddress: 0.0.0.0          # "[::]" if Pods have IPv6 addresses
+serverNames: []                 # further names and addresses for the certificate, such as that of a load balancer
+
+logLevel: info
+extraArgs: []                   # further options of `lodestone controller`
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+# A trial restore runs an etcd in this container, so a memory limit must leave room for the largest database.
+resources:
+  requests: {cpu: 100m, memory: 256Mi}
+# For the init containers, and for the container that applies the pool.
+setupResources:
+  requests: {cpu: 10m, memory: 32Mi}
+  limits: {memory: 256Mi}
+
+podAnnotations: {}
+podLabels: {}
+nodeSelector: {}
+tolerations: []
+affinity: {}                    # if empty, controllers prefer different nodes
+topologySpreadConstraints: []
+priorityClassName: ""
