@@ -83,14 +83,17 @@ struct AutopilotTests {
     }
 
     /// Writes new keys until the database has a size; a full database fails the test, and a restart does not.
+    ///
+    /// The keys ascend. Scattered ones leave free pages behind, with which the file reaches the quota before the data.
     private static func fill(_ client: EtcdClient, to size: Int64, pause: Duration = .zero) async throws {
         let value = String(repeating: "x", count: 50_000)
         var used: Int64 = 0
         while used < size {
             do throws(EtcdError) {
-                used = try await client.status().databaseSizeInUse
+                let status = try await client.status()
+                used = status.databaseSizeInUse
                 guard used < size else { break }
-                _ = try await client.put(PutRequest(uniqueName(), value))
+                _ = try await client.put(PutRequest("key-\(1_000_000 + status.header.revision)", value))
             } catch {
                 try #require(error.code != .noSpace, "the database is full at \(used) bytes")
                 try await Task.sleep(for: .milliseconds(100))
