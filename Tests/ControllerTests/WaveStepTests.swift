@@ -118,7 +118,7 @@ import Testing
         bench["c0"].findings = found(.noBackup, .slowProbe)
         try bench.run(3)
         #expect(bench.status.phase == .waiting && bench.status.reason == "NewFindings")
-        bench["c0"].findings = found(.noBackup)
+        bench["c0"].findings = found(.noBackup, .backupStorageNotShared)
         try bench.run(1)
         #expect(bench.status.phase == .soaking)
         bench["c0"].findings = found(.memberLags)

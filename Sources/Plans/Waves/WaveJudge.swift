@@ -87,7 +87,9 @@ struct WaveJudge {
         // What an inspection found while the members restarted is no proof of harm. The soak does not count meanwhile.
         guard !subject.isStale, inspections(of: subject, missing: entry.changedTime).isEmpty else { return nil }
         return subject.findings.first { finding in
-            finding.severity > .info && !entry.findings.contains(finding.code)
+            // The backup before an upgrade can be a cluster's first, and only reveals where its backups go.
+            finding.severity > .info && finding.code != .backupStorageNotShared
+                && !entry.findings.contains(finding.code)
                 && !rules.ignoredFindings.contains(finding.code)
         }
     }
