@@ -98,7 +98,7 @@ struct PoolExecutor: Sendable {
             try await connection.api.send("POST", connection.path(of: kind), document)
         } catch {
             guard error.status == 409 else { throw error }
-            // The watch has not shown an earlier attempt yet, or the object belongs to somebody else.
+            // The watch has not shown an earlier attempt yet, or the object has another owner.
             guard let found = try? await connection.api.send("GET", path) else { return }
             let (own, other) = (PoolObject(document, of: kind), PoolObject(found, of: kind))
             if (own.poolUID, own.owner) != (other.poolUID, other.owner) { throw error }

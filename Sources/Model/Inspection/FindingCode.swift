@@ -178,7 +178,7 @@ public struct FindingCode: OpenName {
 
     /// A machine that runs members does not answer.
     public static let hostSilent: FindingCode = "HostSilent"
-    /// Kubernetes does not answer or refuses what a pool needs, so Pods that end may not come back.
+    /// Kubernetes does not answer or refuses what a pool needs, so Pods that end may not return.
     public static let poolProblem: FindingCode = "PoolProblem"
     /// The work on one member has used the budget of disruption for too long, and other clusters wait for it.
     public static let disruptionStuck: FindingCode = "DisruptionStuck"

@@ -49,7 +49,7 @@ public struct HostPodStatus: Structure {
     public var ip: String = ""
     /// Why the agent does not run, in the words of Kubernetes; empty if it does.
     public var problem: String = ""
-    /// Whether the agent was told to end.
+    /// Whether the agent has got SIGTERM.
     public var ending: Bool = false
     /// The limits of the container.
     public var limits: ClusterResources?

@@ -1,26 +1,8 @@
-import Model
-import System
-
-/// The last order to run each member, kept in its home while the controller is away.
-///
-/// The file is part of the home: a member whose home is gone or in quarantine is never started from it.
+/// What a machine does with the orders in its members' homes.
 extension LocalHost {
-    private static func orderPath(in home: MemberDirectory) -> String { "\(home.path)/order.json" }
-
-    /// Stores the order to run a member, if this machine keeps orders.
-    ///
-    /// The certificates are not part of it, because their files stay in the home.
-    func keepOrder(_ member: MemberSpec) throws {
-        guard keepsOrders else { return }
-        let path = Self.orderPath(in: try home(of: member.identity))
-        let bytes = member.withoutCertificates.written.jsonBytes
-        if try LocalFiles.read(path) != bytes { try LocalFiles.replace(path, with: bytes) }
-    }
-
-    /// Deletes the order to run a member.
-    func dropOrder(of member: MemberIdentity) throws {
-        guard keepsOrders else { return }
-        try LocalFiles.removeTree(Self.orderPath(in: try home(of: member)))
+    /// The stored order of a member; nil if this machine keeps none.
+    func order(of member: MemberIdentity) throws -> MemberOrder? {
+        keepsOrders ? MemberOrder(home: try home(of: member)) : nil
     }
 
     /// Supervises the members that run, so that they are restarted after a crash, without starting any.
@@ -47,17 +29,8 @@ extension LocalHost {
         return started
     }
 
-    /// The orders in all homes; only a member that has run before must hold data.
+    /// The orders in all homes; one that cannot be read has none that could be followed.
     private func orders() async -> [MemberSpec] {
-        // A home that cannot be read has no order that could be followed.
-        let homes = (try? await homes()) ?? []
-        return homes.compactMap { home in
-            guard let owner = home.owner, let directory = try? self.home(of: owner),
-                let bytes = try? LocalFiles.read(Self.orderPath(in: directory)),
-                var order = try? MemberSpec.read(Value(json: bytes)), order.identity == owner
-            else { return nil }
-            order.mustHoldData = directory.hasHeldData
-            return order
-        }
+        ((try? await homes()) ?? []).compactMap(\.owner).compactMap { try? order(of: $0)?.read(for: $0) }
     }
 }

@@ -156,7 +156,7 @@ public final class LocalHost: MemberHost {
         await MemberLauncher.moveData(of: placed)
         let state = await supervisor.ensureRunning(placed)
         // Without the order, the member runs until the machine restarts, and then waits for a controller.
-        if state.isRunning { try? keepOrder(member) }
+        if state.isRunning { try? order(of: member.identity)?.keep(member) }
         return state
     }
 
@@ -164,7 +164,7 @@ public final class LocalHost: MemberHost {
     public func leaveAlone(_ member: MemberSpec) async throws {
         // A missing etcd binary does not matter for a member that is not started.
         let binary = (try? await binaries.find(member.version))?.path ?? ""
-        try dropOrder(of: member.identity)
+        try order(of: member.identity)?.drop()
         await supervisor.leaveAlone(PlacedMember(member, binary: binary, directory: try home(of: member.identity)))
     }
 
@@ -186,7 +186,7 @@ public final class LocalHost: MemberHost {
 
     /// Stops the process of a member, and kills it if it still runs after `grace`.
     public func stop(_ member: MemberIdentity, grace: Duration) async throws {
-        try dropOrder(of: member)
+        try order(of: member)?.drop()
         try await supervisor.stop(try home(of: member), grace: grace, force: true)
     }
 

@@ -43,7 +43,7 @@ public final class PodAgent: Sendable {
 
     /// Serves until the task is cancelled, and then ends the members and gateways.
     public func run() async {
-        // These go on while the Pod ends.
+        // These keep serving while the Pod ends.
         let servers = Task {
             async let probed: Void = probes.run()
             await agent.run()

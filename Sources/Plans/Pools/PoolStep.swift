@@ -251,7 +251,7 @@ package struct PoolStep {
             .poolProblem, .warning, members: [],
             "pool \"\(pool.metadata.name)\" cannot keep its Pods: \(ready.message)",
             remedy:
-                "Members keep serving, but a Pod that ends may not come back. See `lodestone describe ehp \(pool.metadata.name)`."
+                "Members keep serving, but a Pod that ends may not return. See `lodestone describe ehp \(pool.metadata.name)`."
         )
         finding.since = ready.lastTransitionTime
         return finding
