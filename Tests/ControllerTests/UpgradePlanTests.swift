@@ -176,6 +176,16 @@ struct UpgradePlanTests {
         #expect(Self.watched(1, for: .seconds(1)) { $0.spec.version = "3.4.23" } == .accept("m-1"))
     }
 
+    @Test("The change does not end while another member is away before the last one was compared")
+    func lastMember() {
+        let decision = Self.decision(upgraded: 3) { situation in
+            situation.status.members[0].formerSettings = situation.status.members[0].settings
+            situation.status.members[0].formerSettings?.version = "3.4.23"
+            Plan.observe("m-1", in: &situation, serving: false)
+        }
+        #expect(Self.reason(decision) == "wait: MembersMissing")
+    }
+
     @Test("A regression stops the change, and the member returns to its version as long as it can")
     func regressions() {
         func reverted(_ decision: ClusterPlan.Decision) -> String {

@@ -96,7 +96,12 @@ struct RolloutPlan {
         var target = MemberSettings(of: situation.spec)
         (target.tls, target.trust) = situation.encryption
         let pending = situation.planned.filter { $0.settings != target }
-        guard !pending.isEmpty else { return nil }
+        guard !pending.isEmpty else {
+            // The last member is compared with all others; after the end of the change, nothing would do that.
+            return situation.planned.first { $0.formerSettings != nil }.map {
+                .wait(reason: "MembersMissing", "\($0.name) is checked when all members serve\(situation.missing)")
+            }
+        }
         if let rollout = situation.status.rollout, rollout.generation == situation.generation,
             rollout.completionTime == nil, !rollout.stopReason.isEmpty
         {
