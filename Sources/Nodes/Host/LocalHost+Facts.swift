@@ -13,7 +13,8 @@ extension LocalHost {
         facts.version = version
         facts.etcdVersions = await installedVersions()
         (facts.architecture, facts.fetchedReleases) = (ReleaseArchive.ownArchitecture, try fetched.all())
-        facts.members = Int64(try await homes().count)
+        // A pool keeps a Pod that has a member, and a home without data is not worth that.
+        facts.members = Int64(try await homes().count { !isPod || $0.holdsData })
         let space = try space()
         facts.disk = HostCapacity(
             total: ByteCount(Int64(space.total)), available: ByteCount(Int64(space.available)))

@@ -92,7 +92,10 @@ struct HostSupply {
         {
             return true
         }
-        return host.status.members > 0 && (answers(host) || !isComplete)
+        guard !answers(host) else { return host.status.members > 0 }
+        // After a restore of older records, the host may have got a member since its last answer.
+        let isAwaited = user.exists && !isLost(host) && !foreignNames.contains(host.metadata.name)
+        return !isComplete && (host.status.members > 0 || isAwaited)
     }
 
     private func answers(_ host: EtcdHost) -> Bool { host.status.conditions[.ready]?.status == .true }

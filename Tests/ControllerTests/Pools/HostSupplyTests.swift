@@ -92,6 +92,19 @@ struct HostSupplyTests {
         }
     }
 
+    @Test("An incomplete cluster keeps a silent host until it is lost, because its record may be old")
+    func oldRecord() {
+        for seconds in [299, 300] {
+            let effects = Self.effects { world in
+                Self.replace(in: &world)
+                world.edit(host: "default-orders-2") { $0.status.members = 0 }
+                world.silence("default-orders-2", for: seconds)
+                world.show(.available, false)
+            }
+            #expect(effects == (seconds == 300 ? ["drain host orders-2"] : []))
+        }
+    }
+
     @Test("A host that a member has got meanwhile is not deleted")
     func lateChoice() {
         let effects = Self.effects { world in

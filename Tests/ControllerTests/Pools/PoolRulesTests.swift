@@ -34,7 +34,12 @@ struct PoolRulesTests {
         ] as [(String, String?)])
     func validation(patch: String, field: String?) throws {
         let document = PoolWorld().pool.document.merging(patch: try Value(json: patch))
-        let found = Self.fields(try EtcdHostPool(document: document).validate())
+        var found: [String] = []
+        do throws(InvalidRecord) {
+            _ = try EtcdHostPool(document: document)
+        } catch {
+            found = Self.fields(error.problems)
+        }
         #expect(found.count == (field == nil ? 0 : 1) && found.allSatisfy { $0.hasPrefix(field ?? "") }, "\(found)")
     }
 
