@@ -49,6 +49,8 @@ struct RestorePlanTests {
                 restore.fence = ["a-0": "https://h:3"]
             })
         #expect(!opens { _, restore in restore.authEnabled = true })
+        let pod = "http://default-a-0.lodestone-main.etcd.svc.cluster.local:2380"
+        #expect(!opens { cluster, _ in cluster.status.members[0].peerURL = pod }, "its Service names the port 2379")
         #expect(!opens { _, restore in restore.fence = [:] })
         #expect(
             !opens { cluster, _ in

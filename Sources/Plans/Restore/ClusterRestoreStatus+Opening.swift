@@ -5,7 +5,7 @@ extension ClusterRestoreStatus {
     /// Whether the members can serve clients as they run while they are verified.
     ///
     /// With users, compaction by etcd or data in memory, they need other settings first. A recovered cluster keeps its
-    /// addresses.
+    /// addresses, and so does a Pod, because its Service and its readiness probe name the port.
     package func opensInPlace(_ cluster: EtcdCluster) -> Bool {
         guard cluster.spec.restore?.migrationRef == nil, cluster.recoveredChoice == nil, !cluster.isDrill, !authEnabled,
             cluster.spec.auth == nil, !cluster.spec.storage.isInMemory
@@ -16,6 +16,7 @@ extension ClusterRestoreStatus {
             let args = member.settings?.args ?? [:]
             return fence[member.name]?.hasPrefix("https://") == member.usesTLS
                 && !args.keys.contains { $0.hasPrefix("auto-compaction") }
+                && PodNames.serviceHosts(ofPodAt: MemberStatus.host(of: member.peerURL) ?? "").isEmpty
         }
     }
 
