@@ -24,6 +24,8 @@ package struct PoolStep {
     private let hosts: [EtcdHost]
     /// The names that no new host can get.
     private var taken: Set<String>
+    /// The records for which another pool with this name has Pods or data.
+    private var contested: Set<HostPod> = []
 
     package init(_ pool: EtcdHostPool, _ facts: PoolFacts, now: Timestamp) {
         (self.pool, self.facts, self.now) = (pool, facts, now)
@@ -79,6 +81,9 @@ package struct PoolStep {
         let record = "\(user.owner.namespace)/\(user.owner.name)"
         if supply.shortage > 0, !pool.grants(user.owner.namespace) {
             notes.append("\(record) gets no Pod, because spec.namespaces lacks its namespace")
+        } else if supply.shortage > 0, contested.contains(user.owner) {
+            // An empty cluster would share the Service of the former one.
+            problems.append("\(record) gets no Pod, because another pool with this name has Pods or claims for it")
         } else if supply.shortage > 0 {
             let free = (0...).lazy.map(documents.names.host).filter { [taken] in !taken.contains($0) }
             for name in Array(free.prefix(supply.shortage)) {
@@ -182,6 +187,8 @@ package struct PoolStep {
     private mutating func noteStrangers() {
         let others = sorted(facts.objects.values.filter { $0.poolUID != pool.metadata.uid && !$0.isDeleting })
         guard let first = others.first else { return }
+        contested = Set(
+            others.filter { [.pod, .claim].contains($0.key.kind) && $0.quarantineTime == nil }.compactMap(\.owner))
         let command =
             "kubectl -n \(pool.spec.namespace) label pod,pvc,service,secret,pdb -l \(PodNames.poolLabel)="
             + "\(pool.metadata.name) \(PodNames.uidLabel)=\(pool.metadata.uid) --overwrite"

@@ -54,7 +54,8 @@ struct PoolUser {
         patience = spec.placement?.replaceAfter ?? patience
         isPaused = spec.paused
         guard status.phase != .hibernated else { return }
-        serving = Set(voters.map(\.hostName))
+        // Members behind a fence, such as those of a standby, are never ready.
+        if status.restore.map({ $0.phase == .succeeded }) ?? true { serving = Set(voters.map(\.hostName)) }
         canRepair = voters.count > 2 && spec.repair == .automatic && status.conditions[.available]?.status == .true
         let isChanging =
             status.action != nil || status.conditions[.progressing]?.status == .true

@@ -124,6 +124,10 @@ struct PoolStepTests {
         (world.pool.metadata.uid, world.facts.hosts, world.facts.clusters) = ("new-uid", [], [])
         #expect(world.effects == [])
         #expect(world.ready?.message.contains("lodestone.dev/pool-uid=new-uid --overwrite") == true)
+        world.facts.clusters = ["orders", "stock"].map { PoolWorld.cluster($0, size: 1) }
+        #expect(
+            world.effects == ["create host stock-0"], "no empty cluster starts behind the Service of the former one")
+        #expect(world.ready?.status == .false && world.ready?.message.contains("default/orders gets no Pod") == true)
     }
 
     @Test("Of two records with one name in Kubernetes, the first keeps its Service")
@@ -159,6 +163,18 @@ struct PoolStepTests {
         world.delete(.pod, "default-d-0")
         #expect(world.effects == ["evict Pod a-1"])
         #expect(world.step.status(refusals: []).record.status.outdatedPods == 11)
+    }
+
+    @Test("A standby, whose Pods are never ready, does not hold up the renewal of other clusters")
+    func renewalBesideStandby() {
+        var world = PoolWorld(clusters: ["a", "b"])
+        (world.pool.spec.image, world.facts.disruptions) = ("registry.example/lodestone:2", 1)
+        for number in 0..<3 { world.report("default-a-\(number)", isReady: false) }
+        world.show(.available, false)
+        #expect(world.effects == [])
+        world.cluster.status.restore = ClusterRestoreStatus()
+        world.cluster.status.restore?.phase = .following
+        #expect(world.effects == ["evict Pod b-1"])
     }
 
     @Test("A refusal or a silent API server gives one event, a finding, and no old figures")
