@@ -45,15 +45,18 @@ struct RecoveryStepTests {
         #expect(RecoveryStep.restoringSpec(of: cluster).restore?.revisionBump == RevisionRaise.usual)
     }
 
-    @Test("The members are not given up before the places for the data of a survivor are planned")
-    func failedPlan() {
-        var facts = RecoveryFacts()
+    @Test(
+        "The members are not given up before the places for the data of a survivor are planned, or new Pods run",
+        arguments: [("PortsExhausted", false), (Placement.waiting, true)])
+    func failedPlan(reason: String, isBackup: Bool) {
+        var (facts, cluster) = (RecoveryFacts(), Self.approved)
+        cluster.status.recovery?.choices[0].isBackup = isBackup
         (facts.job, facts.incarnation) = (.succeeded(RestoreResult()), "new")
-        facts.failure = AccessProblem(reason: "PortsExhausted", description: "")
-        var step = RecoveryStep.step(Self.approved, facts, now: Self.now)
+        facts.failure = AccessProblem(reason: reason, description: "")
+        var step = RecoveryStep.step(cluster, facts, now: Self.now)
         while let effect = step.effects.first {
             facts.done.append(effect)
-            step = RecoveryStep.step(Self.approved, facts, now: Self.now)
+            step = RecoveryStep.step(cluster, facts, now: Self.now)
         }
         #expect(step.failure != nil && step.record.status.incarnation == "old" && !step.record.isRecoveryBegun)
     }

@@ -27,7 +27,7 @@ struct ClusterReader: Sendable {
         switch stage {
         case .disposal:
             let hasJobs = await !(restores.jobs(of: cluster) + changes.jobs(of: cluster)).isEmpty
-            return .disposal(hasJobs: hasJobs, silentHosts: hosts.silentHosts)
+            return .disposal(hasJobs: hasJobs, silentHosts: hosts.silentHosts(for: cluster))
         case .run where !cluster.spec.paused:
             if let plan = try await planner.replan(cluster) {
                 return .run(.portsTaken(plan.taken, members: plan.members))

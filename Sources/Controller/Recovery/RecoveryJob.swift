@@ -59,7 +59,7 @@ struct RecoveryJob: Job {
         var seen = QuorumCheck.Observation(try await observe(cluster))
         guard seen.serving.isEmpty else { return seen }
         seen.remains = try await local.remains.remains(of: cluster)
-        (seen.found, seen.silentHosts) = (try await foundHomes(), local.hosts.silentHosts)
+        (seen.found, seen.silentHosts) = (try await foundHomes(), local.hosts.silentHosts(for: cluster))
         return seen
     }
 
@@ -74,7 +74,7 @@ struct RecoveryJob: Job {
             for member in remains { group.addTask { try await examine(member) } }
             return try await group.reduce(into: []) { $0.append($1) }
         }
-        let silent = local.hosts.silentHosts
+        let silent = local.hosts.silentHosts(for: cluster)
         let labels = [EtcdCluster.label: cluster.metadata.name]
         let backups = try await store.list(EtcdBackup.self, in: cluster.metadata.namespace, labels: labels)
         let served = try await local.remains.servedIncarnations(of: cluster)

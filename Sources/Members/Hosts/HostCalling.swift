@@ -5,8 +5,8 @@ import Synchronization
 
 /// Finds the hosts of members, and asks them what changes nothing.
 extension HostBoard {
-    /// The names of the hosts that do not answer.
-    package var silentHosts: [String] { all.map(\.name).filter(isSilent) }
+    /// The names of the hosts that can have members of a cluster, and do not answer.
+    package func silentHosts(for cluster: EtcdCluster) -> [String] { all(for: cluster).map(\.name).filter(isSilent) }
 
     /// The host with a name.
     ///

@@ -77,7 +77,7 @@ package struct RemainsFinder: Sendable {
     ///
     /// After a recovery, revisions of an earlier incarnation belong to another history.
     package func servedIncarnations(of cluster: EtcdCluster) async throws -> [String] {
-        Self.servedIncarnations(of: cluster, besides: try await storedHomes())
+        Self.servedIncarnations(of: cluster, besides: try await storedHomes(near: cluster))
     }
 
     private static func servedIncarnations(of cluster: EtcdCluster, besides homes: [StoredHome]) -> [String] {
@@ -109,7 +109,7 @@ package struct RemainsFinder: Sendable {
 
     /// The newest homes of the cluster's members in quarantine that contain original data, by member.
     private func storedData(of cluster: EtcdCluster) async throws -> [String: StoredHome] {
-        let homes = try await storedHomes()
+        let homes = try await storedHomes(near: cluster)
         let last = Self.servedIncarnations(of: cluster, besides: homes).first
         var newest: [String: StoredHome] = [:]
         // The incomplete copy of a learner reaches quarantine after the one that was approved.
@@ -129,12 +129,12 @@ package struct RemainsFinder: Sendable {
     /// A home in quarantine, and its host.
     private typealias StoredHome = (host: any MemberHost, entry: Quarantine.Entry)
 
-    /// The homes in quarantine on all hosts that answer, the newest first.
+    /// The homes in quarantine on all hosts that can have members of a cluster and answer, the newest first.
     ///
     /// - Throws: the error of a host that cannot read them: they would seem to be missing.
-    private func storedHomes() async throws -> [StoredHome] {
+    private func storedHomes(near cluster: EtcdCluster) async throws -> [StoredHome] {
         var homes: [StoredHome] = []
-        for host in hosts.all {
+        for host in hosts.all(for: cluster) {
             homes += (try await hosts.reach(host.name) { try await $0.quarantined() } ?? []).map { (host, $0) }
         }
         // Homes of one second have numbered names.

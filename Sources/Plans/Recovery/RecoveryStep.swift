@@ -268,7 +268,9 @@ package enum RecoveryStep {
             try facts.after(.planPlaces(step.record, plansFence: survivor != nil))
             (step.record.status.members, step.failure) = (facts.members, facts.failure)
             // Without its fence, the restore would look for a backup instead. The next pass begins again.
-            if step.failure != nil, survivor != nil { step.record = former }
+            // It also does until the pool has new Pods, because the restore would keep the silent ones.
+            let awaitsPod = (step.failure as? AccessProblem)?.reason == Placement.waiting
+            if step.failure != nil, survivor != nil || awaitsPod { step.record = former }
             guard step.failure == nil else { return }
             if let survivor {
                 var restore = ClusterRestoreStatus()
