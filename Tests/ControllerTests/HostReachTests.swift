@@ -22,5 +22,10 @@ struct HostReachTests {
         cluster.status.conditions = own.status.conditions
         #expect(HostReach.doubtful([own], [cluster], isThorough: true).isEmpty)
         #expect(HostReach.doubtful([own, Self.host("b", .true)], [], isThorough: true) == ["b"])
+        var pod = Self.host("p", .unknown)
+        (pod.spec.pod, pod.status.pod) = (HostPod(), HostPodStatus())
+        #expect(HostReach.doubtful([own, pod], []) == ["p"])
+        pod.status.pod?.problem = "its Pod waits for a node"
+        #expect(HostReach.doubtful([own, pod], [], isThorough: true).isEmpty)
     }
 }

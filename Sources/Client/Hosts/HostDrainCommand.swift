@@ -66,7 +66,7 @@ struct HostDrainCommand: Command {
         }
         if try EtcdHost(answer: record).status.members > 0 { try session.console.note(Self.endpointNote) }
         for gateway in try await client.gateways(in: nil)
-        where gateway.spec.placement?.replaceAfter == nil
+        where gateway.spec.placement?.replaceAfter == nil && gateway.spec.placement?.pool.isEmpty != false
             && gateway.status.instances.contains(where: { $0.host == host })
         {
             let isAlone = gateway.status.instances.allSatisfy { $0.host == host }

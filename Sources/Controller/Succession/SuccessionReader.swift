@@ -51,8 +51,10 @@ struct SuccessionReader: Sendable {
         let stored = try await store.get(EtcdCluster.self, named: cluster.metadata.name, in: namespace)
         var heritage = Heritage(stored: stored, settings: settings)
         heritage.untrusted = source.untrustedFields(for: stored)
+        // The names of Pods are not known yet.
         heritage.isCertificateUsable =
-            certificates.authority == nil && certificates.servesMembers(at: hosts.all.map(\.address))
+            certificates.authority == nil && stored.spec.pool.isEmpty
+            && certificates.servesMembers(at: hosts.machines.map(\.address))
         heritage.knowsClients = !certificates.accepted.isEmpty
         return heritage
     }

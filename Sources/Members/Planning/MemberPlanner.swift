@@ -224,7 +224,7 @@ package actor MemberPlanner {
             guard member.endpoint.isEmpty else { continue }
             // The member publishes its new client URL when it starts.
             let host = try hosts.named(adoption.members[index].host)
-            let port = try await allocate(1, on: host)[0]
+            let port = try await hosts.pod(of: host.name) == nil ? allocate(1, on: host)[0] : PodNames.clientPort
             adoption.members[index].endpoint =
                 "\(member.peerURL.prefix { $0 != ":" })://\(host.address):\(port)"
         }
