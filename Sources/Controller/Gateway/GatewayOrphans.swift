@@ -47,12 +47,17 @@ final class GatewayOrphans: Component {
     /// An instance is stored before it starts and removed before it is dropped, so its host is asked before and after.
     func search() async throws {
         var result: [String: [String]] = [:]
+        // With a host for each instance, the records are read again only for one that they lacked at first.
+        let known = Set(
+            try await store.list(EtcdGateway.self).flatMap { gateway in
+                gateway.status.instances.map { [$0.host, gateway.key(of: $0)] }
+            })
         for name in hosts.all.map(\.name) {
             guard let keys = await instances.keys(on: name) else {
                 result[name] = found.withLock { $0?[name] }
                 continue
             }
-            guard !keys.isEmpty else { continue }
+            guard !keys.allSatisfy({ known.contains([name, $0]) }) else { continue }
             let gateways = try await store.list(EtcdGateway.self)
             let listed = gateways.flatMap { gateway in
                 gateway.status.instances.filter { $0.host == name }.map(gateway.key(of:))

@@ -21,9 +21,12 @@ struct FormerMembers: Sendable {
     func retire(on host: any MemberHost) async throws -> Bool {
         // A record is stored before its members' homes are created, so the homes are listed first.
         let owners = Set(try await host.homes().compactMap(\.owner))
-        guard !owners.isEmpty else { return true }
         var isDone = true
-        for cluster in try await store.list(EtcdCluster.self) where !cluster.status.clusterID.isEmpty {
+        for name in Set(owners.map(\.cluster)).sorted() {
+            let parts = name.split(separator: "/").map(String.init)
+            guard parts.count == 2, let cluster = try await store.find(EtcdCluster.self, named: parts[1], in: parts[0]),
+                !cluster.status.clusterID.isEmpty
+            else { continue }
             let own = owners.filter { FormerMember.isUnrecorded($0.facts, in: cluster, on: host.name) }
             guard !own.isEmpty else { continue }
             do {

@@ -57,7 +57,7 @@ struct HostReader: Sendable {
             (answer, needsClusters) = (.silence("\(error)".withoutFullStop), true)
         }
         var facts = HostFacts(
-            answer: answer, isOwn: record.metadata.name == hosts.own.name, hasChoice: hosts.all.count > 1)
+            answer: answer, isOwn: record.metadata.name == hosts.own.name, hasChoice: hosts.hasOthers)
         facts.releases = try await store.readable(EtcdRelease.self).objects.map(\.spec)
         facts.pod = pools.sighting(of: record)
         if let pod = record.spec.pod {

@@ -119,6 +119,15 @@ struct InspectionReader: Sendable {
         return observer.board.health(of: key, notOlderThan: limit)
     }
 
+    /// The records of the members' hosts; a fleet in Pods has too many to list them for each cluster.
+    private func hosts(of cluster: EtcdCluster?) async throws -> [EtcdHost] {
+        var found: [EtcdHost] = []
+        for name in Set(cluster?.status.members.map(\.hostName) ?? []).sorted() {
+            if let host = try await store.find(EtcdHost.self, named: name) { found.append(host) }
+        }
+        return found
+    }
+
     /// The evidence of a checkup together with the records that concern the cluster.
     private func evidence(
         _ observation: CheckupObservation, for inspection: EtcdInspection, _ cluster: EtcdCluster?
@@ -128,7 +137,7 @@ struct InspectionReader: Sendable {
         evidence.backups = try? await store.list(
             EtcdBackup.self, in: inspection.metadata.namespace,
             labels: [EtcdCluster.label: inspection.spec.clusterRef.name])
-        evidence.hosts = try? await store.list(EtcdHost.self)
+        evidence.hosts = try? await hosts(of: cluster)
         if inspection.status.keyspace != nil {
             evidence.gateways = await traffic.reads(
                 of: inspection.spec.clusterRef.name, in: inspection.metadata.namespace)

@@ -83,6 +83,9 @@ package final class HostBoard: Sendable {
         [own] + entries.withLock { $0.sorted { $0.key < $1.key }.map(\.value.host) }
     }
 
+    /// Whether there are hosts beside the controller's own.
+    package var hasOthers: Bool { entries.withLock { !$0.isEmpty } }
+
     /// The hosts that are no Pods, the controller's own first.
     package var machines: [any MemberHost] { [own] + entries(withPodsFor: .member, of: nil).map(\.host) }
 
@@ -144,9 +147,11 @@ package final class HostBoard: Sendable {
                 host.silentSince = now
                 return host
             }
-        let recent = plans.withLock { $0.mapValues { $0.count { .now - $0 < Self.planLife } } }
+        let planned = plans.withLock(\.self)
         return views.map { host in
-            guard let count = recent[host.name], count > 0 else { return host }
+            guard let count = planned[host.name]?.count(where: { .now - $0 < Self.planLife }), count > 0 else {
+                return host
+            }
             var host = host
             host.members += count
             host.freeDisk = host.freeDisk.map { $0 - Int64(count * FileSystemSpace.memberOverhead) }
@@ -238,6 +243,7 @@ package final class HostBoard: Sendable {
     package func remove(_ name: String) {
         entries.withLock { $0.removeValue(forKey: name) }?.life.finish()
         _ = unusable.withLock { $0.remove(name) }
+        plans.withLock { $0[name] = nil }
     }
 
     // MARK: Reports

@@ -29,7 +29,8 @@ package struct HostLedger {
 
     /// Adds new machines, and notes which records are missing.
     package func update(at now: Timestamp = .now) async throws(StoreError) {
-        let joined = try await store.list(EtcdHost.self).filter { !$0.spec.url.isEmpty }
+        // A Pod never asks.
+        let joined = try await store.list(EtcdHost.self).filter { !$0.spec.url.isEmpty && $0.spec.pod == nil }
         let existing = try await secret()
         var known: [String: String] = [:]
         if let existing {
