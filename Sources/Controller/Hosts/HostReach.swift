@@ -37,7 +37,7 @@ public struct HostReach: Sendable {
 
     /// The URLs of the agents if the leader reaches none; in a fleet without agents, those of Imported clusters.
     static func doubtful(_ hosts: [EtcdHost], _ clusters: [EtcdCluster], isThorough: Bool = false) -> [String] {
-        // Nobody reaches a Pod that does not run.
+        // No controller reaches a Pod that does not run.
         let running = hosts.filter { $0.spec.pod == nil || $0.status.pod?.problem == "" }
         let agents = running.filter { !$0.spec.url.isEmpty }.map { ([$0.spec.url], $0.status.conditions) }
         if isThorough, !agents.isEmpty { return agents.flatMap(\.0) }
