@@ -27,7 +27,11 @@ struct MemberWatch: Component {
     /// Watches the members on a host until its record is deleted.
     private func follow(_ arrival: HostBoard.Arrival) async {
         await withTaskGroup { group in
-            group.addTask { await arrival.host.run() }
+            group.addTask {
+                // A name that is asked for before its Pod runs stays unknown in the caches of the DNS.
+                while hosts.isStartingPod(arrival.host.name), (try? await Task.sleep(for: .milliseconds(200))) != nil {}
+                await arrival.host.run()
+            }
             group.addTask {
                 for await change in arrival.host.changes { await pass(on: change) }
             }

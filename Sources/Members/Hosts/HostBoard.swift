@@ -103,6 +103,11 @@ package final class HostBoard: Sendable {
         }.sorted { $0.record.metadata.name < $1.record.metadata.name }
     }
 
+    /// Whether a host is a Pod that has never answered.
+    package func isStartingPod(_ name: String) -> Bool {
+        entries.withLock { $0[name].map { $0.record.spec.pod != nil && $0.record.status.observedTime == nil } ?? false }
+    }
+
     /// The state of a host's Pod; nil for a machine.
     package func pod(of name: String) -> HostPodStatus? {
         entries.withLock { $0[name].flatMap { $0.record.spec.pod == nil ? nil : $0.record.status.pod } }

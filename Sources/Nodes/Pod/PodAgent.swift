@@ -17,6 +17,7 @@ public final class PodAgent: Sendable {
 
     private let agent: HostAgent
     private let secret: String
+    private let clientPort: Int
     private let readiness: PodReadiness
     private let probes: HTTPServer
 
@@ -29,8 +30,8 @@ public final class PodAgent: Sendable {
     ///   - engine: Asks the member.
     /// - Throws: `HTTPServerError` if the port cannot be used.
     public init(_ agent: HostAgent, secret: String, ports: (probe: Int, client: Int), engine: HTTPEngine) throws {
-        let readiness = PodReadiness(host: agent.host, port: ports.client, engine: engine)
-        (self.agent, self.secret, self.readiness) = (agent, secret, readiness)
+        let readiness = PodReadiness(host: agent.host, engine: engine)
+        (self.agent, self.secret, self.readiness, clientPort) = (agent, secret, readiness, ports.client)
         var options = HTTPServerOptions()
         (options.address, options.port) = ("0.0.0.0", UInt16(clamping: ports.probe))
         (options.connectionLimit, options.bodyLimit) = (64, 1024)
@@ -73,12 +74,14 @@ public final class PodAgent: Sendable {
 
     private func depart() async {
         let host = agent.host
-        let isServing = await readiness.objection() == nil
+        let isReady = await readiness.objection() == nil
         host.isEnding.withLock { $0 = true }
         let deadline = ContinuousClock.now + Self.patience
-        let members = ((try? await host.homes()) ?? []).filter { $0.pid != nil }.compactMap(\.owner)
-        if isServing, !members.isEmpty { agent.log(.info("The Pod ends; the controller may stop its member first")) }
-        for member in members {
+        let homes = ((try? await host.homes()) ?? []).filter { $0.pid != nil }
+        // A member behind a fence has no clients.
+        let isServing = isReady && homes.contains { $0.clientURL.hasSuffix(":\(clientPort)") }
+        if isServing { agent.log(.info("The Pod ends; the controller may stop its member first")) }
+        for member in homes.compactMap(\.owner) {
             while isServing, .now < deadline, agent.timeSinceCall < Self.absence,
                 (try? await host.isRunning(member)) == true
             {

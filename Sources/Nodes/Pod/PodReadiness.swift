@@ -3,10 +3,11 @@ import System
 import Transport
 
 /// Finds out whether a Pod belongs into the Service for clients; this needs no controller.
+///
+/// A member behind a fence, such as that of a standby, is ready too: its budget must protect it, and the Service does not
+/// know its port.
 struct PodReadiness: Sendable {
     let host: LocalHost
-    /// The port at which the member serves clients; it has another one while it is verified after a restore.
-    let port: Int
     let engine: HTTPEngine
 
     /// Why the Pod is not ready; nil if its gateway answers, or if its member votes and has a leader.
@@ -16,10 +17,10 @@ struct PodReadiness: Sendable {
                 _ = try await host.askGateway(instance, GatewayOrder())
                 return nil
             }
-            guard let owner = try await host.homes().first(where: { $0.pid != nil })?.owner else {
+            guard let home = try await host.homes().first(where: { $0.pid != nil }), let owner = home.owner else {
                 return "no member runs"
             }
-            return Self.objection(inMetrics: try await metrics(of: owner))
+            return Self.objection(inMetrics: try await metrics(of: owner, at: try Endpoint(url: home.clientURL).port))
         } catch {
             // Anybody can send the probe, and the status of the cluster has the details.
             return "its process does not answer"
@@ -34,7 +35,7 @@ struct PodReadiness: Sendable {
         return has("etcd_server_has_leader 1") ? nil : "the member has no leader"
     }
 
-    private func metrics(of member: MemberIdentity) async throws -> String {
+    private func metrics(of member: MemberIdentity, at port: Int) async throws -> String {
         let file = try LocalFiles.read(MemberCertificates.certificatePath(in: try host.home(of: member)))
         let own = String(decoding: file ?? [], as: UTF8.self)
         // The connection does not leave the Pod, and carries no secret.

@@ -122,19 +122,24 @@ package struct PoolStep {
     /// Replaces outdated Pods through the Eviction API, so that their budget and their cluster decide the moment.
     private mutating func renew(_ plans: [PodPlan]) {
         var room = min(Self.renewals, facts.disruptions ?? .max) - plans.count(where: \.isDisturbed)
+        let disturbed = plans.filter(\.isDisturbed).prefix(Self.named).map(\.documents.names.base)
+        // Without this, a user would not know which clusters hold up all others.
+        let obstacle =
+            room > 0 || disturbed.isEmpty ? "" : ", until those of \(disturbed.joined(separator: ", ")) serve"
         var count = 0
         for plan in plans {
             let outdated = plan.outdated
             count += outdated.count
             guard !outdated.isEmpty, !plan.supply.user.isPaused else { continue }
-            isWaiting = true
+            // A standby is not settled until its cut-over, which may be never.
+            isWaiting = isWaiting || !plan.supply.user.serving.isEmpty || plan.supply.user.isSettled
             effects += outdated.filter(plan.isBroken).map(PoolEffect.evict)
             guard room > 0, let next = plan.renewal else { continue }
             room -= 1
             effects.append(.evict(next))
         }
         figures.outdatedPods = Int64(count)
-        if count > 0 { notes.append("\(count == 1 ? "1 Pod waits" : "\(count) Pods wait") to be replaced") }
+        if count > 0 { notes.append("\(count == 1 ? "1 Pod waits" : "\(count) Pods wait") to be replaced\(obstacle)") }
     }
 
     // MARK: Objects without a record

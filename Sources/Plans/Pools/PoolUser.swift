@@ -54,7 +54,7 @@ struct PoolUser {
         patience = spec.placement?.replaceAfter ?? patience
         isPaused = spec.paused
         guard status.phase != .hibernated else { return }
-        // Members behind a fence, such as those of a standby, are never ready.
+        // Members behind a fence stop and start while they are filled, which disturbs no client.
         if status.restore.map({ $0.phase == .succeeded }) ?? true { serving = Set(voters.map(\.hostName)) }
         canRepair = voters.count > 2 && spec.repair == .automatic && status.conditions[.available]?.status == .true
         let isChanging =

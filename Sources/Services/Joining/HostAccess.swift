@@ -118,7 +118,10 @@ public actor HostAccess: Component {
             do {
                 try await load()
                 try await removeExpiredInvitations()
-                for host in try await store.list(EtcdHost.self) where !host.spec.url.isEmpty { await renew(host) }
+                // A Pod gets its certificates from its pool.
+                for host in try await store.list(EtcdHost.self) where !host.spec.url.isEmpty && host.spec.pod == nil {
+                    await renew(host)
+                }
             } catch {
                 logger.warning("The certificates of machines cannot be checked: \(error)")
             }

@@ -35,7 +35,7 @@ final class Host {
     var record: EtcdHost?
     /// Whether the last heartbeat of a Pod has failed, so that the controller does not call it.
     var isUnheard = false
-    /// Whether the agent of a Pod was told to end, and starts nothing any more.
+    /// Whether the agent of a Pod has got SIGTERM, and starts nothing any more.
     var isEnding = false
     private var lastPort = 20_000
 
