@@ -1,6 +1,11 @@
 # A pool for a controller that runs outside Kubernetes; inside, the Helm chart creates one from its values.
 # The user of the kubeconfig needs the Role of manifests/helm/lodestone/templates/rights.yaml in the namespace "etcd".
 apiVersion: v1
+kind: Namespace
+metadata:
+  name: lodestone-system
+---
+apiVersion: v1
 kind: Secret
 metadata:
   name: kubernetes
