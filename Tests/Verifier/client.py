@@ -14,6 +14,7 @@ import io
 import itertools
 import json
 import os
+import select
 import socket
 import ssl
 import sys
@@ -73,11 +74,28 @@ def settings() -> dict:
         return json.load(file)
 
 
+class Unprocessed(OSError):
+    """The server has said that it did not begin the call."""
+
+
+class Session(h2.connection.H2Connection):
+    """Lets calls continue after a GOAWAY without an error, as RFC 9113 asks in 6.8; h2 would end them."""
+
+    # The last stream that the server processes, once it has announced its end.
+    last_stream: int | None = None
+
+    def _receive_goaway_frame(self, frame) -> tuple[list, list]:
+        if frame.error_code:
+            return super()._receive_goaway_frame(frame)
+        self.last_stream = frame.last_stream_id
+        return [], []
+
+
 class Channel:
     """gRPC on one HTTP/2 connection, one call at a time. grpcio 1.51 can hang or crash when a member stops."""
 
     def __init__(self, url: str, wanted: dict, seconds: float) -> None:
-        self.url, self.session = urlsplit(url), h2.connection.H2Connection()
+        self.url, self.session = urlsplit(url), Session()
         self.socket = socket.create_connection((self.url.hostname, self.url.port), seconds)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         if wanted["ca"]:
@@ -92,6 +110,15 @@ class Channel:
         self.session.update_settings({h2.settings.SettingCodes.INITIAL_WINDOW_SIZE: WINDOW})
         self.session.increment_flow_control_window(WINDOW)
 
+    def is_retired(self) -> bool:
+        """Whether the server has announced its end. Clients of gRPC notice that also between calls."""
+        while self.session.last_stream is None and select.select([self.socket], [], [], 0)[0]:
+            try:
+                self.receive(0.05)
+            except TimeoutError:
+                break
+        return self.session.last_stream is not None
+
     def send(self, method: str, body: bytes, metadata: list, seconds: float, is_stream: bool) -> Iterator[bytes]:
         """Yields the responses. A stream stays open, and ends without an error between two of them after `seconds`."""
         number, end, data = self.session.get_next_available_stream_id(), time.monotonic() + seconds, bytearray()
@@ -100,11 +127,12 @@ class Channel:
             (":path", f"/etcdserverpb.{method}"), ("content-type", "application/grpc"), ("te", "trailers"), *metadata,
         ])
         self.session.send_data(number, b"\0" + len(body).to_bytes(4, "big") + body, end_stream=not is_stream)
+        has_answered = False
         while True:
             try:
                 events = self.receive(seconds if data else end - time.monotonic())
             except TimeoutError:
-                if data or not is_stream:
+                if data or not is_stream or not has_answered:
                     raise
                 return self.session.reset_stream(number, 8)
             for event in events:
@@ -120,11 +148,17 @@ class Channel:
                 while len(data) >= (size := 5 + int.from_bytes(data[1:5], "big")):
                     yield bytes(data[5:size])
                     del data[:size]
+                    has_answered = True
                 headers = dict(getattr(event, "headers", []))
                 if headers.get(b"grpc-status") == b"0" and not is_stream:
                     return
+                # clientv3 resumes a watch at another server without an error, when this one ends it as unavailable.
+                if headers.get(b"grpc-status") == b"14" and is_stream and self.session.last_stream is not None:
+                    return
                 if b"grpc-status" in headers:
                     raise OSError(unquote(headers.get(b"grpc-message", b"")) or "the stream has ended")
+            if self.session.last_stream is not None and self.session.last_stream < number:
+                raise Unprocessed("the server is going away")
 
     def receive(self, seconds: float) -> list:
         if seconds <= 0:
@@ -145,7 +179,7 @@ class Connection:
 
     def open(self) -> None:
         wanted = settings()
-        if self.channel and self.endpoints == wanted["endpoints"]:
+        if self.channel and self.endpoints == wanted["endpoints"] and not self.channel.is_retired():
             return
         if self.channel:
             self.close()
@@ -162,7 +196,11 @@ class Connection:
 
     def call(self, method: str, fields: dict) -> Fields:
         seconds = settings().get("seconds") or 5
-        responses = list(self.channel.send(method, message(fields), self.metadata, seconds, is_stream=False))
+        try:
+            responses = list(self.channel.send(method, message(fields), self.metadata, seconds, is_stream=False))
+        except Unprocessed:
+            self.open()
+            return self.call(method, fields)
         if not responses:
             raise OSError("no answer")
         return parse(responses[0])
@@ -178,6 +216,8 @@ class Connection:
                 self.open()
                 step(self)
                 time.sleep(pause)
+            except Unprocessed:
+                self.close()
             except FAILURES as error:
                 sys.stderr.write(f"{step.__name__} {error}\n")
                 self.close()
