@@ -42,17 +42,19 @@ struct PodPlan {
         if state.hasEnded { return effects + [.delete(pod)] }
         guard state.isRunning, host.status.conditions[.ready]?.status == .true else { return effects }
         let added = missingVersions(of: host).filter { version in
-            let container = documents.copierName(of: version)
+            let container = documents.copierName(of: version, after: state.restarts)
             return !state.preparations.contains(container) && state.additions[container] == nil
         }
-        return added.isEmpty ? effects : effects + [.extend(pod, containers: added.map(documents.copier(of:)))]
+        let copiers = added.map { documents.copier(of: $0, after: state.restarts) }
+        return copiers.isEmpty ? effects : effects + [.extend(pod, containers: copiers)]
     }
 
     /// Why versions of etcd did not reach a host that runs.
     func problems(of host: EtcdHost) -> [String] {
-        let additions = object(.pod, host.metadata.name)?.pod?.additions ?? [:]
+        guard let state = object(.pod, host.metadata.name)?.pod else { return [] }
         return missingVersions(of: host).compactMap { version in
-            guard let failure = additions[documents.copierName(of: version)], !failure.isEmpty else { return nil }
+            let container = documents.copierName(of: version, after: state.restarts)
+            guard let failure = state.additions[container], !failure.isEmpty else { return nil }
             return "Pod \(host.metadata.name) does not get etcd \(version): \(failure)"
         }
     }
@@ -113,7 +115,7 @@ struct PodPlan {
     /// The Pods that differ from a new one, or whose claim a person has deleted; the leader's is the last.
     var outdated: [PoolObject] {
         guard user.exists else { return [] }
-        let current = ["tools"] + pool.spec.etcdImages.keys.map(documents.copierName(of:))
+        let current = ["tools"] + pool.spec.etcdImages.keys.map { documents.copierName(of: $0) }
         let pods = supply.hosts.compactMap { object(.pod, $0.metadata.name) }.filter { pod in
             guard let state = pod.pod, !pod.isDeleting, !state.hasEnded else { return false }
             let waitsForFormerImage = !state.isRunning && !state.preparations.allSatisfy(current.contains)

@@ -118,13 +118,15 @@ struct PoolDocuments {
     }
 
     /// The name of the container that copies a version; another image gets another container.
-    func copierName(of version: String) -> String {
+    ///
+    /// So does each restart of the agent: its volume may have been emptied, and Kubernetes runs no copier twice.
+    func copierName(of version: String, after restarts: Int64 = 0) -> String {
         let image = PodNames.digest(pool.spec.etcdImages[version] ?? "").prefix(6)
-        return "etcd-\(String(version.map { $0 == "." ? "-" : $0 }))-\(image)"
+        return "etcd-\(String(version.map { $0 == "." ? "-" : $0 }))-\(image)\(restarts > 0 ? "-\(restarts)" : "")"
     }
 
     /// The container that copies the programs of a version from its image; the agent sees all of them or none.
-    func copier(of version: String) -> Value {
+    func copier(of version: String, after restarts: Int64 = 0) -> Value {
         let (box, next) = ("/tools/busybox", "\(Self.home)/.etcd-\(version)")
         let target = "\(Self.home)/etcd-versions/\(version)"
         let script = [
@@ -133,7 +135,7 @@ struct PoolDocuments {
             "\(box) sync -f \(next)", "\(box) mv \(next) \(target)",
         ]
         return Self.container(
-            copierName(of: version), pool.spec.etcdImages[version] ?? "",
+            copierName(of: version, after: restarts), pool.spec.etcdImages[version] ?? "",
             [box, "sh", "-c", script.joined(separator: "\n")],
             mounts: [("data", Self.home), ("tools", "/tools")])
     }
@@ -169,7 +171,7 @@ struct PoolDocuments {
         spec["affinity"] = ["podAntiAffinity": ["preferredDuringSchedulingIgnoredDuringExecution": [apart]]]
         spec["topologySpreadConstraints"] = [zones]
         spec["containers"] = [limited(agent)]
-        if isMember { spec["initContainers"] = .array(([tools] + versions.map(copier(of:))).map(limited)) }
+        if isMember { spec["initContainers"] = .array(([tools] + versions.map { copier(of: $0) }).map(limited)) }
         spec["volumes"] = [
             data.merging(patch: ["name": "data"]), ["name": "identity", "secret": secret],
             ["name": "tools", "emptyDir": [:]], ["name": "tmp", "emptyDir": [:]],

@@ -95,6 +95,8 @@ package struct PodState: Equatable, Sendable {
     /// Whether the container of the agent runs, as far as its node has reported.
     package let isRunning: Bool
     let isReady: Bool
+    /// How often the container of the agent has started again.
+    let restarts: Int64
     /// Whether its containers have ended permanently, as after an eviction by the kubelet.
     let hasEnded: Bool
     /// Why the agent does not run or cannot be reached; empty if Kubernetes knows no reason.
@@ -118,6 +120,7 @@ package struct PodState: Equatable, Sendable {
         node = spec["nodeName"]?.string ?? ""
         ip = status["podIP"]?.string ?? ""
         isRunning = own?[path: "state", "running"] != nil
+        restarts = own?["restartCount"]?.integer ?? 0
         isReady = ready?["status"] == "True"
         hasEnded = status["phase"] == "Failed" || status["phase"] == "Succeeded"
         let given = entry(Self.container, in: spec["containers"])?[path: "resources", "limits"]

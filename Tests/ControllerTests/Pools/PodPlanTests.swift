@@ -69,6 +69,20 @@ struct PodPlanTests {
         #expect(world.effects == [])
     }
 
+    @Test("An agent that restarts on an emptied volume gets etcd again")
+    func emptiedVolume() {
+        var world = PoolWorld(clusters: ["orders"], size: 1)
+        world.pool.spec.etcdImages = ["3.5.33": "registry.example/etcd:v3.5.33"]
+        #expect(world.pass() == ["extend Pod orders-0"])
+        world.facts.hosts[0].status.etcdVersions = ["3.5.33"]
+        let agent: Value = ["name": "host", "state": ["running": [:]], "restartCount": 1]
+        world.patch(.pod, "default-orders-0", ["status": ["containerStatuses": [agent]]])
+        #expect(world.effects == [])
+        world.facts.hosts[0].status.etcdVersions = []
+        #expect(world.pass() == ["extend Pod orders-0"])
+        #expect(world.effects == [])
+    }
+
     @Test("Outdated Pods are evicted one after the other, the leader's last")
     func order() {
         var world = PoolWorld(clusters: ["orders"])
