@@ -120,6 +120,9 @@ struct UpgradePlanTests {
         installed.byHost["h3"] = ["3.5.30"]
         let refusal = #expect(throws: ChangeRefusal.self) { try installed.path(from: old, to: new) }
         #expect(refusal?.description.hasPrefix("machine \"h3\": etcd 3.6.14 is not installed") == true)
+        installed.pools["h3"] = "kubernetes"
+        let inPod = #expect(throws: ChangeRefusal.self) { try installed.path(from: old, to: new) }
+        #expect(inPod?.description.contains("spec.etcdImages of pool kubernetes") == true)
     }
 
     @Test("Each member writes a raft snapshot before it gets etcd 3.6, and v2 keys stop the change before that")

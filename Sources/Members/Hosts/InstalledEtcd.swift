@@ -31,6 +31,7 @@ package struct InstalledEtcd: Sendable {
             // The record of a host shows a release a moment after it was added.
             found.byHost[name] = (host?.versions ?? []) + releases.versions(for: host?.architecture ?? "")
             found.architectures[name] = host?.architecture
+            found.pools[name] = host?.pod?.pool
         }
         for name in found.byHost.keys where !cluster.plannedMembers.contains(where: { $0.hostName == name }) {
             found.ofLearners[name] = found.byHost.removeValue(forKey: name)

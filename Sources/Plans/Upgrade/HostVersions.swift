@@ -9,6 +9,9 @@ package struct HostVersions: Equatable, Sendable {
     /// The architecture of each host that has answered; empty if its agent is too old to fetch releases.
     package var architectures: [String: String] = [:]
 
+    /// The pool of each host that is a Pod.
+    package var pools: [String: String] = [:]
+
     package init(byHost: [String: [String]] = [:]) { self.byHost = byHost }
 
     /// Finds the way to a version over the versions that every host has.
@@ -22,7 +25,11 @@ package struct HostVersions: Equatable, Sendable {
             } catch {
                 guard error.reason == "VersionMissing" else { throw error }
                 let remedy = architectures[name].map { "; \(Self.remedy(forArchitecture: $0))" } ?? ""
-                throw ChangeRefusal(reason: error.reason, description: "machine \"\(name)\": \(error)\(remedy)")
+                let image = pools[name].map {
+                    ", or name its image in spec.etcdImages of pool \($0) and wait until the Pods have it"
+                }
+                throw ChangeRefusal(
+                    reason: error.reason, description: "machine \"\(name)\": \(error)\(remedy)\(image ?? "")")
             }
         }
         let common = (hosts.first?.1 ?? []).filter { version in hosts.allSatisfy { $0.1.contains(version) } }
