@@ -54,6 +54,8 @@ struct FeatureCase: Hashable, Sendable, CustomTestStringConvertible {
     /// Whether the product offers this combination.
     var isPossible: Bool {
         if beside == .learner, provider == .imported { return false }
+        // Members in Pods always use TLS.
+        if provider == .pods, !hasTLS { return false }
         // With TLS, these clusters have an authority whose key the test does not keep.
         if route == .gateway, hasTLS, provider == .imported || operation == .rotateCertificates { return false }
         return switch operation {
