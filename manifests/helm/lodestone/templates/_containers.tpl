@@ -158,25 +158,15 @@ terminationMessagePolicy: FallbackToLogsOnError
 {{- end }}
 
 {{/* Applies the pool. The Pod is not ready before that, so `helm --wait` fails for a pool that the controller refuses. */}}
-{{- define "lodestone.setup" -}}
-- name: setup
+{{- define "lodestone.poolContainer" -}}
+- name: pool
   image: {{ include "lodestone.image" . | quote }}
   command:
   - /bin/sh
   - -uc
   - |
     trap 'exit 0' TERM
-    apply() {
-      lodestone wait --for ready --timeout 10s || return
-      {{- if not .Values.store.endpoints }}
-      # Members beside the controller would end with its Pod.
-      lodestone host cordon local || return
-      {{- end }}
-      {{- if .Values.pool.create }}
-      lodestone apply -f /etc/lodestone/pool.yaml
-      {{- end }}
-    }
-    until apply; do sleep 5; done
+    until lodestone wait --for ready --timeout 10s && lodestone apply -f /etc/lodestone/pool.yaml; do sleep 5; done
     touch /tmp/applied
     sleep infinity &
     wait
@@ -190,8 +180,6 @@ terminationMessagePolicy: FallbackToLogsOnError
   volumeMounts:
   - {name: data, mountPath: /var/lib/lodestone, readOnly: true}
   - {name: tmp, mountPath: /tmp}
-  {{- if .Values.pool.create }}
   - {name: pool, mountPath: /etc/lodestone, readOnly: true}
-  {{- end }}
   {{- include "lodestone.setupContainer" . | nindent 2 }}
 {{- end }}

@@ -45,7 +45,8 @@ spec:
       initContainers: {{- include "lodestone.initContainers" . | nindent 6 }}
       containers:
       {{- include "lodestone.controller" . | nindent 6 }}
-      {{- include "lodestone.setup" . | nindent 6 }}
+      {{- if .Values.pool.create }}{{ include "lodestone.poolContainer" . | nindent 6 }}{{ end }}
+      {{- /* The mode 288 is 0440: the files of a Secret belong to root and to fsGroup. */}}
       volumes:
       - {name: etcd, emptyDir: {}}
       - {name: tmp, emptyDir: {}}
@@ -53,18 +54,18 @@ spec:
       - {name: pool, configMap: {name: {{ $name }}-pool}}
       {{- end }}
       {{- with .Values.keys.secretName }}
-      - {name: key-secret, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
+      - {name: key-secret, secret: {secretName: {{ quote . }}, defaultMode: 288}}
       - {name: keys, emptyDir: {medium: Memory}}
       {{- end }}
       {{- with .Values.backups.claimName }}
       - {name: backups, persistentVolumeClaim: {claimName: {{ quote . }}}}
       {{- end }}
       {{- with .Values.store.tlsSecretName }}
-      - {name: store-tls, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
+      - {name: store-tls, secret: {secretName: {{ quote . }}, defaultMode: 288}}
       {{- end }}
       {{- if .Values.store.user }}
       {{- $secret := required "store.user needs store.passwordSecretName" .Values.store.passwordSecretName }}
-      - {name: store-password, secret: {secretName: {{ quote $secret }}, defaultMode: 0440}}
+      - {name: store-password, secret: {secretName: {{ quote $secret }}, defaultMode: 288}}
       {{- end }}
       {{- with .Values.extraVolumes }}{{ toYaml . | nindent 6 }}{{ end }}
       {{- range $field := list "imagePullSecrets" "nodeSelector" "tolerations" "affinity" "topologySpreadConstraints" "priorityClassName" }}
