@@ -35,7 +35,10 @@ package enum MemberSearch {
         guard health.members.contains(where: { $0.isServing && !health.isForeign($0) }) else {
             return builder.processes.values.contains { $0.pid == nil } ? Question(listed: nil) : nil
         }
-        let planned = cluster.plannedMembers.filter { !(builder.processes[$0.name]?.trouble?.isLossOfData ?? false) }
+        // The successor of a member can have its name, on another host.
+        let planned = cluster.plannedMembers.filter { member in
+            builder.processes[member.name]?.trouble.map { !$0.isLossOfData && $0 != .removed } ?? true
+        }
         let isOneUnknown = health.members.contains { member in
             !planned.contains { $0.name == member.name }
         }
