@@ -88,7 +88,9 @@ struct CertificateReader {
             authority: ("ca.crt", authorities), certificate: ("tls.crt", own), key: ("tls.key", key))
         if let reason = texts.problem { throw problem("SecretInvalid", "cannot be used: \(reason)") }
         let certificate = try Certificate(pem: own)
-        let hosts = Set(CertificateStep.subjects(of: cluster).flatMap(\.hosts)).subtracting(["localhost"])
+        let all = Set(CertificateStep.subjects(of: cluster).flatMap(\.hosts))
+        // The Secret for clients has the full name of a Service, and many authorities refuse the short ones.
+        let hosts = all.subtracting(["localhost"] + all.flatMap { PodNames.serviceHosts(ofPodAt: $0).dropLast() })
         for host in hosts.sorted() where try !certificate.covers(host: host) {
             throw problem(
                 "SecretInvalid",

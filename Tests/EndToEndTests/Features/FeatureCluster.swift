@@ -118,7 +118,7 @@ struct FeatureCluster {
     static func issueCertificates(_ controller: ControllerFixture) throws -> Value {
         let life = Duration.seconds(400 * 86_400)
         let authority = try CertificateAuthority(commonName: "authority \(uniqueName())", lifetime: life)
-        let hosts = ["127.0.0.1", PodRig.router, "*.lodestone-kubernetes.etcd.svc.cluster.local"]
+        let hosts = ["127.0.0.1", "*.lodestone-kubernetes.etcd.svc.cluster.local", "*.etcd.svc.cluster.local"]
         let issued = try authority.issueServerCertificate(commonName: "etcd", hosts: hosts, lifetime: life)
         var secret: Value = [:]
         let files = [
