@@ -47,6 +47,12 @@ struct FeatureOperation {
         if let imported = cluster.imported {
             for index in imported.members.indices { try await imported.restart(index, version: newer) }
         } else {
+            // A Pod starts with the version of its member, and gets the others afterwards.
+            for member in cluster.features.provider == .pods ? try await cluster.record.status.members : [] {
+                try await controller.wait(for: EtcdHost.self, member.host, until: "has etcd \(newer.number)") {
+                    $0.status.etcdVersions.contains(newer.number)
+                }
+            }
             try await controller.succeed("upgrade", "orders", "--to", newer.number)
             try await controller.wait(for: EtcdCluster.self, "orders", until: "has a member of the new version") {
                 $0.status.members.contains { $0.version == newer.number }
