@@ -17,7 +17,9 @@ struct MemberOrder {
 
     func drop() throws { try LocalFiles.removeTree(path) }
 
-    /// The order for the owner of the home; nil if none can be read. Only a member that has run before must hold data.
+    /// The order for the owner of the home; nil if none can be read.
+    ///
+    /// Only a member that has run before must hold data.
     func read(for owner: MemberIdentity) -> MemberSpec? {
         guard let bytes = try? LocalFiles.read(path), var order = try? MemberSpec.read(Value(json: bytes)),
             order.identity == owner
