@@ -107,6 +107,7 @@ struct GatewayHandoverTests {
             (action.type, action.member) = (type, "m")
             needs[type] = DrainNeed(action)?.members
         }
-        #expect(needs == [.restart: ["m"], .defragment: ["m"], .remove: ["m"], .moveLeader: [], .join: []])
+        #expect(
+            needs == [.restart: ["m"], .stop: ["m"], .defragment: ["m"], .remove: ["m"], .moveLeader: [], .join: []])
     }
 }
