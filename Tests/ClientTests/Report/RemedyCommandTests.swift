@@ -1,5 +1,6 @@
 import Inspectors
 import Model
+import Plans
 import Report
 import TestSupport
 import Testing
@@ -52,6 +53,10 @@ struct RemedyCommandTests {
         }
         take(CheckupSituations.findings(about: cluster))
         take(GatewaySituations.findings(about: cluster))
+        var pool = EtcdHostPool()
+        pool.metadata.name = "kubernetes"
+        pool.status.conditions = [Condition(.ready, .unknown, reason: "NoAnswer", message: "it is silent")]
+        take([PoolStep.finding(of: pool)].compactMap(\.self))
         for report in Self.reports + Self.rolloutReports {
             take(report.clusters.flatMap { $0.findings.map(\.finding) })
         }
