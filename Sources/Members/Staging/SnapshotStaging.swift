@@ -50,7 +50,13 @@ package struct SnapshotStaging: Sendable {
             let canPassOn = places.count < 2 ? true : try await stagedSize(of: uid, on: first) != nil
             let target = canPassOn ? first : hosts.own
             try await removeStaging(of: cluster, besides: target)
-            return try await target.stage(source, for: uid, progress: progress)
+            do {
+                return try await target.stage(source, for: uid, progress: progress)
+            } catch  where hosts.pod(of: target.name) != nil && !(error is CancellationError) {
+                // A Pod may have no way to the source, which the controller reaches; `createData` passes it on.
+                try await removeStaging(of: cluster, besides: hosts.own)
+                return try await hosts.own.stage(source, for: uid, progress: progress)
+            }
         case .sent:
             try await removeStaging(of: cluster, besides: hosts.own)
             return try await hosts.own.stage(source, for: uid, progress: progress)
