@@ -26,4 +26,9 @@ struct PodReadinessTests {
         #expect(ListeningAddress.of(host: host) == address)
         #expect(ListeningAddress.of(url: "https://\(host):2379") == "https://\(address):2379")
     }
+
+    @Test func readsTheVoteInTheListOfMembers() {
+        let list: Value = [["name": "a-0"], ["name": "a-1", "isLearner": true]]
+        #expect(["a-0", "a-1", "a-2"].map { PodReadiness.hasVote($0, in: list) } == [true, false, false])
+    }
 }

@@ -1,4 +1,5 @@
 import Model
+import Synchronization
 import System
 import Transport
 
@@ -6,9 +7,13 @@ import Transport
 ///
 /// A member behind a fence, such as that of a standby, is ready too: its budget must protect it, and the Service does not
 /// know its port.
-struct PodReadiness: Sendable {
+final class PodReadiness: Sendable {
     let host: LocalHost
     let engine: HTTPEngine
+    /// The process that was seen to have a vote, which it keeps.
+    private let voter: Mutex<Int32?> = Mutex(nil)
+
+    init(host: LocalHost, engine: HTTPEngine) { (self.host, self.engine) = (host, engine) }
 
     /// Why the Pod is not ready; nil if its gateway answers, or if its member votes and has a leader.
     func objection() async -> String? {
@@ -20,7 +25,14 @@ struct PodReadiness: Sendable {
             guard let home = try await host.homes().first(where: { $0.pid != nil }), let owner = home.owner else {
                 return "no member runs"
             }
-            return Self.objection(inMetrics: try await metrics(of: owner, at: try Endpoint(url: home.clientURL).port))
+            if let objection = Self.objection(inMetrics: try await read("/metrics", of: owner, at: home.clientURL)) {
+                return objection
+            }
+            guard voter.withLock(\.self) != home.pid else { return nil }
+            let list = try Value(json: try await read("/members", of: owner, at: home.peerURL))
+            guard Self.hasVote(owner.member, in: list) else { return "the member is a learner" }
+            voter.withLock { $0 = home.pid }
+            return nil
         } catch {
             // Anybody can send the probe, and the status of the cluster has the details.
             return "its process does not answer"
@@ -35,7 +47,13 @@ struct PodReadiness: Sendable {
         return has("etcd_server_has_leader 1") ? nil : "the member has no leader"
     }
 
-    private func metrics(of member: MemberIdentity, at port: Int) async throws -> String {
+    /// Judges the list at a member's peer port; the metrics can call a learner a voting member.
+    static func hasVote(_ name: String, in list: Value) -> Bool {
+        (list.array ?? []).contains { $0["name"]?.string == name && $0["isLearner"] != true }
+    }
+
+    private func read(_ path: String, of member: MemberIdentity, at url: String) async throws -> String {
+        let port = try Endpoint(url: url).port
         let file = try LocalFiles.read(MemberCertificates.certificatePath(in: try host.home(of: member)))
         let own = String(decoding: file ?? [], as: UTF8.self)
         // The connection does not leave the Pod, and carries no secret.
@@ -43,7 +61,7 @@ struct PodReadiness: Sendable {
         let client = HTTPClient(engine: engine, endpoint: try Endpoint(url: "https://127.0.0.1:\(port)", tls: tls))
         // An open connection would count as a client of the member.
         defer { client.close() }
-        let response = try await client.send(HTTPClientRequest(path: "/metrics", timeout: .seconds(2)))
+        let response = try await client.send(HTTPClientRequest(path: path, timeout: .seconds(2)))
         guard response.status == 200 else { throw WireError("the member answers with status \(response.status)") }
         return response.text
     }
