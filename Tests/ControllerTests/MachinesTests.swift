@@ -51,7 +51,7 @@ struct MachinesTests {
                 let frozen = runningMembers(under: machine.path)
                 #expect(frozen.count == 1)
                 machine.isSilent = true
-                for pid in frozen { kill(pid, SIGSTOP) }
+                for pid in frozen { suspend(pid) }
                 fleet.wake(gone)
                 _ = try await fleet.hosts(of: "orders") { Set($0).count == 3 && !$0.contains(gone) }
 

@@ -73,7 +73,7 @@ struct LostHistoryTests {
             // A snapshot makes etcd write its database.
             try await fixture.succeed("backup", "orders")
             let pid = pid_t(try #require(member.pid))
-            kill(pid, SIGSTOP)
+            suspend(pid)
             let home = "\(fixture.data)/members/default/orders/\(cluster.status.incarnation)/orders-0"
             // Inside a record: etcd takes a damaged length for a torn write, cuts the log there, and starts.
             let log = "\(home)/data/member/wal/0000000000000000-0000000000000000.wal"

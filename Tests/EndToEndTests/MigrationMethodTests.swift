@@ -152,7 +152,7 @@ struct MigrationMethodTests {
             }
             for process in fixture.members
             where readTextFile("/proc/\(process)/cmdline")?.contains("--name=orders-0\0") ?? false {
-                kill(process, SIGSTOP)
+                suspend(process)
             }
             let refusal = try await fixture.lodestone("migrate", "failover", "orders-to-standby")
             #expect(refusal.status == 1 && refusal.errors.contains("would be lost"), "\(refusal.errors)")

@@ -35,7 +35,7 @@ struct MigrationNetworkTests {
                     try await caughtUp(fixture)
                 }
                 let member = try destination(fixture)
-                kill(member, SIGSTOP)
+                suspend(member)
                 try await writer.reach(writer.acknowledged + Soak.rounds(300, long: 1500))
                 kill(member, SIGCONT)
                 try await caughtUp(fixture)

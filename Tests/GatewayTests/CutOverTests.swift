@@ -29,10 +29,6 @@ import Transport
         let (raw, put) = (try RawConnection(port: gateway.port), "/etcdserverpb.KV/Put")
         try await channel.put("warm", "1")
         etcd.pause(0)
-        let tasks = "/proc/\(try #require(etcd.members[0].pid))/task"
-        try await eventually("all threads of the member have stopped") {
-            directoryEntries(tasks).allSatisfy { readTextFile("\(tasks)/\($0)/stat")?.contains(") T ") ?? true }
-        }
         try await raw.send(RawConnection.preface)
         try await raw.send([.headers(1, put), .message(1, [0x0a, 1, 0x6f])])
         try await gateway.wait("the write is sent") { $0.calls == 1 && $0.waiting == 0 }

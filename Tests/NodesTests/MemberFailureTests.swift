@@ -249,7 +249,7 @@ struct MemberFailureTests {
         let supervisor = MemberSupervisor()
         let pid = try #require(await supervisor.ensureRunning(member.spec).pid)
         try await member.waitUntilHealthy()
-        kill(pid, SIGSTOP)
+        suspend(pid)
         try await supervisor.stop(member.directory, force: false)
         #expect(member.pids.isEmpty)
     }

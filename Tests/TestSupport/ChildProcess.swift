@@ -55,7 +55,7 @@ public final class ChildProcess: Sendable {
     public func signal(_ number: Int32) {
         ended.withLock { ended in
             guard ended == nil else { return }
-            Glibc.kill(pid, number)
+            if number == SIGSTOP { suspend(pid) } else { Glibc.kill(pid, number) }
         }
     }
 

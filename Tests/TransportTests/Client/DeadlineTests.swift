@@ -17,7 +17,7 @@ struct DeadlineTests {
             let channel = GRPCChannel(
                 engine: engine, endpoint: try Endpoint(url: etcd.endpoints[0], tls: fixture?.client))
             _ = try await channel.call(EtcdWire.put, EtcdWire.putRequest("k", [1]))
-            try await etcd.freeze(0)
+            etcd.pause(0)
             let clock = ContinuousClock()
             let begin = clock.now
             let options = CallOptions(timeout: .seconds(2))
@@ -44,7 +44,7 @@ struct DeadlineTests {
             defer { engine.shutdown() }
             let channel = GRPCChannel(engine: engine, endpoint: try Endpoint(url: etcd.endpoints[0]))
             _ = try await channel.call(EtcdWire.put, EtcdWire.putRequest("k", [1]))
-            try await etcd.freeze(0)
+            etcd.pause(0)
             let long = CallOptions(timeout: .seconds(180))
             let blocked = (0..<8).map { _ in
                 Task { await channel.attempt(EtcdWire.put, EtcdWire.putRequest("k", [2]), options: long) }
@@ -77,7 +77,7 @@ struct DeadlineTests {
             let engine = HTTPEngine()
             defer { engine.shutdown() }
             let channel = GRPCChannel(engine: engine, endpoint: try Endpoint(url: etcd.endpoints[0]))
-            try await etcd.freeze(0)
+            etcd.pause(0)
             let call = Task {
                 let options = CallOptions(timeout: .seconds(50))
                 return await channel.attempt(EtcdWire.range, EtcdWire.rangeRequest("k"), options: options)
@@ -149,7 +149,7 @@ struct DeadlineTests {
             let stream = channel.open(EtcdWire.watch)
             stream.send(EtcdWire.watchRequest(from: "k"))
             _ = try await stream.next()
-            try await etcd.freeze(0)
+            etcd.pause(0)
             async let call = channel.attempt(EtcdWire.put, EtcdWire.putRequest("k", [1]))
             try await eventually("the call has a connection") { engine.statistics.openConnections == 2 }
             engine.shutdown()

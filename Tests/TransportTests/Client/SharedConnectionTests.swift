@@ -70,7 +70,7 @@ struct SharedConnectionTests {
     func frozenServer() async throws {
         try await Self.withChannel { etcd, engine, channel in
             _ = try await channel.call(EtcdWire.range, EtcdWire.rangeRequest("k"), options: Self.options())
-            try await etcd.freeze(0)
+            etcd.pause(0)
             let patient = Task {
                 await channel.attempt(EtcdWire.range, EtcdWire.rangeRequest("k"), options: Self.options())
             }
@@ -92,7 +92,7 @@ struct SharedConnectionTests {
     func cancellation() async throws {
         try await Self.withChannel { etcd, engine, channel in
             _ = try await channel.call(EtcdWire.range, EtcdWire.rangeRequest("k"), options: Self.options())
-            try await etcd.freeze(0)
+            etcd.pause(0)
             let calls = (0..<10).map { _ in
                 Task { await channel.attempt(EtcdWire.range, EtcdWire.rangeRequest("k"), options: Self.options()) }
             }
@@ -110,7 +110,7 @@ struct SharedConnectionTests {
     func retired() async throws {
         try await Self.withChannel { etcd, engine, channel in
             _ = try await channel.call(EtcdWire.range, EtcdWire.rangeRequest("k"), options: Self.options())
-            try await etcd.freeze(0)
+            etcd.pause(0)
             let patient = Task {
                 await channel.attempt(EtcdWire.range, EtcdWire.rangeRequest("k"), options: Self.options())
             }
@@ -129,7 +129,7 @@ struct SharedConnectionTests {
     func shutdown() async throws {
         try await Self.withChannel { etcd, engine, channel in
             _ = try await channel.call(EtcdWire.range, EtcdWire.rangeRequest("k"), options: Self.options())
-            try await etcd.freeze(0)
+            etcd.pause(0)
             let calls = (0..<20).map { _ in
                 Task { await channel.attempt(EtcdWire.range, EtcdWire.rangeRequest("k"), options: Self.options()) }
             }
