@@ -1,12 +1,12 @@
 import ControllerRuntime
 import Glibc
-import Members
 import Model
 import Store
 import TestSupport
 import Testing
 
 @testable import Controller
+@testable import Members
 @testable import Plans
 
 /// Clusters over several machines that get their data back: from a backup, without their records, and after most of
@@ -37,6 +37,39 @@ struct MachineDataTests {
         }
     }
 
+    @Test("The controller passes the snapshot of a migration on to a machine that cannot reach the source")
+    func unreachableSource() async throws {
+        try await ControllerParts.run(loops: ControllerLoops.Options(), machines: ["b"]) { parts in
+            let fleet = TestFleet(parts: parts)
+            try await Self.createSource(fleet)
+            try await fleet.addMachines()
+            let machine = try #require(parts.machines["b"])
+            machine.isBehindFirewall = true
+            try await fleet.change(HostName.own) { $0.spec.unschedulable = true }
+            #expect(try await Self.fillDestination(fleet, size: 1).status.members.map(\.hostName) == ["b"])
+            #expect(machine.calls.contains("refused"))
+        }
+    }
+
+    @Test(
+        "Only a host on the controller's machine fetches a snapshot from a loopback address",
+        arguments: [
+            ("127.0.0.1", "10.0.0.2", false), ("localhost", "orders-0.etcd.svc", false), ("::1", "10.0.0.2", false),
+            ("127.0.0.1", "127.0.0.2", true), ("10.0.0.1", "10.0.0.2", true), ("etcd.example", "127.0.0.2", true),
+        ])
+    func loopbackSource(address: String, host: String, fetches: Bool) {
+        #expect(SnapshotStaging.isSamePlace(address, forHostAt: host) == fetches)
+    }
+
+    private static func createSource(_ fleet: TestFleet) async throws {
+        var source = EtcdCluster()
+        source.metadata = ObjectMeta(name: "orders")
+        (source.spec.version, source.spec.size) = (TestFleet.version, 1)
+        try await fleet.parts.store.create(source)
+        _ = try await fleet.hosts(of: "orders") { $0.count == 1 }
+        try await TestWriter(parts: fleet.parts).put(keys)
+    }
+
     /// Fills a cluster, backs it up and restores the backup; returns the machines of the new members.
     private static func restore(in directory: TemporaryDirectory) async throws -> [String] {
         var places: [String] = []
@@ -45,12 +78,7 @@ struct MachineDataTests {
         ) { parts in
             let fleet = TestFleet(parts: parts)
             try await fleet.addMachines()
-            var source = EtcdCluster()
-            source.metadata = ObjectMeta(name: "orders")
-            (source.spec.version, source.spec.size) = (TestFleet.version, 1)
-            try await parts.store.create(source)
-            _ = try await fleet.hosts(of: "orders") { $0.count == 1 }
-            try await TestWriter(parts: parts).put(keys)
+            try await createSource(fleet)
             var backup = EtcdBackup()
             backup.metadata = ObjectMeta(name: "first")
             backup.spec.clusterRef = LocalReference(name: "orders")
@@ -73,23 +101,28 @@ struct MachineDataTests {
 
     /// The destination of a migration is filled on its machines, and follows its source there.
     private static func migrate(_ fleet: TestFleet) async throws {
+        let moved = try await fillDestination(fleet, size: 3)
+        #expect(Set(moved.status.members.map(\.hostName)).count == 3)
+        #expect(moved.status.restore?.fence.values.allSatisfy { $0.hasPrefix("https://") } ?? false)
+        try await fleet.parts.store.delete(fleet.parts.store.get(EtcdMigration.self, named: "move", in: "default"))
+        try await fleet.parts.store.delete(moved)
+    }
+
+    /// Starts a migration, and returns its destination when it is proven to be equal to the source.
+    private static func fillDestination(_ fleet: TestFleet, size: Int) async throws -> EtcdCluster {
         var migration = EtcdMigration()
         migration.metadata = ObjectMeta(name: "move")
         migration.spec.sourceRef = LocalReference(name: "orders")
         migration.spec.destinationRef = LocalReference(name: "moved")
         migration.spec.destination = MigrationDestination()
-        migration.spec.destination?.size = 3
+        migration.spec.destination?.size = size
         try await fleet.parts.store.create(migration)
         try await eventually("the destination is equal to the source", timeout: .seconds(90), poll: .milliseconds(200))
         {
             let found = try await fleet.parts.store.get(EtcdMigration.self, named: "move", in: "default")
             return found.status.phase == .ready
         }
-        let moved = try await fleet.parts.store.get(EtcdCluster.self, named: "moved", in: "default")
-        #expect(Set(moved.status.members.map(\.hostName)).count == 3)
-        #expect(moved.status.restore?.fence.values.allSatisfy { $0.hasPrefix("https://") } ?? false)
-        try await fleet.parts.store.delete(fleet.parts.store.get(EtcdMigration.self, named: "move", in: "default"))
-        try await fleet.parts.store.delete(moved)
+        return try await fleet.parts.store.get(EtcdCluster.self, named: "moved", in: "default")
     }
 
     /// One member loses its data, and the machine of another one never returns.
@@ -99,7 +132,7 @@ struct MachineDataTests {
         let (emptied, gone) = (try #require(others.first), try #require(others.last))
         let record = try await store.get(EtcdCluster.self, named: "copy", in: "default")
         for machine in [emptied, gone] {
-            for pid in runningMembers(under: "\(machine.path)/default/copy") { kill(pid, SIGSTOP) }
+            for pid in runningMembers(under: "\(machine.path)/default/copy") { suspend(pid) }
         }
         let home = "\(emptied.path)/default/copy/\(record.status.incarnation)"
         try #require(rename(home, "\(emptied.path)/lost") == 0)

@@ -16,6 +16,7 @@ final class TestMachine: MemberHost {
     /// The directory with the homes of its members.
     let path: String
     private let silence = Mutex(false)
+    private let firewall = Mutex(false)
     private let called = Mutex<[String]>([])
 
     init(_ inner: LocalHost, at path: String) { (self.inner, self.path) = (inner, path) }
@@ -24,6 +25,12 @@ final class TestMachine: MemberHost {
     var isSilent: Bool {
         get { silence.withLock(\.self) }
         set { silence.withLock { $0 = newValue } }
+    }
+
+    /// Whether a member whose snapshot it shall fetch refuses the connection.
+    var isBehindFirewall: Bool {
+        get { firewall.withLock(\.self) }
+        set { firewall.withLock { $0 = newValue } }
     }
 
     /// The members that it had to start, and the clean-ups of its quarantine, in order.
@@ -111,7 +118,13 @@ final class TestMachine: MemberHost {
     func stage(
         _ source: SnapshotSource, for cluster: String, progress: @escaping @Sendable (Int, Int) -> Void
     ) async throws -> StagedSnapshot {
-        try await answering().stage(source, for: cluster, progress: progress)
+        var source = source
+        if isBehindFirewall, case .member(_, let credentials, let version, let subject) = source {
+            called.withLock { $0.append("refused") }
+            let closed = try Endpoint(url: "http://127.0.0.1:\(try FreePort.next())")
+            source = .member(closed, credentials, etcdVersion: version, subject: subject)
+        }
+        return try await answering().stage(source, for: cluster, progress: progress)
     }
     func replay(
         _ changes: SnapshotChanges, for cluster: String, progress: @escaping @Sendable (Double) -> Void

@@ -1,9 +1,11 @@
 package import Archive
 import Crypto
+import Etcd
 package import Model
 package import Nodes
 import Plans
 import Synchronization
+import Transport
 
 /// Brings the snapshot from which members are created to their hosts, and creates their data from it.
 package struct SnapshotStaging: Sendable {
@@ -31,6 +33,10 @@ package struct SnapshotStaging: Sendable {
         progress: @escaping @Sendable (Int, Int) -> Void = { _, _ in }
     ) async throws -> StagedSnapshot {
         let (uid, places) = (cluster.metadata.uid, try hosts.placed(cluster).map(\.host))
+        func onOwnHost() async throws -> StagedSnapshot {
+            try await removeStaging(of: cluster, besides: hosts.own)
+            return try await hosts.own.stage(source, for: uid, progress: progress)
+        }
         switch source {
         case .backup:
             do {
@@ -40,27 +46,32 @@ package struct SnapshotStaging: Sendable {
             } catch let error as ArchiveError
                 where error.code == .invalidManifest && places.contains(where: { $0.name != hosts.own.name })
             {
-                // An agent of an earlier version rejects newer members of a manifest; `createData` passes the snapshot on.
-                try await removeStaging(of: cluster, besides: hosts.own)
-                return try await hosts.own.stage(source, for: uid, progress: progress)
+                // An agent of an earlier version rejects newer members of a manifest.
+                return try await onOwnHost()
             }
-        case .member:
-            let first = places.first ?? hosts.own
+        case .member(let endpoint, _, _, _):
+            guard let first = places.first, first.name != hosts.own.name,
+                Self.isSamePlace(endpoint.host, forHostAt: first.address)
+            else { return try await onOwnHost() }
             // An agent of an earlier version cannot pass it on.
-            let canPassOn = places.count < 2 ? true : try await stagedSize(of: uid, on: first) != nil
-            let target = canPassOn ? first : hosts.own
-            try await removeStaging(of: cluster, besides: target)
+            if places.count > 1, try await stagedSize(of: uid, on: first) == nil { return try await onOwnHost() }
+            try await removeStaging(of: cluster, besides: first)
             do {
-                return try await target.stage(source, for: uid, progress: progress)
-            } catch  where hosts.pod(of: target.name) != nil && !(error is CancellationError) {
-                // A Pod may have no way to the source, which the controller reaches; `createData` passes it on.
-                try await removeStaging(of: cluster, besides: hosts.own)
-                return try await hosts.own.stage(source, for: uid, progress: progress)
+                return try await first.stage(source, for: uid, progress: progress)
+            } catch is EtcdError {
+                // The host may have no way to the member, which the controller reaches.
+                return try await onOwnHost()
             }
         case .sent:
-            try await removeStaging(of: cluster, besides: hosts.own)
-            return try await hosts.own.stage(source, for: uid, progress: progress)
+            return try await onOwnHost()
         }
+    }
+
+    /// Whether an address means the same to a host as to the controller.
+    ///
+    /// On another machine, a loopback address can be that of another etcd, which must not get the credentials.
+    static func isSamePlace(_ address: String, forHostAt own: String) -> Bool {
+        !HostName.isLoopback(address) || HostName.isLoopback(own)
     }
 
     /// Stages a snapshot without data, whose revision is raised.
