@@ -46,6 +46,30 @@ struct HostBoardTests {
         #expect(now - since < .seconds(300))
     }
 
+    @Test("A record has all machines and only its own Pods, also after one changes its owner or is removed")
+    func pods() throws {
+        let board = try board()
+        let (orders, other) = (ObjectMeta(name: "orders"), ObjectMeta(name: "other"))
+        func host(_ name: String, _ purpose: HostPod.Purpose = .member, of owner: ObjectMeta?) -> EtcdHost {
+            var record = Self.record
+            (record.metadata.name, record.spec.pod) = (name, owner.map { HostPod(in: "k", for: purpose, of: $0) })
+            return record
+        }
+        func names(_ purpose: HostPod.Purpose = .member, of owner: ObjectMeta?) -> String {
+            board.views(at: .now, withPodsFor: purpose, of: owner).dropFirst().map(\.name).joined()
+        }
+        let pods = [
+            host("c", of: orders), host("a", of: orders), host("d", .gateway, of: orders), host("e", of: other),
+        ]
+        for record in pods + [host("b", of: nil)] { _ = try board.connect(record) }
+        #expect([names(of: orders), names(.gateway, of: orders), names(of: other)] == ["abc", "bd", "be"])
+        #expect(names(of: nil) == "b")
+        board.put(host("c", of: other), silence: nil)
+        board.remove("b")
+        board.remove("e")
+        #expect([names(of: orders), names(of: other), names(of: nil)] == ["a", "c", ""])
+    }
+
     @Test("A machine that reports another address for its members gets a new connection, and keeps it")
     func address() throws {
         let board = try board()

@@ -49,6 +49,7 @@ package final class HostBoard: Sendable {
     let courier: ReleaseCourier
     private let connector: (any HostConnector)?
     private let entries = Mutex<[String: Entry]>([:])
+    private let index: Mutex<HostIndex> = Mutex(HostIndex())
     /// The names of records with which no connection is possible, such as those without a URL.
     private let unusable = Mutex<Set<String>>([])
     private let ownRecord = Mutex<EtcdHost?>(nil)
@@ -96,11 +97,8 @@ package final class HostBoard: Sendable {
 
     /// The other machines and the Pods of one record, in the order of their names.
     private func entries(withPodsFor purpose: HostPod.Purpose, of record: ObjectMeta?) -> [Entry] {
-        entries.withLock { entries in
-            entries.values.filter { entry in
-                entry.record.spec.pod.map { pod in record.map { pod.isFor(purpose, of: $0) } ?? false } ?? true
-            }
-        }.sorted { $0.record.metadata.name < $1.record.metadata.name }
+        let names = index.withLock { $0.machines(withPodsFor: purpose, of: record) }
+        return entries.withLock { entries in names.compactMap { entries[$0] } }
     }
 
     /// Whether a host is a Pod that has never answered.
@@ -206,6 +204,7 @@ package final class HostBoard: Sendable {
         known?.life.finish()
         // Until it has answered, nothing is known about the host.
         let entry = Entry(record: record, host: host, silence: "it has not answered yet", life: continuation)
+        index.withLock { $0.put(name, pod: record.spec.pod) }
         entries.withLock { $0[name] = entry }
         arrival.yield(Arrival(host: host, life: life))
         return host
@@ -220,6 +219,9 @@ package final class HostBoard: Sendable {
     package func put(_ record: EtcdHost, silence: String?, missing: [String] = []) {
         guard record.metadata.name != own.name else { return ownRecord.withLock { $0 = record } }
         entries.withLock { entries in
+            if let known = entries[record.metadata.name], known.record.spec.pod != record.spec.pod {
+                index.withLock { $0.put(record.metadata.name, pod: record.spec.pod) }
+            }
             entries[record.metadata.name]?.record = record
             entries[record.metadata.name]?.note(silence)
             entries[record.metadata.name]?.isAsked = true
@@ -247,6 +249,7 @@ package final class HostBoard: Sendable {
     /// Removes a host whose record was deleted.
     package func remove(_ name: String) {
         entries.withLock { $0.removeValue(forKey: name) }?.life.finish()
+        index.withLock { $0.remove(name) }
         _ = unusable.withLock { $0.remove(name) }
         plans.withLock { $0[name] = nil }
     }
