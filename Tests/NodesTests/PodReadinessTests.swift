@@ -6,15 +6,13 @@ import Testing
 /// When a Pod is in the Service for clients, and where its processes listen.
 struct PodReadinessTests {
     @Test(
-        "A member is ready if it votes and has a leader",
+        "The metrics tell whether a member has a leader",
         arguments: [
-            ("etcd_server_has_leader 1\netcd_server_is_learner 0\n", nil),
-            ("etcd_server_has_leader 0\netcd_server_is_learner 0", "the member has no leader"),
-            ("etcd_server_has_leader 1\netcd_server_is_learner 1\n", "the member is a learner"),
-            ("# HELP etcd_server_has_leader 1 is existence\netcd_server_is_learner 0\n", "the member has no leader"),
-            ("", "the member is a learner"),
-        ] as [(String, String?)])
-    func metrics(text: String, objection: String?) { #expect(PodReadiness.objection(inMetrics: text) == objection) }
+            ("etcd_server_has_leader 1\netcd_server_is_learner 0\n", true),
+            ("etcd_server_has_leader 0\netcd_server_is_learner 0", false),
+            ("# HELP etcd_server_has_leader 1 is existence\netcd_server_is_learner 0\n", false), ("", false),
+        ])
+    func metrics(text: String, hasLeader: Bool) { #expect(PodReadiness.hasLeader(inMetrics: text) == hasLeader) }
 
     @Test(
         "A process with a DNS name listens at all addresses",

@@ -25,8 +25,8 @@ final class PodReadiness: Sendable {
             guard let home = try await host.homes().first(where: { $0.pid != nil }), let owner = home.owner else {
                 return "no member runs"
             }
-            if let objection = Self.objection(inMetrics: try await read("/metrics", of: owner, at: home.clientURL)) {
-                return objection
+            guard Self.hasLeader(inMetrics: try await read("/metrics", of: owner, at: home.clientURL)) else {
+                return "the member has no leader"
             }
             guard voter.withLock(\.self) != home.pid else { return nil }
             let list = try Value(json: try await read("/members", of: owner, at: home.peerURL))
@@ -40,11 +40,8 @@ final class PodReadiness: Sendable {
     }
 
     /// Judges the metrics of a member, which need no user, unlike its status.
-    static func objection(inMetrics text: String) -> String? {
-        let lines = text.utf8.split(separator: 0x0A)
-        func has(_ line: String) -> Bool { lines.contains { $0.elementsEqual(line.utf8) } }
-        guard has("etcd_server_is_learner 0") else { return "the member is a learner" }
-        return has("etcd_server_has_leader 1") ? nil : "the member has no leader"
+    static func hasLeader(inMetrics text: String) -> Bool {
+        text.utf8.split(separator: 0x0A).contains { $0.elementsEqual("etcd_server_has_leader 1".utf8) }
     }
 
     /// Judges the list at a member's peer port; the metrics can call a learner a voting member.
