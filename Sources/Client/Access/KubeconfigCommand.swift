@@ -75,6 +75,10 @@ struct KubeconfigCommand: Command {
         let connection = try await connection.connect(in: session)
         let (secret, user) = try await secret(connection.client, session)
         let urls = servers.isEmpty ? ([known.server] + known.otherServers).map { $0 + known.prefix } : servers
+        if let url = urls.first(where: { $0.contains("//0.0.0.0:") || $0.contains("//[::]:") }) {
+            try session.warnOnce(
+                "\(url) works only on the controller's machine; for another one, give its address with --server")
+        }
         var cluster: Value = ["server": .string(urls[0])]
         if urls.count > 1 {
             let others = urls.dropFirst().map { Value.string($0) }

@@ -55,6 +55,9 @@ struct KubeconfigCommandTests {
             // A kubeconfig that is made from this one names the same servers.
             #expect(await own.run("kubeconfig --token-file -", input: token) == .success)
             #expect(own.output.contains("lodestone.dev/servers") && own.output.contains("- \(server.url)"))
+            #expect(!own.errors.contains("works only"))
+            #expect(await own.run("kubeconfig --token-file - --server https://0.0.0.0:7420", input: token) == .success)
+            #expect(own.errors.contains("https://0.0.0.0:7420 works only on the controller's machine"))
         }
     }
 
