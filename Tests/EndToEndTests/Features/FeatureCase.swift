@@ -12,7 +12,7 @@ struct FeatureCase: Hashable, Sendable, CustomTestStringConvertible {
     enum Route: CaseIterable { case direct, gateway }
     enum Operation: CaseIterable {
         case create, scale, upgrade, changePassword, rotateCertificates, replaceMember, fillQuota, recover, restore
-        case migrate, restoreKeys, maintain, migrateAndReturn
+        case migrate, restoreKeys, maintain, migrateAndReturn, rollOutLimits
     }
 
     let operation: Operation
@@ -38,13 +38,16 @@ struct FeatureCase: Hashable, Sendable, CustomTestStringConvertible {
     var newer: RealEtcd.Version? { etcd == .v3_4 || etcd == .v3_5_16 ? .v3_5_30 : nil }
 
     /// The number of members at the start: one, unless a quorum is the subject.
-    var size: Int { [.create, .upgrade, .replaceMember, .maintain].contains(operation) ? 3 : 1 }
+    var size: Int {
+        if operation == .rollOutLimits { return isUnnoticed ? 3 : 1 }
+        return [.create, .upgrade, .replaceMember, .maintain].contains(operation) ? 3 : 1
+    }
 
     /// Whether no call of a client may fail: the work is planned, and a gateway hides it.
     var isUnnoticed: Bool {
         guard route == .gateway else { return false }
         return switch operation {
-        case .create, .scale, .replaceMember, .migrate, .restoreKeys, .maintain, .migrateAndReturn: true
+        case .create, .scale, .replaceMember, .migrate, .restoreKeys, .maintain, .migrateAndReturn, .rollOutLimits: true
         // The test itself restarts Imported members.
         case .upgrade: provider != .imported
         case .changePassword, .rotateCertificates, .fillQuota, .recover, .restore: false
@@ -59,7 +62,7 @@ struct FeatureCase: Hashable, Sendable, CustomTestStringConvertible {
         // With TLS, these clusters have an authority whose key the test does not keep.
         if route == .gateway, hasTLS, provider == .imported || operation == .rotateCertificates { return false }
         return switch operation {
-        case .scale, .replaceMember, .recover: provider != .imported
+        case .scale, .replaceMember, .recover, .rollOutLimits: provider != .imported
         case .changePassword: hasUsers
         case .rotateCertificates: hasTLS
         case .upgrade: newer != nil
@@ -84,6 +87,7 @@ struct FeatureCase: Hashable, Sendable, CustomTestStringConvertible {
         FeatureCase(.replaceMember, .v3_4, .local, .learner),
         FeatureCase(.create, .v3_5_16, .hosts, .trialRestore),
         FeatureCase(.scale, .v3_5_16, .hosts, .changeLog),
+        FeatureCase(.rollOutLimits, .v3_5_30, .hosts, .learner),
         FeatureCase(.changePassword, .v3_5_30, .imported, .standby),
         FeatureCase(.fillQuota, .v3_5_30, .local, .standby),
         FeatureCase(.recover, .v3_5_30, .local, .nothing, through: .gateway),

@@ -32,6 +32,7 @@ struct FeatureOperation {
         case .restoreKeys: try await restoreKeys()
         case .maintain: try await maintain()
         case .migrateAndReturn: try await migrateAndReturn()
+        case .rollOutLimits: try await rollOutLimits()
         }
     }
 
@@ -60,6 +61,26 @@ struct FeatureOperation {
             if cluster.features.hasUsers, !cluster.features.isUnnoticed { try await changePassword() }
         }
         try await cluster.settle("is upgraded") { $0.status.members.allSatisfy { $0.version == newer.number } }
+    }
+
+    /// A rollout gives the members limits, for which each one restarts.
+    private func rollOutLimits() async throws {
+        let spec: Value = [
+            "change": ["patch": ["resources": ["memory": "2Gi"]]], "waves": [["soak": "1s"]],
+            // A loaded machine must not stop it.
+            "stopWhen": ["lasting": "5m", "slowerBy": "30s"],
+        ]
+        try await cluster.apply([
+            "apiVersion": "lodestone.dev/v1alpha1", "kind": "EtcdRollout", "metadata": ["name": "limits"], "spec": spec,
+        ])
+        try await controller.succeed("rollout", "status", "limits", "--wait", timeout: .seconds(400))
+        let record = try await cluster.record
+        let limit = try #require(record.spec.resources)
+        #expect(
+            record.status.members.map(\.settings?.resources) == .init(repeating: limit, count: cluster.features.size))
+        try await cluster.settle("has the limits on its learners") {
+            $0.status.learners.allSatisfy { $0.settings?.resources == limit }
+        }
     }
 
     private func changePassword() async throws {
