@@ -1,5 +1,28 @@
-/// Decodes the percent-encoding of URLs (RFC 3986, 2.1).
-enum PercentEncoding {
+/// The percent-encoding of URLs (RFC 3986, 2.1).
+package enum PercentEncoding {
+    /// Encodes a path segment or a query part, in upper case; only the unreserved characters stay.
+    package static func encode(_ text: String) -> String { encode(Array(text.utf8), keepingSlashes: false) }
+
+    /// Encodes each segment of a path, which need not be UTF-8.
+    package static func encode(path: [UInt8]) -> String { encode(path, keepingSlashes: true) }
+
+    private static func encode(_ bytes: [UInt8], keepingSlashes: Bool) -> String {
+        let digits = Array("0123456789ABCDEF".utf8)
+        var encoded: [UInt8] = []
+        encoded.reserveCapacity(bytes.count)
+        for byte in bytes {
+            switch byte {
+            case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
+                UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "."), UInt8(ascii: "_"),
+                UInt8(ascii: "~"):
+                encoded.append(byte)
+            case UInt8(ascii: "/") where keepingSlashes: encoded.append(byte)
+            default: encoded += [UInt8(ascii: "%"), digits[Int(byte >> 4)], digits[Int(byte & 15)]]
+            }
+        }
+        return String(decoding: encoded, as: UTF8.self)
+    }
+
     /// Decodes one path segment or query part; nil for invalid escapes, zero bytes and invalid UTF-8.
     ///
     /// `+` means a space only in queries.

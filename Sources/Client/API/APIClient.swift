@@ -287,7 +287,7 @@ struct APIClient: Sendable {
     private func request(
         _ method: String, _ path: String, _ parameters: [(String, String)], accept: Form
     ) -> HTTPClientRequest {
-        let query = parameters.map { "\($0.0)=\(percentEncode($0.1))" }.joined(separator: "&")
+        let query = parameters.map { "\($0.0)=\(PercentEncoding.encode($0.1))" }.joined(separator: "&")
         return HTTPClientRequest(
             method: method, path: prefix + path + (query.isEmpty ? "" : "?\(query)"),
             headers: [(name: "Accept", value: accept.rawValue)], timeout: timeout)

@@ -1,4 +1,5 @@
 import Model
+import Transport
 
 /// The selection of records for a request, and its API path.
 struct RecordQuery: Sendable, Hashable {
@@ -33,12 +34,12 @@ struct RecordQuery: Sendable, Hashable {
     }
 
     /// The API path of the named record, or of the collection if no name is given.
-    var path: String { name.map { "\(collectionPath)/\(percentEncode($0))" } ?? collectionPath }
+    var path: String { name.map { "\(collectionPath)/\(PercentEncoding.encode($0))" } ?? collectionPath }
 
     /// The API path of all records of the kind in the namespace.
     var collectionPath: String {
         let group = kind.group.isEmpty ? "/api/\(kind.version)" : "/apis/\(kind.group)/\(kind.version)"
-        return group + (namespace.map { "/namespaces/\(percentEncode($0))" } ?? "") + "/\(kind.plural)"
+        return group + (namespace.map { "/namespaces/\(PercentEncoding.encode($0))" } ?? "") + "/\(kind.plural)"
     }
 
     /// The URL parameters for the selectors.
@@ -59,21 +60,4 @@ struct RecordQuery: Sendable, Hashable {
         query.fieldSelector = "metadata.name=\(name)"
         return query
     }
-}
-
-/// Percent-encodes a text for use in a URL; only the unreserved characters of RFC 3986 stay.
-func percentEncode(_ text: String) -> String {
-    var encoded = ""
-    for byte in text.utf8 {
-        switch byte {
-        case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-            UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "."), UInt8(ascii: "_"),
-            UInt8(ascii: "~"):
-            encoded.unicodeScalars.append(Unicode.Scalar(byte))
-        default:
-            let digits = String(byte, radix: 16, uppercase: true)
-            encoded += "%" + (digits.count < 2 ? "0" : "") + digits
-        }
-    }
-    return encoded
 }

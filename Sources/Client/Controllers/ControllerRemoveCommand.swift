@@ -23,7 +23,7 @@ struct ControllerRemoveCommand: Command {
 
     func run(in session: Session) async throws -> ExitCode {
         let client = try await connection.connect(in: session).client
-        _ = try await client.json("DELETE", "/controllers/\(percentEncode(controller))")
+        _ = try await client.json("DELETE", "/controllers/\(PercentEncoding.encode(controller))")
         try session.console.print("controller \(controller) removed")
         return .success
     }

@@ -1,3 +1,5 @@
+import Transport
+
 /// A path in etcd's v2 store, stored as bytes.
 ///
 /// Swift considers strings equal if their characters look the same, but etcd compares bytes.
@@ -87,21 +89,7 @@ public struct EtcdV2Path: Sendable, Hashable, CustomStringConvertible, Expressib
     /// The path in a request.
     ///
     /// Every byte is escaped that is not allowed in all parts of a URL.
-    var escaped: String {
-        var text = "/v2/keys"
-        for byte in isRoot ? [UInt8(ascii: "/")] : bytes {
-            switch byte {
-            case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-                UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "/"), UInt8(ascii: "-"), UInt8(ascii: "_"),
-                UInt8(ascii: "."), UInt8(ascii: "~"):
-                text.unicodeScalars.append(UnicodeScalar(byte))
-            default:
-                let digits = String(byte, radix: 16, uppercase: true)
-                text += digits.utf8.count == 1 ? "%0\(digits)" : "%\(digits)"
-            }
-        }
-        return text
-    }
+    var escaped: String { "/v2/keys" + PercentEncoding.encode(path: isRoot ? [UInt8(ascii: "/")] : bytes) }
 }
 
 extension [UInt8] {

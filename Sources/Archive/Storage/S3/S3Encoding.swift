@@ -1,13 +1,15 @@
+import Transport
+
 /// Percent encoding as the signature of S3 requires it: all bytes except the unreserved ones, in upper case.
 ///
 /// Servers decode the request and encode it again by the same rule ("URI encode" in AWS Signature Version 4) before
 /// they check the signature. A different encoding therefore makes the request fail.
 enum S3Encoding {
     /// Encodes a query value, or a name whose slashes are not separators.
-    static func encode(_ text: String) -> String { encode(text, keepsSlash: false) }
+    static func encode(_ text: String) -> String { PercentEncoding.encode(text) }
 
     /// Encodes a path and keeps its slashes.
-    static func encodePath(_ text: String) -> String { encode(text, keepsSlash: true) }
+    static func encodePath(_ text: String) -> String { PercentEncoding.encode(path: Array(text.utf8)) }
 
     /// Decodes a name from a listing with `encoding-type=url`; nil for invalid escapes or invalid UTF-8.
     static func decode(_ text: String) -> String? {
@@ -27,30 +29,6 @@ enum S3Encoding {
             }
         }
         return String(validating: bytes, as: UTF8.self)
-    }
-
-    private static func encode(_ text: String, keepsSlash: Bool) -> String {
-        let digits = Array("0123456789ABCDEF".utf8)
-        var bytes: [UInt8] = []
-        bytes.reserveCapacity(text.utf8.count)
-        for byte in text.utf8 {
-            if isUnreserved(byte) || (keepsSlash && byte == UInt8(ascii: "/")) {
-                bytes.append(byte)
-            } else {
-                bytes += [UInt8(ascii: "%"), digits[Int(byte >> 4)], digits[Int(byte & 15)]]
-            }
-        }
-        return String(decoding: bytes, as: UTF8.self)
-    }
-
-    private static func isUnreserved(_ byte: UInt8) -> Bool {
-        switch byte {
-        case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-            UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "."), UInt8(ascii: "_"),
-            UInt8(ascii: "~"):
-            true
-        default: false
-        }
     }
 
     private static func digit(_ character: UInt8) -> UInt8? {

@@ -1,3 +1,5 @@
+import Model
+
 /// The options that find an etcd in Kubernetes by its Service.
 struct KubernetesOptions: Sendable {
     /// `NAMESPACE/SERVICE`; a namespace or `*` alone asks for the candidates.
@@ -56,16 +58,12 @@ struct KubernetesOptions: Sendable {
             return others.first { $0.1 != nil }.map { "\"--kubernetes-\($0.0)\" needs \"--kubernetes\"" }
         }
         if distribution.isGiven { return "use only one of \"--kubernetes\", \"--kubeadm\", \"--k3s\" and \"--rke2\"" }
-        guard place == "*" || parts.count <= 2 && parts.allSatisfy({ Self.isName($0) && !$0.contains(".") }) else {
+        guard place == "*" || parts.count <= 2 && parts.allSatisfy({ ObjectMeta.isSubdomain($0) && !$0.contains(".") })
+        else {
             return "\"--kubernetes\": \"\(place)\" is not valid; use NAMESPACE/SERVICE, such as shop/etcd"
         }
-        return secrets.first { !Self.isName($0) }.map {
+        return secrets.first { !ObjectMeta.isSubdomain($0) }.map {
             "\"--kubernetes-secret\": \"\($0)\" is not valid; use the name of a Secret in the namespace of the Service"
         }
-    }
-
-    private static func isName(_ text: String) -> Bool {
-        text.first != "." && !text.isEmpty
-            && text.allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "-" || $0 == ".") }
     }
 }

@@ -60,7 +60,7 @@ struct KubernetesReader: Sendable {
     ///
     /// - Throws: `Refusal`, or `CommandFailure` for all other errors.
     func get(_ plural: String, _ name: String, in namespace: String) async throws -> Value {
-        try await read("/api/v1/namespaces/\(namespace)/\(plural)/\(percentEncode(name))")
+        try await read("/api/v1/namespaces/\(namespace)/\(plural)/\(PercentEncoding.encode(name))")
     }
 
     /// Reads the objects with these labels, page by page; `namespace` is nil for all namespaces.
@@ -69,12 +69,12 @@ struct KubernetesReader: Sendable {
     func list(
         _ plural: String, of group: String = "/api/v1", in namespace: String?, labels: [String: String] = [:]
     ) async throws -> [Value] {
-        let selector = percentEncode(labels.map { "\($0)=\($1)" }.sorted().joined(separator: ","))
+        let selector = PercentEncoding.encode(labels.map { "\($0)=\($1)" }.sorted().joined(separator: ","))
         let path =
             "\(group)\(namespace.map { "/namespaces/\($0)" } ?? "")/\(plural)?limit=500&labelSelector=\(selector)"
         var (items, next): ([Value], String) = ([], "")
         repeat {
-            let page = try await read("\(path)&continue=\(percentEncode(next))")
+            let page = try await read("\(path)&continue=\(PercentEncoding.encode(next))")
             items += page["items"]?.array ?? []
             next = page[path: "metadata", "continue"]?.string ?? ""
         } while !next.isEmpty
