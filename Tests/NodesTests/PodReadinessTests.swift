@@ -6,7 +6,7 @@ import Testing
 /// When a Pod is in the Service for clients, and where its processes listen.
 struct PodReadinessTests {
     @Test(
-        "The metrics tell whether a member has a leader",
+        "The metrics show whether a member has a leader",
         arguments: [
             ("etcd_server_has_leader 1\netcd_server_is_learner 0\n", true),
             ("etcd_server_has_leader 0\netcd_server_is_learner 0", false),
