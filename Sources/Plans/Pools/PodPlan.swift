@@ -7,6 +7,8 @@ import Model
 struct PodPlan {
     /// How long the agent of a Pod that runs may take to answer.
     private static let patience: Duration = .seconds(60)
+    /// How often the copy of a version is tried; the container of each attempt stays in the Pod.
+    private static let copyAttempts: Int = 3
 
     let pool: EtcdHostPool
     let supply: HostSupply
@@ -41,11 +43,9 @@ struct PodPlan {
         guard !pod.isDeleting else { return effects }
         if state.hasEnded { return effects + [.delete(pod)] }
         guard state.isRunning, host.status.conditions[.ready]?.status == .true else { return effects }
-        let added = missingVersions(of: host).filter { version in
-            let container = documents.copierName(of: version, after: state.restarts)
-            return !state.preparations.contains(container) && state.additions[container] == nil
-        }
-        let copiers = added.map { documents.copier(of: $0, after: state.restarts) }
+        let copiers = missingVersions(of: host).map { (version: $0, name: currentCopier(of: $0, in: state)) }
+            .filter { !state.preparations.contains($0.name) && state.additions[$0.name] == nil }
+            .map { documents.copier(of: $0.version, named: $0.name) }
         return copiers.isEmpty ? effects : effects + [.extend(pod, containers: copiers)]
     }
 
@@ -53,10 +53,20 @@ struct PodPlan {
     func problems(of host: EtcdHost) -> [String] {
         guard let state = object(.pod, host.metadata.name)?.pod else { return [] }
         return missingVersions(of: host).compactMap { version in
-            let container = documents.copierName(of: version, after: state.restarts)
-            guard let failure = state.additions[container], !failure.isEmpty else { return nil }
+            guard let failure = state.additions[currentCopier(of: version, in: state)], !failure.isEmpty else {
+                return nil
+            }
             return "Pod \(host.metadata.name) does not get etcd \(version): \(failure)"
         }
+    }
+
+    /// The container of the first attempt to copy a version that has not failed, or else of the last attempt.
+    private func currentCopier(of version: String, in state: PodState) -> String {
+        func name(_ attempt: Int) -> String {
+            documents.copierName(of: version, after: state.restarts, attempt: attempt)
+        }
+        return (1..<Self.copyAttempts).map(name).first { !state.failedAdditions.contains($0) }
+            ?? name(Self.copyAttempts)
     }
 
     private func certify(_ host: EtcdHost, _ identity: PoolObject?) -> [PoolEffect] {

@@ -119,14 +119,16 @@ struct PoolDocuments {
 
     /// The name of the container that copies a version; another image gets another container.
     ///
-    /// So does each restart of the agent: its volume may have been emptied, and Kubernetes runs no copier twice.
-    func copierName(of version: String, after restarts: Int64 = 0) -> String {
+    /// Kubernetes runs no copier twice. So each further attempt gets another one too, and so does each restart of the
+    /// agent, whose volume may have been emptied.
+    func copierName(of version: String, after restarts: Int64 = 0, attempt: Int = 1) -> String {
         let image = PodNames.digest(pool.spec.etcdImages[version] ?? "").prefix(6)
         return "etcd-\(String(version.map { $0 == "." ? "-" : $0 }))-\(image)\(restarts > 0 ? "-\(restarts)" : "")"
+            + (attempt > 1 ? "-try\(attempt)" : "")
     }
 
     /// The container that copies the programs of a version from its image; the agent sees all of them or none.
-    func copier(of version: String, after restarts: Int64 = 0) -> Value {
+    func copier(of version: String, named name: String? = nil) -> Value {
         let (box, next) = ("/tools/busybox", "\(Self.home)/.etcd-\(version)")
         let target = "\(Self.home)/etcd-versions/\(version)"
         let script = [
@@ -135,7 +137,7 @@ struct PoolDocuments {
             "\(box) sync -f \(next)", "\(box) mv \(next) \(target)",
         ]
         return Self.container(
-            copierName(of: version, after: restarts), pool.spec.etcdImages[version] ?? "",
+            name ?? copierName(of: version), pool.spec.etcdImages[version] ?? "",
             [box, "sh", "-c", script.joined(separator: "\n")],
             mounts: [("data", Self.home), ("tools", "/tools")])
     }

@@ -108,6 +108,8 @@ package struct PodState: Equatable, Sendable {
     let preparations: [String]
     /// The ephemeral containers by name, each with the reason why it has failed, or an empty one.
     let additions: [String: String]
+    /// Those of them that ran and failed; Kubernetes does not start them again.
+    let failedAdditions: Set<String>
 
     init(_ document: Value) {
         let (spec, status) = (document["spec"] ?? [:], document["status"] ?? [:])
@@ -134,6 +136,11 @@ package struct PodState: Equatable, Sendable {
             (name, entry(name, in: status["ephemeralContainerStatuses"]).flatMap(Self.failure) ?? "")
         }
         additions = Dictionary(added) { first, _ in first }
+        failedAdditions = Set(
+            additions.keys.filter { name in
+                let ended = entry(name, in: status["ephemeralContainerStatuses"])?[path: "state", "terminated"]
+                return ended != nil && ended?["exitCode"] != 0
+            })
 
         let scheduled = entry("PodScheduled", in: status["conditions"], by: "type")
         let containers = (status["initContainerStatuses"]?.array ?? []) + [own].compactMap(\.self)

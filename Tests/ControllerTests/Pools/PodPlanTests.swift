@@ -69,6 +69,24 @@ struct PodPlanTests {
         #expect(world.effects == [])
     }
 
+    @Test("A copy of etcd that fails is tried three times, and then its failure is shown")
+    func failedCopy() throws {
+        var world = PoolWorld(clusters: ["orders"], size: 1)
+        world.pool.spec.etcdImages = ["3.5.33": "registry.example/etcd:v3.5.33"]
+        var states: [Value] = []
+        for _ in 1...3 {
+            #expect(world.pass() == ["extend Pod orders-0"])
+            #expect(world.effects == [])
+            let names = try #require(world.facts.objects[.init(.pod, "default-orders-0")]?.pod?.additions.keys)
+            let name = try #require(names.first { name in !states.contains { $0["name"]?.string == name } })
+            let ended: Value = ["exitCode": 1, "reason": "Error", "message": "cp: No space left on device"]
+            states.append(["name": .string(name), "state": ["terminated": ended]])
+            world.patch(.pod, "default-orders-0", ["status": ["ephemeralContainerStatuses": .array(states)]])
+        }
+        #expect(world.effects == [])
+        #expect(world.ready?.message.hasSuffix("-try3: Error: cp: No space left on device") == true)
+    }
+
     @Test("An agent that restarts on an emptied volume gets etcd again")
     func emptiedVolume() {
         var world = PoolWorld(clusters: ["orders"], size: 1)

@@ -97,7 +97,8 @@ struct PoolWorld {
             case .create(_, let document, _): put(document, as: key)
             case .patch(_, let patch, _): self.patch(key.kind, key.name, patch)
             case .extend(_, let containers):
-                patch(.pod, key.name, ["spec": ["ephemeralContainers": .array(containers)]])
+                let known = documents[key]?[path: "spec", "ephemeralContainers"]?.array ?? []
+                patch(.pod, key.name, ["spec": ["ephemeralContainers": .array(known + containers)]])
             case .evict, .delete: put(nil, as: key)
             }
         }
