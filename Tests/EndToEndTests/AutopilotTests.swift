@@ -84,16 +84,19 @@ struct AutopilotTests {
 
     /// Writes new keys until the database has a size; a full database fails the test, and a restart does not.
     ///
-    /// The keys ascend. Scattered ones leave free pages behind, with which the file reaches the quota before the data.
+    /// The keys ascend, and several values fit on a page. Otherwise up to a fifth of the file is free pages that etcd
+    /// cannot use again, and the file reaches the quota before the data.
     private static func fill(_ client: EtcdClient, to size: Int64, pause: Duration = .zero) async throws {
-        let value = String(repeating: "x", count: 50_000)
+        let value = String(repeating: "x", count: 800)
         var used: Int64 = 0
         while used < size {
             do throws(EtcdError) {
                 let status = try await client.status()
                 used = status.databaseSizeInUse
                 guard used < size else { break }
-                _ = try await client.put(PutRequest("key-\(1_000_000 + status.header.revision)", value))
+                let prefix = "key-\(1_000_000 + status.header.revision)"
+                let puts = (10..<60).map { Transaction.Operation.put(PutRequest("\(prefix)-\($0)", value)) }
+                _ = try await client.commit(Transaction(then: puts))
             } catch {
                 try #require(error.code != .noSpace, "the database is full at \(used) bytes")
                 try await Task.sleep(for: .milliseconds(100))
