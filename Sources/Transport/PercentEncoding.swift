@@ -25,8 +25,8 @@ package enum PercentEncoding {
 
     /// Decodes one path segment or query part; nil for invalid escapes, zero bytes and invalid UTF-8.
     ///
-    /// `+` means a space only in queries.
-    static func decode(_ text: String, plusIsSpace: Bool) -> String? {
+    /// `+` means a space only in queries. `allowsZero` is for names that never reach C or a file system.
+    package static func decode(_ text: String, plusIsSpace: Bool, allowsZero: Bool = false) -> String? {
         guard text.utf8.contains(where: { $0 == UInt8(ascii: "%") || $0 == UInt8(ascii: "+") || $0 == 0 }) else {
             return text
         }
@@ -46,7 +46,7 @@ package enum PercentEncoding {
                 bytes.append(character)
             }
         }
-        return bytes.contains(0) ? nil : String(validating: bytes, as: UTF8.self)
+        return !allowsZero && bytes.contains(0) ? nil : String(validating: bytes, as: UTF8.self)
     }
 
     /// The value of a hexadecimal digit; nil for other characters.

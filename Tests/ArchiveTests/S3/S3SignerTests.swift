@@ -1,6 +1,7 @@
 import Crypto
 import Model
 import Testing
+import Transport
 
 @testable import Archive
 
@@ -46,19 +47,20 @@ struct S3SignerTests {
             ("a b", "a%20b"), ("a+b", "a%2Bb"), ("ü", "%C3%BC"), ("~-._", "~-._"), ("a/b", "a%2Fb"), ("%41", "%2541"),
             ("=:*()@,'!$;&?#", "%3D%3A%2A%28%29%40%2C%27%21%24%3B%26%3F%23"),
             ("\"<>\\^`{|}", "%22%3C%3E%5C%5E%60%7B%7C%7D"),
-            ("\u{7f}\n", "%7F%0A"), ("日", "%E6%97%A5"), ("🦫", "%F0%9F%A6%AB"), ("", ""),
+            ("\u{7f}\n", "%7F%0A"), ("日", "%E6%97%A5"), ("🦫", "%F0%9F%A6%AB"), ("", ""), ("\0", "%00"),
         ])
     func escapes(text: String, escaped: String) {
-        #expect(S3Encoding.encode(text) == escaped)
-        #expect(S3Encoding.decode(escaped) == text)
-        #expect(S3Encoding.encodePath("x/\(text)") == "x/\(escaped.split(separator: "%2F").joined(separator: "/"))")
+        #expect(PercentEncoding.encode(text) == escaped)
+        #expect(S3Listing.name(escaped) == text)
+        let path = PercentEncoding.encode(path: Array("x/\(text)".utf8))
+        #expect(path == "x/\(escaped.split(separator: "%2F").joined(separator: "/"))")
     }
 
     @Test(
         "Invalid escapes are rejected, and a plus sign in a listing is a space", arguments: ["%", "%4", "%zz", "%ff"])
     func broken(text: String) {
-        #expect(S3Encoding.decode(text) == nil)
-        #expect(S3Encoding.decode("a+b%2B") == "a b+")
+        #expect(S3Listing.name(text) == nil)
+        #expect(S3Listing.name("a+b%2B") == "a b+")
     }
 
     @Test("The secret key does not appear in any text form")

@@ -1,4 +1,5 @@
 import Model
+import Transport
 
 /// Lists the objects, uploads and parts in a bucket, page by page.
 package struct S3Listing: Sendable {
@@ -57,12 +58,12 @@ package struct S3Listing: Sendable {
         repeat {
             let page = try await client.document(S3Request("GET", query: query))
             for upload in page.all("Upload") {
-                guard let name = upload["Key"].flatMap({ S3Encoding.decode($0) }), let id = upload["UploadId"],
+                guard let name = upload["Key"].flatMap(Self.name), let id = upload["UploadId"],
                     let begun = upload["Initiated"].flatMap({ Timestamp($0) })
                 else { throw Self.malformed("an upload without key, ID or date") }
                 uploads.append(Upload(name: name, id: id, begun: begun))
             }
-            key = try next(page, after: key, "NextKeyMarker").map { S3Encoding.decode($0) ?? $0 }
+            key = try next(page, after: key, "NextKeyMarker").map { Self.name($0) ?? $0 }
             query["key-marker"] = key
             query["upload-id-marker"] = page["NextUploadIdMarker"]
         } while key != nil
@@ -107,8 +108,16 @@ package struct S3Listing: Sendable {
         return next
     }
 
+    /// Decodes a name from a listing with `encoding-type=url`; nil for invalid escapes or invalid UTF-8.
+    ///
+    /// AWS writes a space as a plus sign there, and always escapes a real plus sign. The object of another program can
+    /// have a zero in its name, which must not make the listing fail.
+    static func name(_ encoded: String) -> String? {
+        PercentEncoding.decode(encoded, plusIsSpace: true, allowsZero: true)
+    }
+
     private static func object(_ node: XMLNode) throws -> Object {
-        guard let name = node["Key"].flatMap({ S3Encoding.decode($0) }), let size = node["Size"].flatMap({ Int($0) }),
+        guard let name = node["Key"].flatMap(Self.name), let size = node["Size"].flatMap({ Int($0) }),
             let modified = node["LastModified"].flatMap({ Timestamp($0) })
         else { throw malformed("an object without key, size or date") }
         return Object(name: name, byteCount: size, modified: modified)

@@ -76,10 +76,10 @@ public struct S3Place: Sendable {
 
     /// The path of an object, or of the bucket itself, in a request.
     func path(of name: String?) -> String {
-        let start = usesPathStyle ? "/\(S3Encoding.encode(bucket))" : ""
+        let start = usesPathStyle ? "/\(PercentEncoding.encode(bucket))" : ""
         // With the bucket in the host name, the bucket is the root path.
         guard let name else { return start.isEmpty ? "/" : start }
-        return "\(start)/\(S3Encoding.encodePath(name))"
+        return "\(start)/\(PercentEncoding.encode(path: Array(name.utf8)))"
     }
 
     /// The `Host` header.

@@ -53,8 +53,9 @@ package struct S3Request: Sendable {
     /// The signed HTTP request.
     func signed(for place: S3Place, at time: Timestamp, _ options: S3Options) -> HTTPClientRequest {
         let path = place.path(of: name)
-        // The signature requires the parameters in the order of their encoded names.
-        let query = query.map { "\(S3Encoding.encode($0.key))=\(S3Encoding.encode($0.value))" }.sorted()
+        // The signature requires the parameters in the order of their encoded names. Servers encode path and query
+        // again before they check it ("URI encode" in AWS Signature Version 4), so any other encoding fails.
+        let query = query.map { "\(PercentEncoding.encode($0.key))=\(PercentEncoding.encode($0.value))" }.sorted()
             .joined(separator: "&")
         let signer = S3Signer(credentials: place.credentials, region: place.region)
         let token = place.credentials.sessionToken.map { [("x-amz-security-token", $0)] } ?? []
