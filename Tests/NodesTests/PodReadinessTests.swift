@@ -25,6 +25,11 @@ struct PodReadinessTests {
         #expect(ListeningAddress.of(url: "https://\(host):2379") == "https://\(address):2379")
     }
 
+    @Test(arguments: [("0.0.0.0", true), ("[::]", true), ("10.0.0.0", false), ("[::1]", false), ("etcd", false)])
+    func knowsAllAddresses(host: String, isUnspecified: Bool) {
+        #expect(ListeningAddress.isUnspecified(inURL: "https://\(host):7420") == isUnspecified)
+    }
+
     @Test func readsTheVoteInTheListOfMembers() {
         let list: Value = [["name": "a-0"], ["name": "a-1", "isLearner": true]]
         #expect(["a-0", "a-1", "a-2"].map { PodReadiness.hasVote($0, in: list) } == [true, false, false])

@@ -75,7 +75,7 @@ struct KubeconfigCommand: Command {
         let connection = try await connection.connect(in: session)
         let (secret, user) = try await secret(connection.client, session)
         let urls = servers.isEmpty ? ([known.server] + known.otherServers).map { $0 + known.prefix } : servers
-        if let url = urls.first(where: { $0.contains("//0.0.0.0:") || $0.contains("//[::]:") }) {
+        if let url = urls.first(where: ListeningAddress.isUnspecified) {
             try session.warnOnce(
                 "\(url) works only on the controller's machine; for another one, give its address with --server")
         }

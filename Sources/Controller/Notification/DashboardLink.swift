@@ -21,7 +21,7 @@ struct DashboardLink: Sendable, Equatable {
         let url =
             spec.dashboardURL.isEmpty && (spec.chat != nil || spec.pagerDuty != nil) ? controller : spec.dashboardURL
         // A controller that listens at all addresses, and has no --server-name, does not know its URL.
-        guard !url.isEmpty, !url.contains("//0.0.0.0:"), !url.contains("//[::]:") else { return nil }
+        guard !url.isEmpty, !ListeningAddress.isUnspecified(inURL: url) else { return nil }
         self.init(url)
     }
 

@@ -13,4 +13,9 @@ public enum ListeningAddress {
         }
         return url[..<start] + of(host: String(url[start..<end])) + url[end...]
     }
+
+    /// Whether the host of a URL stands for all addresses, so that no other machine can use it.
+    public static func isUnspecified(inURL url: String) -> Bool {
+        url.contains("//0.0.0.0:") || url.contains("//[::]:")
+    }
 }
