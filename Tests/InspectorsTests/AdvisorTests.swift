@@ -133,6 +133,9 @@ struct AdvisorTests {
         Case("the first Monday after a weekend") {
             $0.hours[.used] = { ($0 < 20 ? 400 : 20) * mebibyte }
         },
+        Case("a single rise that was under way a day ago") {
+            $0.hours[.used] = { ($0 < 20 ? 500 : $0 < 28 ? 260 : 20) * mebibyte }
+        },
         Case("a kill for memory without history", "KilledForMemory: raise the memory from 1Gi to 2Gi") {
             $0.hourCount = 0
             $0.kill(at: .gibibytes(1))

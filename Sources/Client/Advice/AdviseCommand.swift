@@ -19,7 +19,7 @@ struct AdviseCommand: Command {
         on three days of a month, or for very many reads. Tuning: heartbeats, the freelist and compaction. Split: a
         Kubernetes resource with 30 % of 2 GiB of data or of 500 writes a second.
 
-        Advice needs history: one day, three days for slow growth, a week for less memory or CPU, and four weeks for
+        Advice needs history: one day, four days for slow growth, a week for less memory or CPU, and four weeks for
         fewer members. A kill for memory and a quota that is nearly used need none.
         """
     static let operands: [Operand<AdviseCommand>] = [

@@ -45,7 +45,7 @@ struct QuotaAdvisor {
                 "\(use), and the database grows by \((rate * 60).bytesFigure) a minute; it is full in \(left), and a "
                     + "safe change needs \(Duration.seconds(lead).ageText)", for: soon, isUrgent: true)
         }
-        if let lack = evidence.lack(of: .used, days: 3) { return .unknown("\(use); \(lack)") }
+        if let lack = evidence.lack(of: .used, days: 4) { return .unknown("\(use); \(lack)") }
         guard let (peak, daily) = dailyGrowth, daily > 0 else {
             return .fits("\(use), and the daily peak does not grow")
         }
@@ -89,11 +89,13 @@ struct QuotaAdvisor {
         return rates.max() ?? 0
     }
 
-    /// The highest use so far, and the smaller of its rises in the last two days; nil without figures from before.
+    /// The highest use so far, and the smallest of its rises in the last three days; nil without figures from before.
+    ///
+    /// A single rise that takes hours, such as that of the first Monday after a weekend, can fall on two of these days.
     private var dailyGrowth: (peak: Double, daily: Double)? {
         let points = evidence.hours(of: .used)
-        let peaks = (0...2).compactMap { days in points.filter { $0.time < evidence.now - .days(days) }.peak }
-        guard peaks.count == 3 else { return nil }
-        return (peaks[0], min(peaks[0] - peaks[1], peaks[1] - peaks[2]))
+        let peaks = (0...3).compactMap { days in points.filter { $0.time < evidence.now - .days(days) }.peak }
+        guard peaks.count == 4, let daily = zip(peaks, peaks.dropFirst()).map({ $0 - $1 }).min() else { return nil }
+        return (peaks[0], daily)
     }
 }
