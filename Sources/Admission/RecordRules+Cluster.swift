@@ -28,6 +28,13 @@ extension RecordRules {
             problems.append(FieldProblem("spec.restore.storage.path", .invalid, "\"\(path)\" must be an absolute path"))
         }
         if let problem = problem(ofRequestIn: new, replacing: old) { problems.append(problem) }
+        // Reports leave such a cluster out, it ignores a cordon, and all other trial restores wait for it.
+        if new.isDrill, old?.isDrill != true {
+            problems.append(
+                FieldProblem(
+                    FieldPath("metadata.labels").appending(EtcdCluster.drillKey), .forbidden,
+                    "marks the controller's trial restores; remove it, or run `lodestone backup drill CLUSTER`"))
+        }
         guard let old else { return problems }
         var restore = new.spec.restore
         // The list accepts differences from the source, also later. A manifest need not repeat what a command has set.

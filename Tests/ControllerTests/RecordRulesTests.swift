@@ -50,6 +50,23 @@ struct RecordRulesTests {
             try RecordRules.problems(document(new), replacing: document(old), of: EtcdCluster.kind).isEmpty)
     }
 
+    @Test("No client makes a cluster a trial restore, but one can be changed")
+    func trialRestore() {
+        var owned = EtcdCluster()
+        owned.metadata.ownerReferences = [OwnerReference(to: EtcdCluster())]
+        var trial = owned
+        trial.metadata.labels[EtcdCluster.drillKey] = "true"
+        var labelled = trial
+        labelled.metadata.ownerReferences = []
+        for old in [nil, owned, labelled] {
+            let problems = RecordRules.problems(ofCluster: trial, replacing: old)
+            #expect(problems.count == 1 && problems.first?.message.contains("trial restores") == true)
+        }
+        for (new, old) in [(trial, trial), (owned, nil), (labelled, nil)] {
+            #expect(RecordRules.problems(ofCluster: new, replacing: old).isEmpty)
+        }
+    }
+
     @Test(
         "Fields that a cluster sets in its inspection are rejected, with the cluster's own field",
         arguments: [
