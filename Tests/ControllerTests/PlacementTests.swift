@@ -230,6 +230,24 @@ struct PlacementTests {
         let lines = DrainOutline(of: "b", [cluster], on: full).lines
         #expect(lines.count == 1 && lines[0].contains("stays") && lines[0].contains("local is drained"))
     }
+
+    @Test("A trial restore runs on the controller's machine when no other cluster may, and holds up no drain")
+    func trialRestore() {
+        let machines = Self.machines("", "") { ($0[0].isCordoned, $0[0].isDrained) = (true, true) }.hosts
+        var trial = EtcdCluster()
+        #expect(Self.spread(1, Placement(for: trial, on: machines)) == ["b"])
+        trial.metadata.labels[EtcdCluster.drillKey] = "true"
+        trial.metadata.ownerReferences = [OwnerReference(to: EtcdCluster())]
+        #expect(Self.spread(1, Placement(for: trial, on: machines)) == ["local"])
+        (trial.status.clusterID, trial.status.members) = ("9", Self.members("local"))
+        #expect(!Placement(for: trial, on: machines).mustLeave(trial.status.members[0]))
+        #expect(DrainOutline(of: "local", [trial], on: machines).lines.isEmpty)
+        var local = EtcdHost()
+        (local.metadata.name, local.spec.drained) = ("local", true)
+        let facts = HostFacts(answer: .status(EtcdHostStatus(), clockOffset: 0), clusters: [trial])
+        let status = HostStep.step(local, facts, now: Timestamp(secondsSinceEpoch: 1)).record.status
+        #expect(status.conditions[.ready]?.reason == "Drained")
+    }
 }
 
 extension Placement {

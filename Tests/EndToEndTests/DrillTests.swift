@@ -19,6 +19,8 @@ struct DrillTests {
             let backup = try #require(try await fixture.record(EtcdBackup.self, "first"))
             #expect(backup.status.leases == 2)
             let running = fixture.members
+            // There is no other place for a trial restore.
+            try await fixture.succeed("host", "cordon", "local")
 
             let output = try await fixture.succeed("backup", "drill", "orders")
             #expect(output.contains("\(backup.status.hashKV ?? -1)") && output.contains("Recovery"), "\(output)")

@@ -2,20 +2,14 @@ import Model
 
 /// The names of hosts by the record that they are for, so that a pass over a cluster does not read the Pods of all others.
 struct HostIndex: Sendable {
-    private struct Owner: Hashable {
-        let purpose: HostPod.Purpose
-        let namespace: String
-        let name: String
-    }
-
     /// Machines have no owner.
-    private var names: [Owner?: Set<String>] = [:]
-    private var owners: [String: Owner] = [:]
+    private var names: [HostPod.Owner?: Set<String>] = [:]
+    private var owners: [String: HostPod.Owner] = [:]
 
     /// Adds a host, or notes its new owner.
     mutating func put(_ name: String, pod: HostPod?) {
         remove(name)
-        owners[name] = pod.map { Owner(purpose: $0.purpose, namespace: $0.namespace, name: $0.name) }
+        owners[name] = pod?.owner
         names[owners[name], default: []].insert(name)
     }
 
@@ -27,7 +21,7 @@ struct HostIndex: Sendable {
 
     /// The machines and the Pods of one record, in the order of their names.
     func machines(withPodsFor purpose: HostPod.Purpose, of record: ObjectMeta?) -> [String] {
-        let pods = record.flatMap { names[Owner(purpose: purpose, namespace: $0.namespace, name: $0.name)] }
+        let pods = record.flatMap { names[HostPod.Owner.of($0, for: purpose)] }
         return (names[nil] ?? []).union(pods ?? []).sorted()
     }
 }

@@ -10,6 +10,18 @@ public struct HostPod: Structure, Hashable {
         case gateway = "Gateway"
     }
 
+    /// A cluster or a gateway, whose Pods can be in several pools.
+    public struct Owner: Hashable, Sendable {
+        let purpose: Purpose
+        let namespace: String
+        let name: String
+
+        /// The owner of the Pods that serve a record.
+        public static func of(_ record: ObjectMeta, for purpose: Purpose) -> Owner {
+            Owner(purpose: purpose, namespace: record.namespace, name: record.name)
+        }
+    }
+
     /// The name of the pool.
     public var pool: String = ""
     /// What runs in the Pod.
@@ -27,10 +39,8 @@ public struct HostPod: Structure, Hashable {
         (self.pool, self.purpose, namespace, name) = (pool, purpose, record.namespace, record.name)
     }
 
-    /// Whether the Pod is for a record, in whichever pool.
-    public func isFor(_ purpose: Purpose, of record: ObjectMeta) -> Bool {
-        self.purpose == purpose && namespace == record.namespace && name == record.name
-    }
+    /// The record that the Pod is for.
+    public var owner: Owner { Owner(purpose: purpose, namespace: namespace, name: name) }
 
     /// The fields.
     public static let fields: [Field<HostPod>] = [

@@ -16,7 +16,7 @@ package struct DrainOutline {
     ///   - hosts: All hosts, this one as drained.
     package init(of name: String, _ clusters: [EtcdCluster], on hosts: [HostView]) {
         var ledger = ResourceLedger(clusters)
-        for var cluster in clusters where cluster.spec.provider == .local {
+        for var cluster in clusters where cluster.spec.provider == .local && !cluster.isDrill {
             let placement = Placement(for: cluster, on: ledger.hosts(hosts, for: cluster))
             var members = cluster.plannedMembers
             while let leaving = members.firstIndex(where: { $0.hostName == name }) {
