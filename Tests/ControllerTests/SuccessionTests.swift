@@ -154,4 +154,18 @@ struct SuccessionTests {
         migration.spec.failoverRevisionBump = wish
         #expect(FailoverRaise.rule(for: migration, isKubernetes: isKubernetes).amount == amount)
     }
+
+    @Test(
+        "A failed raise is given up only when a quorum can start at the addresses of the clients",
+        arguments: [(3, 0, true), (3, 1, true), (3, 2, false), (1, 1, false), (4, 2, false), (5, 2, true)])
+    func abandonedRaise(size: Int, silent: Int, serves: Bool) throws {
+        var facts = RestoreFacts(ownHost: "local")
+        (facts.done, facts.areJobsGone) = ([.endJobs, .members(.stopReachable), .read(.processes)], true)
+        facts.done += [.members(.removeStaging), .members(.releaseFence([:]))]
+        facts.processes = (0..<size).map { ProcessView(newRestarts: 0, message: "", isUnknown: $0 < silent) }
+        var draft = RestoreDraft(EtcdCluster(), facts, Timestamp(secondsSinceEpoch: 1))
+        (draft.restore.phase, draft.restore.failures, draft.restore.revisionBump) = (.fetching, 2, 7)
+        #expect(try FailoverRaise.abandon(&draft) != nil)
+        #expect(draft.restore.isOpen == serves && (draft.restore.phase == .succeeded) == serves)
+    }
 }

@@ -48,7 +48,13 @@ package enum FailoverRaise {
     /// - Returns: When the next step is due; nil if the raise continues.
     static func abandon(_ draft: inout RestoreDraft) throws(Awaited<RestoreEffect>) -> Outcome? {
         guard draft.restore.phase == .fetching, draft.restore.failures >= 2, try draft.endJobs() else { return nil }
-        try draft.facts.after(.members(.stopReachable))
+        try draft.facts.after(.members(.stopReachable), .read(.processes))
+        // Members that stay at private addresses can be restarted later only if a quorum serves without them.
+        let processes = draft.facts.processes
+        guard processes.count(where: { $0.isUnknown || $0.pid != nil }) * 2 < processes.count else {
+            draft.show("HostSilent", "waiting until the machines of most members answer")
+            return .again(after: .seconds(1), because: "the machines are asked again")
+        }
         warn(&draft, draft.restore.message)
         (draft.restore.revisionBump, draft.restore.isOpen) = (nil, true)
         return try draft.enter(.succeeded)
