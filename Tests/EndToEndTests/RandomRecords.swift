@@ -27,7 +27,8 @@ struct RandomRecords {
     /// Returns a record; nil if the model rejects all attempts.
     mutating func record(of kind: RegisteredKind, number: Int) -> Value? {
         latest = number
-        for _ in 0..<20 {
+        // Most attempts at a cluster fail, and the limit must be enough for every seed.
+        for _ in 0..<1_000 {
             if let record = attempt(kind, number) { return record }
         }
         return nil
