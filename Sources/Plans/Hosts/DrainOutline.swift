@@ -16,11 +16,12 @@ package struct DrainOutline {
     ///   - hosts: All hosts, this one as drained.
     package init(of name: String, _ clusters: [EtcdCluster], on hosts: [HostView]) {
         var ledger = ResourceLedger(clusters)
-        for var cluster in clusters where cluster.spec.provider == .local && !cluster.isDrill {
+        for var cluster in clusters where cluster.spec.provider == .local && Placement.heedsDrains(cluster) {
             let placement = Placement(for: cluster, on: ledger.hosts(hosts, for: cluster))
             var members = cluster.plannedMembers
-            while let leaving = members.firstIndex(where: { $0.hostName == name }) {
-                let member = "\(members[leaving].name) of \(cluster.displayName)"
+            for leavingName in members.filter({ $0.hostName == name }).map(\.name) {
+                guard let leaving = members.firstIndex(where: { $0.name == leavingName }) else { continue }
+                let member = "\(leavingName) of \(cluster.displayName)"
                 do throws(ChangeRefusal) {
                     let target = try placement.next(besides: placement.staying(members)).name
                     members[leaving].host = target

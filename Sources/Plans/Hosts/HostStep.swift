@@ -125,9 +125,9 @@ package enum HostStep {
         return Condition(.ready, .true, reason: reason, message: message)
     }
 
-    /// The members that records place on a host, as `orders-1 of default/orders`; those of trial restores never move.
+    /// The members that a drain moves from a host, as `orders-1 of default/orders`.
     private static func members(on name: String, of clusters: [EtcdCluster]) -> [String] {
-        clusters.filter { !$0.isDrill }.flatMap { cluster in
+        clusters.filter(Placement.heedsDrains).flatMap { cluster in
             let unfit = cluster.status.conditions[.placed].flatMap { $0.reason == "NoMachineFits" ? $0.message : nil }
             let waits = cluster.status.disruption.map { $0.state == .waiting && $0.cause == .placement } ?? false
             let obstacle = unfit ?? (waits ? "waits for the budget of disruption" : nil)

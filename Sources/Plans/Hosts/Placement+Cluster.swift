@@ -1,16 +1,19 @@
 package import Model
 
 extension Placement {
+    /// Whether cordons and drains apply to the members of a cluster.
+    ///
+    /// A trial restore can run on no other host than the controller's, and does not stay there.
+    static func heedsDrains(_ cluster: EtcdCluster) -> Bool { !cluster.isDrill }
+
     /// What decides where the members of a cluster run.
     package init(for cluster: EtcdCluster, on hosts: [HostView]) {
         let hosts = hosts.filter { $0.pod == nil || $0.pod?.owner == .of(cluster.metadata, for: .member) }
         self.hosts = hosts
-        if cluster.isDrill {
-            // A trial restore can run on no other host than the controller's, and does not stay there.
-            for index in hosts.indices { (self.hosts[index].isCordoned, self.hosts[index].isDrained) = (false, false) }
-        } else {
-            (pool, learnerPool) = (cluster.spec.pool, cluster.spec.learnerPool)
+        for index in hosts.indices where !Self.heedsDrains(cluster) {
+            (self.hosts[index].isCordoned, self.hosts[index].isDrained) = (false, false)
         }
+        if !cluster.isDrill { (pool, learnerPool) = (cluster.spec.pool, cluster.spec.learnerPool) }
         learnerHosts = cluster.status.learners.map(\.hostName)
         selector = cluster.spec.placement?.hostSelector ?? [:]
         learnerSelector = cluster.spec.learners?.hostSelector ?? [:]
