@@ -22,11 +22,11 @@ public struct HealthInspector: Inspector {
 
     /// Judges an observation.
     ///
-    /// A member that is joining the cluster has no vote yet, and its progress is in the condition Progressing.
+    /// The progress of a member that joins and has no vote yet is in the condition Progressing.
     public func inspect(_ observation: HealthObservation) -> Judgement {
-        let joining = Set((cluster?.status.members ?? []).filter(\.isJoining).map(\.name))
+        let joining = (cluster?.status.members ?? []).filter(\.isJoining)
         var observation = observation
-        observation.members.removeAll { joining.contains($0.name) && ($0.isLearner || $0.status.answer == nil) }
+        observation.members.removeAll { seen in joining.contains { $0.name == seen.name && !seen.isPromotion(of: $0) } }
         let members = observation.members
         let remedies = Remedies(cluster: cluster, members: members.map { .init(name: $0.name, endpoint: $0.endpoint) })
         let results = members.map { ProbeResult(of: $0, in: observation, thresholds: thresholds) }

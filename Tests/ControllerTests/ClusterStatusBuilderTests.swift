@@ -53,6 +53,31 @@ struct ClusterStatusBuilderTests {
         #expect(servingTime(pid: 6, startedAgo: 1) == nil)
     }
 
+    @Test(
+        "A joining member that is down counts as missing from its promotion on",
+        arguments: [
+            (true, 3, ClusterPhase.running), (false, 3, .degraded),
+            // The member list is unknown, or still has a former member with this name.
+            (false, nil, .running), (false, 8, .running),
+        ] as [(Bool, UInt64?, ClusterPhase)])
+    func joiningMember(isLearner: Bool, listedID: UInt64?, phase: ClusterPhase) throws {
+        let situation = ClusterPlanTests.situation {
+            ClusterPlanTests.observe("m-2", in: &$0, serving: false)
+            $0.status.members[2].joiningFor = .repair
+        }
+        var health = try #require(situation.health)
+        (health.members[2].isLearner, health.members[2].id) = (isLearner, listedID)
+        var cluster = EtcdCluster()
+        cluster.status = situation.status
+        (cluster.status.phase, cluster.status.clusterID) = (.running, "9")
+        var builder = ClusterStatusBuilder(now: situation.now)
+        (builder.health, builder.processes) = (health, situation.processes)
+        builder.judgement = HealthInspector(thresholds: InspectionThresholds(), cluster: cluster).inspect(health)
+        builder.update(&cluster)
+        #expect(cluster.status.phase == phase)
+        #expect(cluster.status.conditions[.ready]?.status == (phase == .running ? .true : .false))
+    }
+
     @Test("A member that hangs soon after its start is restarted only if it has served", arguments: [true, false])
     func hangAfterStart(hasServed: Bool) {
         let situation = ClusterPlanTests.situation {

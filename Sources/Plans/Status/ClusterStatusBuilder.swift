@@ -191,7 +191,11 @@ package struct ClusterStatusBuilder {
     /// The number of voting members, without removed ones.
     private func voters(_ cluster: EtcdCluster) -> Int {
         let removed = health?.removedMembers ?? []
-        return cluster.status.members.count { $0.isVoter && !removed.contains($0.name) }
+        let seen = health?.members ?? []
+        return cluster.status.members.count { member in
+            let isPromoted = member.isJoining && seen.contains { $0.isPromotion(of: member) }
+            return (member.isVoter || isPromoted) && !removed.contains(member.name)
+        }
     }
 
     private func ready(_ cluster: EtcdCluster) -> Condition {
