@@ -47,6 +47,22 @@ struct LoginRenewalTests {
         }
     }
 
+    @Test("The limit of a call also ends its wait for a login at a member that hangs")
+    func hangingMember() async throws {
+        try await withRealEtcd { etcd in
+            let engine = HTTPEngine()
+            defer { engine.shutdown() }
+            let endpoint = try Endpoint(url: etcd.endpoints[0])
+            try await enableUsers(EtcdClient(engine: engine, endpoint: endpoint))
+            let client = EtcdClient(engine: engine, endpoint: endpoint, credentials: Self.root, timeout: .seconds(60))
+            etcd.pause(0)
+            let error = await #expect(throws: EtcdError.self) { try await client.status(timeout: .milliseconds(100)) }
+            etcd.resume(0)
+            #expect(error?.code == .timeout && error?.message == "no answer to the login before the deadline")
+            #expect(try await client.get("a") == nil)
+        }
+    }
+
     @Test("A client whose token is from the cluster before a restore reads again")
     func restored() async throws {
         try await withRealEtcd { etcd in

@@ -1,9 +1,12 @@
+import Transport
+
 /// The token that identifies the user to a member. It is requested at first use and again when the member no longer
 /// knows it.
 ///
 /// Simple tokens are stored in the memory of the member that issued them. They end with the member, or 300 s after
 /// their last use. Many calls may detect this at the same time, and a password check is slow by design (bcrypt).
-/// Therefore one call authenticates and the others use its token. The token leaves this file only in request metadata.
+/// Therefore all calls wait for one login, which continues if they give up. The token leaves this file only in request
+/// metadata.
 actor AuthSession {
     /// A token, or no token if authentication is disabled.
     struct Token: Sendable, Equatable {
@@ -26,30 +29,41 @@ actor AuthSession {
 
     private typealias Outcome = Result<Token, EtcdError>
 
+    private let endpoint: String
     private let authenticate: @Sendable () async throws(EtcdError) -> String
     private var current: Token?
     private var serial = 0
     private var isAuthenticating = false
     private var isReplacing = false
-    private var waiting: [CheckedContinuation<Outcome, Never>] = []
+    private var waiting: [AsyncStream<Outcome>.Continuation] = []
 
     /// Creates a session that requests its tokens with `authenticate`.
-    init(authenticate: @escaping @Sendable () async throws(EtcdError) -> String) {
-        self.authenticate = authenticate
+    init(at endpoint: String, authenticate: @escaping @Sendable () async throws(EtcdError) -> String) {
+        (self.endpoint, self.authenticate) = (endpoint, authenticate)
     }
 
     /// The token to use.
     ///
     /// It authenticates first if there is no token, or if the member rejected the current one (`refused`).
-    func token(afterRefusalOf refused: Token? = nil) async throws(EtcdError) -> Token {
-        while true {
-            if let current, current != refused { return current }
-            guard isAuthenticating else { return try await renew() }
-            let outcome = await withCheckedContinuation { waiting.append($0) }
-            // The task that authenticated may have been cancelled. The others must not fail because of that.
-            if case .failure(let error) = outcome, error.code == .cancelled, !Task.isCancelled { continue }
-            return try outcome.get()
+    /// The wait ends after `limit`; without one, when the login ends.
+    func token(afterRefusalOf refused: Token? = nil, within limit: Duration? = nil) async throws(EtcdError) -> Token {
+        if let current, current != refused { return current }
+        let (outcomes, waiter) = AsyncStream.makeStream(of: Outcome.self)
+        waiting.append(waiter)
+        if !isAuthenticating {
+            isAuthenticating = true
+            // The request has a deadline.
+            Task { await renew() }
         }
+        let timer = limit.map { limit in
+            Task {
+                guard (try? await Task.sleep(for: limit)) != nil else { return }
+                waiter.yield(.failure(unsent(.timeout, "no answer to the login before the deadline")))
+            }
+        }
+        defer { timer?.cancel() }
+        for await outcome in outcomes { return try outcome.get() }
+        throw unsent(.cancelled, "the call was cancelled")
     }
 
     /// Requests another token in the background, because a call with this one got no answer.
@@ -80,15 +94,16 @@ actor AuthSession {
         }
     }
 
-    private func renew() async throws(EtcdError) -> Token {
-        isAuthenticating = true
+    private func renew() async {
         let outcome = await login()
         isAuthenticating = false
         current = try? outcome.get()  // After an error there is no token.
-        let others = waiting
+        for waiter in waiting { waiter.yield(outcome) }
         waiting = []
-        for other in others { other.resume(returning: outcome) }
-        return try outcome.get()
+    }
+
+    private func unsent(_ code: EtcdError.Code, _ message: String) -> EtcdError {
+        EtcdError(code, message, endpoint: endpoint, wasSent: .no, isIdempotent: true)
     }
 
     private func next(_ text: String?) -> Token {

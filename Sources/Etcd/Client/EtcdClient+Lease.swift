@@ -79,7 +79,7 @@ extension EtcdClient {
         each ids: [Int64], silence: Duration? = nil
     ) async throws(EtcdError) -> [Int64: Duration] {
         guard !ids.isEmpty else { return [:] }
-        return try await authorized { (_) throws(EtcdError) in
+        return try await authorized(within: silence) { (_) throws(EtcdError) in
             let (stream, _) = try await open(.leaseKeepAlive, timeout: silence, idleTimeout: silence ?? timeout)
             defer { stream.cancel() }
             for id in ids { stream.send(Self.keepAlive(id)) }

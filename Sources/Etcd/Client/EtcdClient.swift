@@ -63,7 +63,7 @@ public struct EtcdClient: Sendable {
         self.channel = channel
         http = HTTPClient(engine: engine, endpoint: endpoint)
         session = credentials.map { credentials in
-            AuthSession { () async throws(EtcdError) in
+            AuthSession(at: endpoint.url) { () async throws(EtcdError) in
                 do throws(EtcdError) {
                     return try await Self.authenticate(credentials, over: channel, timeout: timeout)
                 } catch {
@@ -132,7 +132,7 @@ public struct EtcdClient: Sendable {
                 .requestTooLarge, "it has \(request.count) bytes, but the limit is \(maximumRequestByteCount)",
                 endpoint: endpoint.url, wasSent: .no, isIdempotent: options.isIdempotent)
         }
-        return try await authorized { (token) throws(EtcdError) in
+        return try await authorized(within: options.timeout) { (token) throws(EtcdError) in
             var options = options
             options.metadata = token?.metadata ?? []
             do throws(GRPCError) {
@@ -144,11 +144,15 @@ public struct EtcdClient: Sendable {
     }
 
     /// Makes a call with the token of the session, and once more with a new token if the member refuses the old one.
+    ///
+    /// Without a token, it waits at most `limit` for one, because the member may hang. A member that has refused a token
+    /// answers, so it gets the full time of a login.
     func authorized<Result>(
-        _ call: (AuthSession.Token?) async throws(EtcdError) -> Result
+        within limit: Duration? = nil, _ call: (AuthSession.Token?) async throws(EtcdError) -> Result
     ) async throws(EtcdError) -> Result {
         guard let session else { return try await call(nil) }
-        let token = try await session.token()
+        // A login that reaches its own limit shows the reason.
+        let token = try await session.token(within: limit.flatMap { $0 < timeout ? $0 : nil })
         do {
             return try await call(token)
         } catch {

@@ -23,7 +23,7 @@ struct AuthSessionTests {
     }
 
     private func makeSession(_ server: Server) -> AuthSession {
-        AuthSession { () async throws(EtcdError) in try await server.authenticate().get() }
+        AuthSession(at: "http://m0") { () async throws(EtcdError) in try await server.authenticate().get() }
     }
 
     @Test("Concurrent calls share one authentication")
@@ -74,9 +74,25 @@ struct AuthSessionTests {
         #expect(try await again.metadata.count == 1)
     }
 
+    @Test("A call that runs out of time or is cancelled leaves the login to the others")
+    func givingUp() async throws {
+        let server = Server()
+        let session = makeSession(server)
+        let cancelled = Task { await code { try await session.token() } }
+        try await eventually("the server gets a request") { await server.asked == 1 }
+        async let patient = session.token()
+        cancelled.cancel()
+        #expect(await cancelled.value == .cancelled)
+        #expect(await code { try await session.token(within: .milliseconds(1)) } == .timeout)
+        await server.answer(.success("abc"))
+        #expect(try await patient.metadata.map(\.value) == ["abc"])
+        #expect(try await session.token(within: .zero).metadata.map(\.value) == ["abc"])
+        #expect(await server.asked == 1)
+    }
+
     @Test("Calls carry no token if authentication is off")
     func off() async throws {
-        let session = AuthSession { () async throws(EtcdError) in
+        let session = AuthSession(at: "http://m0") { () async throws(EtcdError) in
             throw EtcdError(.authNotEnabled, "off", endpoint: "http://m0")
         }
         #expect(try await session.token().metadata.isEmpty)
@@ -89,11 +105,11 @@ struct AuthSessionTests {
             (.authPrecondition, true, false), (.timeout, false, false), (.compacted, false, false),
         ])
     func refusals(_ code: EtcdError.Code, withoutToken: Bool, withToken: Bool) async throws {
-        let off = AuthSession { () async throws(EtcdError) in
+        let off = AuthSession(at: "http://m0") { () async throws(EtcdError) in
             throw EtcdError(.authNotEnabled, "off", endpoint: "http://m0")
         }
         #expect(try await off.token().isRefused(by: code) == withoutToken)
-        #expect(try await AuthSession { "abc" }.token().isRefused(by: code) == withToken)
+        #expect(try await AuthSession(at: "http://m0") { "abc" }.token().isRefused(by: code) == withToken)
     }
 
     @Test("A token without answers stays in use until the member has issued another one")
