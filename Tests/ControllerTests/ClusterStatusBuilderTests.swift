@@ -76,6 +76,8 @@ struct ClusterStatusBuilderTests {
         builder.update(&cluster)
         #expect(cluster.status.phase == phase)
         #expect(cluster.status.conditions[.ready]?.status == (phase == .running ? .true : .false))
+        // The report, the columns and the metrics count these, and only these are repaired.
+        #expect(cluster.status.members.count(where: \.isVoter) == (phase == .running ? 2 : 3))
     }
 
     @Test("A member that hangs soon after its start is restarted only if it has served", arguments: [true, false])

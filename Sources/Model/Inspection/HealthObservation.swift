@@ -111,9 +111,9 @@ public struct MemberHealth: Sendable, Equatable {
 
     /// Whether a member that joins has its vote; the quorum then counts it, even if it has never served.
     ///
-    /// Without an answer, the ID decides: an old member list can have a former member with the same name.
+    /// Unless it serves, the ID decides: an old member list can have a former member with the same name.
     public func isPromotion(of joining: MemberStatus) -> Bool {
-        name == joining.name && !isLearner && (status.answer != nil || id.map { String($0, radix: 16) } == joining.id)
+        name == joining.name && !isLearner && (isServing || id.map { String($0, radix: 16) } == joining.id)
     }
 
     /// Whether a linearizable read succeeded; for a learner, a read of its own store.

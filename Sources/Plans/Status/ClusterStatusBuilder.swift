@@ -72,8 +72,8 @@ package struct ClusterStatusBuilder {
             var entry =
                 planned.first { $0.name == member.name } ?? planned.first { $0.endpoint == member.endpoint }
                 ?? MemberStatus()
+            if member.isPromotion(of: entry) { entry.joiningFor = nil }
             entry.update(from: member)
-            if !member.isLearner, member.isServing { entry.joiningFor = nil }
             if health.isForeign(member), let id = member.status.answer?.answer.clusterID {
                 entry.phase = .unhealthy
                 entry.role = .unknown
@@ -191,11 +191,7 @@ package struct ClusterStatusBuilder {
     /// The number of voting members, without removed ones.
     private func voters(_ cluster: EtcdCluster) -> Int {
         let removed = health?.removedMembers ?? []
-        let seen = health?.members ?? []
-        return cluster.status.members.count { member in
-            let isPromoted = member.isJoining && seen.contains { $0.isPromotion(of: member) }
-            return (member.isVoter || isPromoted) && !removed.contains(member.name)
-        }
+        return cluster.status.members.count { $0.isVoter && !removed.contains($0.name) }
     }
 
     private func ready(_ cluster: EtcdCluster) -> Condition {
