@@ -64,12 +64,14 @@ struct HostSupply {
 
     /// Whether a host has been silent for as long as the record allows.
     ///
-    /// A Pod that has never run is not lost: its successor would wait for the same node or image.
+    /// A Pod that has never run is usually not lost: its successor would wait for the same node or image. But a
+    /// successor is not tied to the volume of a Pod that had a node once and finds none now.
     func isLost(_ host: EtcdHost) -> Bool {
         guard isSilent(host, for: user.patience) else { return false }
+        let (pod, claim) = (objects[.init(.pod, host.metadata.name)], objects[.init(.claim, host.metadata.name)])
         // A record that was created again does not know that its Pod has run.
-        return host.status.observedTime != nil || time(Self.foundKey, of: host) != nil
-            || objects[.init(.pod, host.metadata.name)]?.isDeleting == true
+        return host.status.observedTime != nil || time(Self.foundKey, of: host) != nil || pod?.isDeleting == true
+            || pod?.pod?.node == "" && claim?.isPlaced == true
     }
 
     /// Whether a host has not answered for at least this time.

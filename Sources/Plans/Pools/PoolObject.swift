@@ -49,6 +49,8 @@ package struct PoolObject: Equatable, Sendable {
     package let pod: PodState?
     /// The size that a claim requests, once it has a volume.
     let boundSize: ByteCount?
+    /// Whether a claim has a volume that was created for the node of a Pod.
+    let isPlaced: Bool
     /// Since when a claim is in quarantine.
     let quarantineTime: Timestamp?
     /// The keys of a Secret.
@@ -76,6 +78,7 @@ package struct PoolObject: Equatable, Sendable {
         let isBound = document[path: "status", "phase"] == "Bound"
         let size = document[path: "spec", "resources", "requests", "storage"]?.string
         boundSize = isBound ? size.flatMap { ByteCount($0) } : nil
+        isPlaced = isBound && metadata[path: "annotations", "volume.kubernetes.io/selected-node"] != nil
         // A time that a person has mistyped keeps the claim for ever.
         quarantineTime = label(PodNames.quarantineLabel).map { text in
             Timestamp(secondsSinceEpoch: Int64(text).flatMap { $0 > 1_000_000_000 ? $0 : nil } ?? .max)

@@ -67,6 +67,24 @@ struct HostSupplyTests {
         }
     }
 
+    @Test(
+        "A Pod that has never run gets a successor if only the node of its volume can take it, and does not",
+        arguments: [
+            ("Bound", true, false, 300, true), ("Bound", true, false, 299, false), ("Bound", true, true, 300, false),
+            // A successor would wait too, and leave one more volume in quarantine each time.
+            ("Bound", false, false, 86400, false), ("Pending", true, false, 86400, false),
+        ])
+    func strandedVolume(phase: String, isForNode: Bool, hasNode: Bool, seconds: Int, isReplaced: Bool) {
+        var (world, name) = (PoolWorld(), "default-orders-0")
+        world.facts.clusters = [PoolWorld.cluster("orders", size: 1)]
+        for _ in 0..<3 { world.pass() }
+        let annotations: Value = isForNode ? ["volume.kubernetes.io/selected-node": "node-a"] : [:]
+        world.patch(.claim, name, ["metadata": ["annotations": annotations], "status": ["phase": .string(phase)]])
+        if hasNode { world.report(name, runs: false) }
+        world.silence(name, for: seconds)
+        #expect(world.effects == (isReplaced ? ["create host orders-1", "drain host orders-0"] : []))
+    }
+
     @Test("A host leaves when its member has, or if it is silent while the cluster is complete")
     func releases() {
         func effects(_ change: (inout PoolWorld) -> Void) -> [String] {
