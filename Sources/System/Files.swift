@@ -104,24 +104,26 @@ package enum Files<Failure: SystemFailure> {
     /// Writes and syncs a draft, then renames it, so that readers see the old or the new content.
     ///
     /// The directory is not synced. `flags` say how the draft is created, and `prepare` gets it while it is empty. A
-    /// failure removes the draft.
+    /// failure removes the draft. Threads that name the same draft wait for each other.
     package static func write(
         _ bytes: [UInt8], through draft: String, to path: String, flags: Int32 = O_TRUNC, mode: UInt32 = 0o600,
         prepare: (Int32) throws(Failure) -> Void = { _ in }
     ) throws(Failure) {
-        let descriptor = try open(draft, O_WRONLY | O_CREAT | flags, mode: mode)
-        var isOpen = true
-        do throws(Failure) {
-            try prepare(descriptor)
-            try write(bytes, to: descriptor, draft)
-            try sync(descriptor, draft)
-            isOpen = false
-            guard close(descriptor) == 0 else { throw .failed("close", draft) }
-            try move(draft, to: path)
-        } catch {
-            if isOpen { close(descriptor) }
-            unlink(draft)
-            throw error
+        try DraftLock.holding(draft) { () throws(Failure) in
+            let descriptor = try open(draft, O_WRONLY | O_CREAT | flags, mode: mode)
+            var isOpen = true
+            do throws(Failure) {
+                try prepare(descriptor)
+                try write(bytes, to: descriptor, draft)
+                try sync(descriptor, draft)
+                isOpen = false
+                guard close(descriptor) == 0 else { throw .failed("close", draft) }
+                try move(draft, to: path)
+            } catch {
+                if isOpen { close(descriptor) }
+                unlink(draft)
+                throw error
+            }
         }
     }
 

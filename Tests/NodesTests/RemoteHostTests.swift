@@ -43,6 +43,24 @@ struct RemoteHostTests {
         }
     }
 
+    @Test("It tells its facts to several callers at once, as after the start of a controller")
+    func factsTogether() async throws {
+        let machine = try RemoteMachine(engine)
+        try await machine.serving {
+            try await withThrowingTaskGroup { group in
+                for host in try (0..<4).map({ _ in try machine.connect() }) {
+                    group.addTask {
+                        for _ in 0..<10 {
+                            let facts = try await host.facts()
+                            #expect(facts.fsyncDuration != nil)
+                        }
+                    }
+                }
+                try await group.waitForAll()
+            }
+        }
+    }
+
     @Test("It takes orders only from controllers of its authority")
     func strangers() async throws {
         let machine = try RemoteMachine(engine)

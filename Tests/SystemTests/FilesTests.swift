@@ -2,6 +2,7 @@ import Glibc
 import System
 import TestSupport
 import Testing
+import Threads
 
 struct FilesTests {
     private let directory: TemporaryDirectory
@@ -39,6 +40,27 @@ struct FilesTests {
         #expect(throws: SystemError.system(call: "opendir", path: directory.file("none"), code: ENOENT)) {
             try File.entries(of: directory.file("none"))
         }
+    }
+
+    @Test("Threads that replace one file at the same time all succeed, and it always has the bytes of one")
+    func replaceTogether() async throws {
+        let path = directory.file("a")
+        let contents = (1...4).map { [UInt8](repeating: UInt8($0), count: $0 * 5000) }
+        try await withThrowingTaskGroup { group in
+            for bytes in contents {
+                group.addTask {
+                    try await BlockingTask.run {
+                        for _ in 0..<25 {
+                            try File.replace(path, with: bytes)
+                            let found = try File.read(path) ?? []
+                            guard contents.contains(found) else { throw TestSupportError("a mixture was read") }
+                        }
+                    }
+                }
+            }
+            try await group.waitForAll()
+        }
+        #expect(try File.names(in: directory.path) == ["a"])
     }
 
     @Test("A file has exactly the new content and is private", arguments: ["", "x", "longer than before"])

@@ -15,8 +15,11 @@ enum MachineReading {
     static func writeTime(in directory: String) throws(NodeError) -> Duration? {
         do throws(NodeError) {
             try LocalFiles.makeDirectory(directory)
-            let start = ContinuousClock.now
-            try LocalFiles.replace("\(directory)/.fsync-probe", with: Array(repeating: 0, count: 4096))
+            let (probe, bytes) = ("\(directory)/.fsync-probe", [UInt8](repeating: 0, count: 4096))
+            var start = ContinuousClock.now
+            // The wait for another caller's probe is not part of the time.
+            try LocalFiles.write(bytes, through: "\(probe).new", to: probe) { _ in start = .now }
+            try LocalFiles.sync(directory)
             return ContinuousClock.now - start
         } catch {
             guard error.isFullDisk else { throw error }
