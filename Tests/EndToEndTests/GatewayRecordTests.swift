@@ -121,11 +121,14 @@ struct GatewayRecordTests {
             controller = try await fixture.start()
             try await fixture.waitUntilReady()
             let again = try await fixture.wait(for: EtcdGateway.self, "orders", until: "is observed again") {
-                $0.status.instances.first?.startTime != gateway.status.instances[0].startTime
+                $0.status.instances.map(\.pid) == restarted.map { Int64($0) }
                     && $0.status.conditions[.ready]?.status == .true
             }
             #expect(again.status.endpoints == endpoints && runningGateways(under: home) == restarted)
             #expect(again.status.certificateExpires == gateway.status.certificateExpires)
+            try await eventually("an event tells of the new process", timeout: .seconds(120)) {
+                try await fixture.succeed("describe", "eg", "orders").contains("InstanceRestarted")
+            }
 
             try await fixture.succeed("delete", "eg", "orders")
             try await eventually("the gateway is gone", timeout: .seconds(120)) {

@@ -6,6 +6,8 @@ public struct GatewayReport: Structure {
     public var version: String = ""
     /// When its process started.
     public var startTime: Timestamp?
+    /// The ID of its process; nil if its host does not report it.
+    public var pid: Int64?
     /// The name of the cluster that gets the requests.
     public var cluster: String = ""
     /// The epoch of that cluster.
@@ -52,6 +54,7 @@ public struct GatewayReport: Structure {
         Field("refusal", \.refusal, "Why the order was not performed."),
         Field("version", \.version, "The version of lodestone that runs the instance."),
         Field("startTime", \.startTime, "When the process started."),
+        Field("pid", \.pid, "The process ID."),
         Field("cluster", \.cluster, "The cluster that gets the requests."),
         Field("epoch", \.epoch, "The epoch of that cluster."),
         Field("leader", \.leader, "The leader, if the instance reaches one."),

@@ -42,8 +42,10 @@ package struct GatewayAnswer: Sendable {
     }
 
     fileprivate init(_ document: Value) throws {
-        report = try GatewayReport.read(document["report"])
         (pid, program) = (try Int32.read(document["pid"]), try String.read(document["program"]))
+        var report = try GatewayReport.read(document["report"])
+        report.pid = Int64(pid)
+        self.report = report
     }
 
     /// The answer as a line.

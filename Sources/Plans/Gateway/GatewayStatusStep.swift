@@ -78,7 +78,7 @@ package enum GatewayStatusStep {
         case .hostGone: (new.phase, new.message) = (.unknown, "the controller no longer has machine \(old.host)")
         case .report(let report):
             (new.version, new.startTime) = (report.version, (report.startTime ?? old.startTime)?.wholeSeconds)
-            (new.connections, new.watches) = (report.connections, report.watches)
+            (new.pid, new.connections, new.watches) = (report.pid, report.connections, report.watches)
             if let front, report.refusal.isEmpty { new.endpoint = old.url(hasTLS: front.hasTLS) }
             let problems = report.problems.sorted { $0.key < $1.key }.map { "member \($0.key): \($0.value)" }
             if !report.refusal.isEmpty {
@@ -99,13 +99,19 @@ package enum GatewayStatusStep {
     ) {
         if old.startTime == nil, new.startTime != nil {
             step.normal("InstanceStarted", "\(new.name) listens at \(new.endpoint)")
-        } else if old.startTime != new.startTime {
+        } else if hasNewProcess(new, since: old) {
             step.normal("InstanceRestarted", "\(new.name) has a new process, of version \(new.version)")
         }
         if old.startTime != nil, old.endpoint != new.endpoint {
             step.warning("EndpointChanged", "clients of \(new.name) must now use \(new.endpoint)")
         }
         if new.phase == .failed, old.phase != .failed { step.warning("InstanceFailed", "\(new.name): \(new.message)") }
+    }
+
+    /// Neither sign is enough alone: two processes can start in one second, and a new container repeats process IDs.
+    private static func hasNewProcess(_ new: GatewayInstanceStatus, since old: GatewayInstanceStatus) -> Bool {
+        if let former = old.pid, let pid = new.pid, former != pid { return true }
+        return old.startTime != new.startTime
     }
 
     /// Takes the route of instances that know a later switch than the record, as after a restore of the record store.

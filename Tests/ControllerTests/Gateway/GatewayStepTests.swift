@@ -199,6 +199,31 @@ struct GatewayStepTests {
         }
     }
 
+    @Test("Each new process of an instance is reported once, also within the second in which the former one started")
+    func restarts() {
+        let table: [(what: String, pids: (former: Int64?, next: Int64?), later: Duration, events: Int)] = [
+            ("the same process", (70, 70), .zero, 0),
+            ("in the same second", (70, 71), .milliseconds(400), 1),
+            ("a new container", (7, 7), .seconds(5), 1),
+            ("an old agent", (nil, nil), .seconds(5), 1),
+            ("the agent was upgraded", (nil, 70), .zero, 0),
+            ("the agent was downgraded", (70, nil), .zero, 0),
+        ]
+        for row in table {
+            var world = GatewayWorld(replicas: 1)
+            world.answers["a"] = Self.report { $0.pid = row.pids.former }
+            world.settle()
+            world.answers["a"] = .failed("no process runs")
+            world.pass()
+            world.answers["a"] = Self.report { report in
+                (report.pid, report.startTime) = (row.pids.next, report.startTime.map { $0 + row.later })
+            }
+            world.settle()
+            #expect(world.reasons.count { $0 == "InstanceRestarted" } == row.events, "\(row.what)")
+            #expect(world.gateway.status.instances.map(\.pid) == [row.pids.next], "\(row.what)")
+        }
+    }
+
     @Test("After a switch, an old manifest does not send clients back, but a rollback does")
     func switching() {
         var world = Self.serving()

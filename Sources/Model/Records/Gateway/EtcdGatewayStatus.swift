@@ -72,6 +72,8 @@ public struct GatewayInstanceStatus: Structure {
     public var version: String = ""
     /// When its process started; nil if it has never answered.
     public var startTime: Timestamp?
+    /// The ID of the process that answered last; nil if it is unknown.
+    public var pid: Int64?
     /// The number of clients' connections; nil if it is unknown.
     public var connections: Int?
     /// The number of watches; nil if it is unknown.
@@ -94,6 +96,7 @@ public struct GatewayInstanceStatus: Structure {
         Field("leaving", \.leaving, "Why the instance is being removed."),
         Field("version", \.version, "The version of lodestone that runs the instance."),
         Field("startTime", \.startTime, "When the process started."),
+        Field("pid", \.pid, "The ID of the process that answered last, if the machine's agent reports it."),
         Field("connections", \.connections, "The number of clients' connections."),
         Field("watches", \.watches, "The number of watches."),
         Field("message", \.message, "The reason for the phase."),
