@@ -126,7 +126,7 @@ struct GatewayRecordTests {
             }
             #expect(again.status.endpoints == endpoints && runningGateways(under: home) == restarted)
             #expect(again.status.certificateExpires == gateway.status.certificateExpires)
-            try await eventually("an event tells of the new process", timeout: .seconds(120)) {
+            try await eventually("an event reports the new process", timeout: .seconds(120)) {
                 try await fixture.succeed("describe", "eg", "orders").contains("InstanceRestarted")
             }
 

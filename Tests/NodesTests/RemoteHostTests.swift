@@ -43,7 +43,7 @@ struct RemoteHostTests {
         }
     }
 
-    @Test("It tells its facts to several callers at once, as after the start of a controller")
+    @Test("It reports its facts to several callers at once, as after the start of a controller")
     func factsTogether() async throws {
         let machine = try RemoteMachine(engine)
         try await machine.serving {
