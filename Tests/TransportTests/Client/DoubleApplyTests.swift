@@ -7,6 +7,9 @@ import Transport
 /// If they were sent again, etcd could apply a transaction twice.
 @Suite(.timeLimit(.minutes(5)))
 struct DoubleApplyTests {
+    /// More bytes than the pings and settings of a connection add up to, so a count shows that the value was dropped.
+    private let large = [UInt8](repeating: 2, count: 2000)
+
     /// Runs `body` with two channels to a real etcd: one through a proxy and one without it.
     private func withProxiedEtcd(
         tls: Bool = false,
@@ -59,8 +62,8 @@ struct DoubleApplyTests {
         try await withProxiedEtcd { proxied, direct, proxy, _ in
             _ = try await proxied.call(EtcdWire.put, EtcdWire.putRequest("k", [1]))
             proxy.set(.holdRequests)
-            async let second = proxied.attempt(EtcdWire.put, EtcdWire.putRequest("k", [2]))
-            try await eventually("the proxy has dropped the put") { proxy.swallowed > 50 }
+            async let second = proxied.attempt(EtcdWire.put, EtcdWire.putRequest("k", large))
+            try await eventually("the proxy has dropped the put") { proxy.swallowed > large.count }
             try await proxy.resetConnections()
             #expect(await second.failure?.wasSent == .unknown)
             #expect(try await version(of: "k", direct) == 1)
@@ -70,13 +73,12 @@ struct DoubleApplyTests {
     @Test("A read whose connection is reset is repeated once, on a new connection")
     func idempotentIsRepeated() async throws {
         try await withProxiedEtcd { proxied, _, proxy, engine in
-            _ = try await proxied.call(EtcdWire.put, EtcdWire.putRequest("k", [1]))
+            _ = try await proxied.call(EtcdWire.put, EtcdWire.putRequest("k", large))
             proxy.set(.holdAnswers)
-            let before = proxy.swallowed
             async let read = proxied.unary(
                 EtcdWire.range, EtcdWire.rangeRequest("k"),
                 options: CallOptions(timeout: .seconds(30), isIdempotent: true))
-            try await eventually("the proxy has dropped the answer") { proxy.swallowed > before + 50 }
+            try await eventually("the proxy has dropped the answer") { proxy.swallowed > large.count }
             try await proxy.resetConnections()
             #expect(EtcdWire.keyValues(try await read).first?.version == 1)
             #expect(engine.statistics.repeats == 1)

@@ -54,10 +54,7 @@ final class FaultProxy: Sendable {
     /// Resets all connections of clients, closes those to the server normally, and forwards all data of new
     /// connections.
     func resetConnections() async throws {
-        change {
-            $0.mustReset = true
-            $0.mode = .relay
-        }
+        change { $0.mustReset = true }
         try await eventually("the connections are reset") { state.withLock { !$0.mustReset } }
     }
 
@@ -78,16 +75,18 @@ final class FaultProxy: Sendable {
     private func run() {
         var pairs: [(client: Int32, server: Int32)] = []
         while true {
-            let now = state.withLock { state in
-                defer { state.mustReset = false }
-                return state
-            }
+            let now = state.withLock { $0 }
             if now.mustReset || now.mustStop {
                 for pair in pairs {
                     TestSocket.reset(pair.client)
                     close(pair.server)
                 }
                 pairs = []
+                // Only after the reset, or data that is to be dropped could still pass on an old connection.
+                state.withLock {
+                    $0.mode = .relay
+                    $0.mustReset = false
+                }
             }
             if now.mustStop { break }
             var polled = ([listener, bell.read] + pairs.flatMap { [$0.client, $0.server] }).map {
@@ -95,10 +94,9 @@ final class FaultProxy: Sendable {
             }
             poll(&polled, nfds_t(polled.count), 1000)
             for (index, pair) in pairs.enumerated().reversed() {
-                let mode = state.withLock { $0.mode }
                 let isOpen =
-                    move(polled[2 + 2 * index], to: pair.server, unless: mode == .holdRequests)
-                    && move(polled[3 + 2 * index], to: pair.client, unless: mode != .relay)
+                    move(polled[2 + 2 * index], to: pair.server, in: [.relay, .holdAnswers])
+                    && move(polled[3 + 2 * index], to: pair.client, in: [.relay])
                 if !isOpen {
                     close(pair.client)
                     close(pair.server)
@@ -119,13 +117,14 @@ final class FaultProxy: Sendable {
         for descriptor in [listener, bell.read, bell.write] { close(descriptor) }
     }
 
-    private func move(_ source: pollfd, to target: Int32, unless isHeld: Bool) -> Bool {
+    private func move(_ source: pollfd, to target: Int32, in modes: Set<Mode>) -> Bool {
         guard source.revents != 0 else { return true }
         guard let bytes = TestSocket.receive(source.fd) else { return false }
-        if isHeld {
-            state.withLock { $0.swallowed += bytes.count }
-        } else {
+        // The mode is read after the bytes, so it is never older than they are.
+        if modes.contains(state.withLock { $0.mode }) {
             TestSocket.send(target, bytes)
+        } else {
+            state.withLock { $0.swallowed += bytes.count }
         }
         return true
     }
