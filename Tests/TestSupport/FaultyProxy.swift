@@ -144,7 +144,8 @@ public final class FaultyProxy: Sendable {
             usleep(2_000)
             return true
         }
-        guard let bytes = Self.receive(pair.client, room) else { return false }
+        // A cut can be set while the bytes are read, and then they must not pass.
+        guard let bytes = Self.receive(pair.client, room), !isCut else { return false }
         if pair.isAnswered { return true }
         if let answer = takeAnswer() {
             Self.send(pair.client, Array(answer.utf8))
@@ -171,7 +172,7 @@ public final class FaultyProxy: Sendable {
             return true
         }
         guard let bytes = Self.receive(pair.server, 1 << 16) else { return pair.isAnswered }
-        if !pair.isAnswered { Self.send(pair.client, bytes) }
+        if !pair.isAnswered, !isCut { Self.send(pair.client, bytes) }
         return true
     }
 
