@@ -28,9 +28,7 @@ struct Gadget: SpecifiedResource {
         var passes: Int64 = 0
     }
 
-    var metadata = ObjectMeta()
-    var spec = Spec()
-    var status = Status()
+    var parts: RecordParts<Spec, Status> = RecordParts()
 
     init() {}
 

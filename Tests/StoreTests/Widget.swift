@@ -29,9 +29,7 @@ struct Widget: SpecifiedResource {
         var seen: Int64 = 0
     }
 
-    var metadata = ObjectMeta()
-    var spec = Spec()
-    var status = Status()
+    var parts: RecordParts<Spec, Status> = RecordParts()
 
     init() {}
 

@@ -12,12 +12,8 @@ public struct EtcdBackup: SpecifiedResource {
     public static let verifyAnnotation = "lodestone.dev/verify"
     /// The annotation with the time until which the storage itself prevents retention from removing the backup.
     public static let keptUntilAnnotation = "lodestone.dev/kept-until"
-    /// Standard object metadata.
-    public var metadata = ObjectMeta()
-    /// The desired state.
-    public var spec = EtcdBackupSpec()
-    /// The observed state, written by the controller.
-    public var status = EtcdBackupStatus()
+    /// The metadata, the spec and the status.
+    public var parts: RecordParts<EtcdBackupSpec, EtcdBackupStatus> = RecordParts()
 
     /// Creates an empty record.
     public init() {}

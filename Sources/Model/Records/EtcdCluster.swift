@@ -9,12 +9,8 @@ public struct EtcdCluster: SpecifiedResource {
     /// The annotation that accepts another etcd cluster as the one of this record; its value is the cluster ID in
     /// hexadecimal.
     public static let acceptedClusterID = "lodestone.dev/accept-cluster-id"
-    /// Standard object metadata.
-    public var metadata = ObjectMeta()
-    /// The desired state.
-    public var spec = EtcdClusterSpec()
-    /// The observed state, written by the controller.
-    public var status = EtcdClusterStatus()
+    /// The metadata, the spec and the status.
+    public var parts: RecordParts<EtcdClusterSpec, EtcdClusterStatus> = RecordParts()
 
     /// Creates an empty record.
     public init() {}

@@ -8,12 +8,8 @@ public struct EtcdHost: SpecifiedResource {
     public static let kind = Kind(
         group: Kind.lodestoneGroup, version: "v1alpha1", name: "EtcdHost", plural: "etcdhosts", shortNames: ["eh"],
         categories: ["etcd"], isNamespaced: false, hasStatus: true, reportsReady: true)
-    /// Standard object metadata; clusters select machines by its labels.
-    public var metadata = ObjectMeta()
-    /// How the machine is reached and used.
-    public var spec = EtcdHostSpec()
-    /// The observed state, written by the controller.
-    public var status = EtcdHostStatus()
+    /// The metadata, the spec and the status.
+    public var parts: RecordParts<EtcdHostSpec, EtcdHostStatus> = RecordParts()
 
     /// Creates an empty record.
     public init() {}

@@ -8,12 +8,8 @@ public struct EtcdHostPool: SpecifiedResource {
     public static let kind: Kind = Kind(
         group: Kind.lodestoneGroup, version: "v1alpha1", name: "EtcdHostPool", plural: "etcdhostpools",
         shortNames: ["ehp"], categories: ["etcd"], isNamespaced: false, hasStatus: true, reportsReady: true)
-    /// Standard object metadata.
-    public var metadata: ObjectMeta = ObjectMeta()
-    /// Where the Pods run, and who may use them.
-    public var spec: EtcdHostPoolSpec = EtcdHostPoolSpec()
-    /// The observed state, written by the controller.
-    public var status: EtcdHostPoolStatus = EtcdHostPoolStatus()
+    /// The metadata, the spec and the status.
+    public var parts: RecordParts<EtcdHostPoolSpec, EtcdHostPoolStatus> = RecordParts()
 
     /// Creates an empty record.
     public init() {}

@@ -6,12 +6,8 @@ public struct EtcdInspection: SpecifiedResource {
         + "checkup for trouble ahead. Its findings have figures and remedies."
     /// The kind.
     public static let kind = Kind("EtcdInspection", plural: "etcdinspections", shortNames: ["ei"], reportsReady: true)
-    /// Standard object metadata.
-    public var metadata = ObjectMeta()
-    /// What to check.
-    public var spec = EtcdInspectionSpec()
-    /// The result, written by the controller.
-    public var status = EtcdInspectionStatus()
+    /// The metadata, the spec and the status.
+    public var parts: RecordParts<EtcdInspectionSpec, EtcdInspectionStatus> = RecordParts()
 
     /// Creates an empty record.
     public init() {}

@@ -9,12 +9,8 @@ public struct EtcdMigration: SpecifiedResource {
     /// The annotation that confirms that a frozen source is lost, so that the migration is deleted without lifting the
     /// freeze.
     public static let abandonedSource = "lodestone.dev/abandon-source"
-    /// Standard object metadata.
-    public var metadata = ObjectMeta()
-    /// The desired state.
-    public var spec = EtcdMigrationSpec()
-    /// The observed state, written by the controller.
-    public var status = EtcdMigrationStatus()
+    /// The metadata, the spec and the status.
+    public var parts: RecordParts<EtcdMigrationSpec, EtcdMigrationStatus> = RecordParts()
 
     /// Creates an empty record.
     public init() {}

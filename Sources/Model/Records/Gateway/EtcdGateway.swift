@@ -6,12 +6,8 @@ public struct EtcdGateway: SpecifiedResource {
         + "and hide restarts, replacements and migrations from clients."
     /// The kind.
     public static let kind: Kind = Kind("EtcdGateway", plural: "etcdgateways", shortNames: ["eg"], reportsReady: true)
-    /// Standard object metadata.
-    public var metadata: ObjectMeta = ObjectMeta()
-    /// The desired state.
-    public var spec: EtcdGatewaySpec = EtcdGatewaySpec()
-    /// The observed state, written by the controller.
-    public var status: EtcdGatewayStatus = EtcdGatewayStatus()
+    /// The metadata, the spec and the status.
+    public var parts: RecordParts<EtcdGatewaySpec, EtcdGatewayStatus> = RecordParts()
 
     /// Creates an empty record.
     public init() {}

@@ -6,12 +6,8 @@ public struct EtcdTrafficPolicy: SpecifiedResource {
     /// The kind.
     public static let kind: Kind = Kind(
         "EtcdTrafficPolicy", plural: "etcdtrafficpolicies", shortNames: ["etp"], reportsReady: true)
-    /// Standard object metadata.
-    public var metadata: ObjectMeta = ObjectMeta()
-    /// The gateway, the classes and the rules.
-    public var spec: EtcdTrafficPolicySpec = EtcdTrafficPolicySpec()
-    /// What each rule has done, written by the controller.
-    public var status: EtcdTrafficPolicyStatus = EtcdTrafficPolicyStatus()
+    /// The metadata, the spec and the status.
+    public var parts: RecordParts<EtcdTrafficPolicySpec, EtcdTrafficPolicyStatus> = RecordParts()
 
     /// Creates an empty record.
     public init() {}

@@ -10,12 +10,8 @@ public struct EtcdNotifier: SpecifiedResource {
         shortNames: ["en"], categories: ["etcd"], isNamespaced: false, hasStatus: true, reportsReady: true)
     /// The annotation that requests a test message; its value identifies the request in `status.test`.
     public static let testKey = "lodestone.dev/test"
-    /// Standard object metadata.
-    public var metadata = ObjectMeta()
-    /// Who gets messages, and about what.
-    public var spec = EtcdNotifierSpec()
-    /// What was delivered and what waits, written by the controller.
-    public var status = EtcdNotifierStatus()
+    /// The metadata, the spec and the status.
+    public var parts: RecordParts<EtcdNotifierSpec, EtcdNotifierStatus> = RecordParts()
 
     /// Creates an empty record.
     public init() {}

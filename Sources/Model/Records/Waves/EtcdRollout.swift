@@ -12,12 +12,8 @@ public struct EtcdRollout: SpecifiedResource {
     public static let importanceLabel: String = "lodestone.dev/importance"
     /// The largest number of clusters in one rollout, so that its record stays small.
     public static let clusterLimit: Int = 2000
-    /// Standard object metadata.
-    public var metadata: ObjectMeta = ObjectMeta()
-    /// The clusters, the change and the waves.
-    public var spec: EtcdRolloutSpec = EtcdRolloutSpec()
-    /// The progress, written by the controller.
-    public var status: EtcdRolloutStatus = EtcdRolloutStatus()
+    /// The metadata, the spec and the status.
+    public var parts: RecordParts<EtcdRolloutSpec, EtcdRolloutStatus> = RecordParts()
 
     /// Creates an empty record.
     public init() {}
