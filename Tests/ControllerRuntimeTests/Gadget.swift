@@ -28,7 +28,9 @@ struct Gadget: SpecifiedResource {
         var passes: Int64 = 0
     }
 
-    var parts: RecordParts<Spec, Status> = RecordParts()
+    var metadata = ObjectMeta()
+    var spec = Spec()
+    var status = Status()
 
     init() {}
 

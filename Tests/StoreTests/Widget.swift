@@ -29,7 +29,9 @@ struct Widget: SpecifiedResource {
         var seen: Int64 = 0
     }
 
-    var parts: RecordParts<Spec, Status> = RecordParts()
+    var metadata = ObjectMeta()
+    var spec = Spec()
+    var status = Status()
 
     init() {}
 

@@ -32,6 +32,20 @@ extension Resource {
     }
 }
 
+/// A record with a desired state in `spec` and an observed state in `status`.
+public protocol SpecifiedResource: Resource {
+    /// The type of the desired state.
+    associatedtype Spec: Structure
+    /// The type of the observed state.
+    associatedtype Status: Structure
+
+    /// The desired state, which users write.
+    var spec: Spec { get set }
+
+    /// The observed state, which the controller writes.
+    var status: Status { get set }
+}
+
 /// A column of the table that shows a list of records.
 public struct Column<Record: Sendable>: Sendable {
     /// The types of cells, by their names in Kubernetes.

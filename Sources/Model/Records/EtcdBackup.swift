@@ -12,8 +12,26 @@ public struct EtcdBackup: SpecifiedResource {
     public static let verifyAnnotation = "lodestone.dev/verify"
     /// The annotation with the time until which the storage itself prevents retention from removing the backup.
     public static let keptUntilAnnotation = "lodestone.dev/kept-until"
-    /// The metadata, the spec and the status.
-    public var parts: RecordParts<EtcdBackupSpec, EtcdBackupStatus> = RecordParts()
+
+    @usableFromInline var parts: RecordParts<EtcdBackupSpec, EtcdBackupStatus> = RecordParts()
+
+    /// Standard object metadata.
+    @inlinable public var metadata: ObjectMeta {
+        _read { yield parts.metadata.content }
+        _modify { yield &parts.metadata.content }
+    }
+
+    /// The desired state.
+    @inlinable public var spec: EtcdBackupSpec {
+        _read { yield parts.spec.content }
+        _modify { yield &parts.spec.content }
+    }
+
+    /// The observed state, written by the controller.
+    @inlinable public var status: EtcdBackupStatus {
+        _read { yield parts.status.content }
+        _modify { yield &parts.status.content }
+    }
 
     /// Creates an empty record.
     public init() {}

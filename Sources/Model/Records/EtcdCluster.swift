@@ -9,8 +9,26 @@ public struct EtcdCluster: SpecifiedResource {
     /// The annotation that accepts another etcd cluster as the one of this record; its value is the cluster ID in
     /// hexadecimal.
     public static let acceptedClusterID = "lodestone.dev/accept-cluster-id"
-    /// The metadata, the spec and the status.
-    public var parts: RecordParts<EtcdClusterSpec, EtcdClusterStatus> = RecordParts()
+
+    @usableFromInline var parts: RecordParts<EtcdClusterSpec, EtcdClusterStatus> = RecordParts()
+
+    /// Standard object metadata.
+    @inlinable public var metadata: ObjectMeta {
+        _read { yield parts.metadata.content }
+        _modify { yield &parts.metadata.content }
+    }
+
+    /// The desired state.
+    @inlinable public var spec: EtcdClusterSpec {
+        _read { yield parts.spec.content }
+        _modify { yield &parts.spec.content }
+    }
+
+    /// The observed state, written by the controller.
+    @inlinable public var status: EtcdClusterStatus {
+        _read { yield parts.status.content }
+        _modify { yield &parts.status.content }
+    }
 
     /// Creates an empty record.
     public init() {}

@@ -8,8 +8,26 @@ public struct EtcdHost: SpecifiedResource {
     public static let kind = Kind(
         group: Kind.lodestoneGroup, version: "v1alpha1", name: "EtcdHost", plural: "etcdhosts", shortNames: ["eh"],
         categories: ["etcd"], isNamespaced: false, hasStatus: true, reportsReady: true)
-    /// The metadata, the spec and the status.
-    public var parts: RecordParts<EtcdHostSpec, EtcdHostStatus> = RecordParts()
+
+    @usableFromInline var parts: RecordParts<EtcdHostSpec, EtcdHostStatus> = RecordParts()
+
+    /// Standard object metadata; clusters select machines by its labels.
+    @inlinable public var metadata: ObjectMeta {
+        _read { yield parts.metadata.content }
+        _modify { yield &parts.metadata.content }
+    }
+
+    /// How the machine is reached and used.
+    @inlinable public var spec: EtcdHostSpec {
+        _read { yield parts.spec.content }
+        _modify { yield &parts.spec.content }
+    }
+
+    /// The observed state, written by the controller.
+    @inlinable public var status: EtcdHostStatus {
+        _read { yield parts.status.content }
+        _modify { yield &parts.status.content }
+    }
 
     /// Creates an empty record.
     public init() {}

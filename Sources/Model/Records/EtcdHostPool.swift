@@ -8,8 +8,26 @@ public struct EtcdHostPool: SpecifiedResource {
     public static let kind: Kind = Kind(
         group: Kind.lodestoneGroup, version: "v1alpha1", name: "EtcdHostPool", plural: "etcdhostpools",
         shortNames: ["ehp"], categories: ["etcd"], isNamespaced: false, hasStatus: true, reportsReady: true)
-    /// The metadata, the spec and the status.
-    public var parts: RecordParts<EtcdHostPoolSpec, EtcdHostPoolStatus> = RecordParts()
+
+    @usableFromInline var parts: RecordParts<EtcdHostPoolSpec, EtcdHostPoolStatus> = RecordParts()
+
+    /// Standard object metadata.
+    @inlinable public var metadata: ObjectMeta {
+        _read { yield parts.metadata.content }
+        _modify { yield &parts.metadata.content }
+    }
+
+    /// Where the Pods run, and who may use them.
+    @inlinable public var spec: EtcdHostPoolSpec {
+        _read { yield parts.spec.content }
+        _modify { yield &parts.spec.content }
+    }
+
+    /// The observed state, written by the controller.
+    @inlinable public var status: EtcdHostPoolStatus {
+        _read { yield parts.status.content }
+        _modify { yield &parts.status.content }
+    }
 
     /// Creates an empty record.
     public init() {}

@@ -6,8 +6,26 @@ public struct EtcdInspection: SpecifiedResource {
         + "checkup for trouble ahead. Its findings have figures and remedies."
     /// The kind.
     public static let kind = Kind("EtcdInspection", plural: "etcdinspections", shortNames: ["ei"], reportsReady: true)
-    /// The metadata, the spec and the status.
-    public var parts: RecordParts<EtcdInspectionSpec, EtcdInspectionStatus> = RecordParts()
+
+    @usableFromInline var parts: RecordParts<EtcdInspectionSpec, EtcdInspectionStatus> = RecordParts()
+
+    /// Standard object metadata.
+    @inlinable public var metadata: ObjectMeta {
+        _read { yield parts.metadata.content }
+        _modify { yield &parts.metadata.content }
+    }
+
+    /// What to check.
+    @inlinable public var spec: EtcdInspectionSpec {
+        _read { yield parts.spec.content }
+        _modify { yield &parts.spec.content }
+    }
+
+    /// The result, written by the controller.
+    @inlinable public var status: EtcdInspectionStatus {
+        _read { yield parts.status.content }
+        _modify { yield &parts.status.content }
+    }
 
     /// Creates an empty record.
     public init() {}

@@ -9,8 +9,26 @@ public struct EtcdMigration: SpecifiedResource {
     /// The annotation that confirms that a frozen source is lost, so that the migration is deleted without lifting the
     /// freeze.
     public static let abandonedSource = "lodestone.dev/abandon-source"
-    /// The metadata, the spec and the status.
-    public var parts: RecordParts<EtcdMigrationSpec, EtcdMigrationStatus> = RecordParts()
+
+    @usableFromInline var parts: RecordParts<EtcdMigrationSpec, EtcdMigrationStatus> = RecordParts()
+
+    /// Standard object metadata.
+    @inlinable public var metadata: ObjectMeta {
+        _read { yield parts.metadata.content }
+        _modify { yield &parts.metadata.content }
+    }
+
+    /// The desired state.
+    @inlinable public var spec: EtcdMigrationSpec {
+        _read { yield parts.spec.content }
+        _modify { yield &parts.spec.content }
+    }
+
+    /// The observed state, written by the controller.
+    @inlinable public var status: EtcdMigrationStatus {
+        _read { yield parts.status.content }
+        _modify { yield &parts.status.content }
+    }
 
     /// Creates an empty record.
     public init() {}

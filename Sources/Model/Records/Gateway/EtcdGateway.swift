@@ -6,8 +6,26 @@ public struct EtcdGateway: SpecifiedResource {
         + "and hide restarts, replacements and migrations from clients."
     /// The kind.
     public static let kind: Kind = Kind("EtcdGateway", plural: "etcdgateways", shortNames: ["eg"], reportsReady: true)
-    /// The metadata, the spec and the status.
-    public var parts: RecordParts<EtcdGatewaySpec, EtcdGatewayStatus> = RecordParts()
+
+    @usableFromInline var parts: RecordParts<EtcdGatewaySpec, EtcdGatewayStatus> = RecordParts()
+
+    /// Standard object metadata.
+    @inlinable public var metadata: ObjectMeta {
+        _read { yield parts.metadata.content }
+        _modify { yield &parts.metadata.content }
+    }
+
+    /// The desired state.
+    @inlinable public var spec: EtcdGatewaySpec {
+        _read { yield parts.spec.content }
+        _modify { yield &parts.spec.content }
+    }
+
+    /// The observed state, written by the controller.
+    @inlinable public var status: EtcdGatewayStatus {
+        _read { yield parts.status.content }
+        _modify { yield &parts.status.content }
+    }
 
     /// Creates an empty record.
     public init() {}

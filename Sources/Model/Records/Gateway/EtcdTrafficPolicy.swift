@@ -6,8 +6,26 @@ public struct EtcdTrafficPolicy: SpecifiedResource {
     /// The kind.
     public static let kind: Kind = Kind(
         "EtcdTrafficPolicy", plural: "etcdtrafficpolicies", shortNames: ["etp"], reportsReady: true)
-    /// The metadata, the spec and the status.
-    public var parts: RecordParts<EtcdTrafficPolicySpec, EtcdTrafficPolicyStatus> = RecordParts()
+
+    @usableFromInline var parts: RecordParts<EtcdTrafficPolicySpec, EtcdTrafficPolicyStatus> = RecordParts()
+
+    /// Standard object metadata.
+    @inlinable public var metadata: ObjectMeta {
+        _read { yield parts.metadata.content }
+        _modify { yield &parts.metadata.content }
+    }
+
+    /// The gateway, the classes and the rules.
+    @inlinable public var spec: EtcdTrafficPolicySpec {
+        _read { yield parts.spec.content }
+        _modify { yield &parts.spec.content }
+    }
+
+    /// What each rule has done, written by the controller.
+    @inlinable public var status: EtcdTrafficPolicyStatus {
+        _read { yield parts.status.content }
+        _modify { yield &parts.status.content }
+    }
 
     /// Creates an empty record.
     public init() {}

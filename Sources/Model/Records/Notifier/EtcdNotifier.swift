@@ -10,8 +10,26 @@ public struct EtcdNotifier: SpecifiedResource {
         shortNames: ["en"], categories: ["etcd"], isNamespaced: false, hasStatus: true, reportsReady: true)
     /// The annotation that requests a test message; its value identifies the request in `status.test`.
     public static let testKey = "lodestone.dev/test"
-    /// The metadata, the spec and the status.
-    public var parts: RecordParts<EtcdNotifierSpec, EtcdNotifierStatus> = RecordParts()
+
+    @usableFromInline var parts: RecordParts<EtcdNotifierSpec, EtcdNotifierStatus> = RecordParts()
+
+    /// Standard object metadata.
+    @inlinable public var metadata: ObjectMeta {
+        _read { yield parts.metadata.content }
+        _modify { yield &parts.metadata.content }
+    }
+
+    /// Who gets messages, and about what.
+    @inlinable public var spec: EtcdNotifierSpec {
+        _read { yield parts.spec.content }
+        _modify { yield &parts.spec.content }
+    }
+
+    /// What was delivered and what waits, written by the controller.
+    @inlinable public var status: EtcdNotifierStatus {
+        _read { yield parts.status.content }
+        _modify { yield &parts.status.content }
+    }
 
     /// Creates an empty record.
     public init() {}

@@ -12,8 +12,26 @@ public struct EtcdRollout: SpecifiedResource {
     public static let importanceLabel: String = "lodestone.dev/importance"
     /// The largest number of clusters in one rollout, so that its record stays small.
     public static let clusterLimit: Int = 2000
-    /// The metadata, the spec and the status.
-    public var parts: RecordParts<EtcdRolloutSpec, EtcdRolloutStatus> = RecordParts()
+
+    @usableFromInline var parts: RecordParts<EtcdRolloutSpec, EtcdRolloutStatus> = RecordParts()
+
+    /// Standard object metadata.
+    @inlinable public var metadata: ObjectMeta {
+        _read { yield parts.metadata.content }
+        _modify { yield &parts.metadata.content }
+    }
+
+    /// The clusters, the change and the waves.
+    @inlinable public var spec: EtcdRolloutSpec {
+        _read { yield parts.spec.content }
+        _modify { yield &parts.spec.content }
+    }
+
+    /// The progress, written by the controller.
+    @inlinable public var status: EtcdRolloutStatus {
+        _read { yield parts.status.content }
+        _modify { yield &parts.status.content }
+    }
 
     /// Creates an empty record.
     public init() {}
