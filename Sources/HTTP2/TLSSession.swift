@@ -1,4 +1,5 @@
 import CLibSSL
+import Glibc
 
 /// One TLS connection: it converts between the bytes of a socket and plain bytes.
 ///
@@ -267,6 +268,10 @@ public final class TLSContext: @unchecked Sendable {
                 try context.trust(authority)
             } else {
                 SSL_CTX_set_default_verify_paths(context.pointer)
+                // As in OpenSSL, the variable replaces the file of the system.
+                if getenv("SSL_CERT_FILE") == nil, let file = SystemAuthorities.file {
+                    SSL_CTX_load_verify_file(context.pointer, file)
+                }
             }
             SSL_CTX_set_verify(context.pointer, SSL_VERIFY_PEER, nil)
         }

@@ -1,4 +1,5 @@
 import Model
+import System
 
 /// The response to `/version`.
 enum VersionDocument {
@@ -13,7 +14,7 @@ enum VersionDocument {
             "major": "1", "minor": .string(minor), "gitVersion": .string("v1.\(minor).0+lodestone-\(programVersion)"),
             "gitCommit": .string(commit), "gitTreeState": commit.hasSuffix("-dirty") ? "dirty" : "clean",
             "buildDate": "1970-01-01T00:00:00Z", "goVersion": "none",
-            "compiler": "swiftc", "platform": "linux/amd64",
+            "compiler": "swiftc", "platform": .string("linux/\(Architecture.own)"),
         ]
     }
 }

@@ -29,8 +29,10 @@ static inline void lodestone_curl_set_text(CURL *easy, CURLoption option, const 
     curl_easy_setopt(easy, option, &blob);
 }
 /// Sets the TLS options of a handle. The texts are PEM, or NULL if there is none.
+///
+/// Without an authority, those in the file `system_file` are trusted.
 static inline void lodestone_curl_set_tls(CURL *easy, int skips_verification, const char *authority,
-                                          const char *certificate, const char *key) {
+                                          const char *system_file, const char *certificate, const char *key) {
     curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
     // With a cached TLS session, the server would not check the client certificate of a new connection.
     curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
@@ -40,6 +42,7 @@ static inline void lodestone_curl_set_tls(CURL *easy, int skips_verification, co
     }
     // Otherwise the system's directory of authorities would be trusted besides.
     if (authority) curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
+    else if (system_file) curl_easy_setopt(easy, CURLOPT_CAINFO, system_file);
     lodestone_curl_set_text(easy, CURLOPT_CAINFO_BLOB, authority);
     curl_easy_setopt(easy, CURLOPT_SSLCERTTYPE, "PEM");
     lodestone_curl_set_text(easy, CURLOPT_SSLCERT_BLOB, certificate);
@@ -114,11 +117,12 @@ static inline size_t lodestone_curl_keep_refusal(char *line, size_t size, size_t
 
 /// Sends an e-mail with lines that end with CR and LF, to addresses that are separated by LF.
 ///
-/// `authority`, `user` and `password` may be NULL. `text` has room for CURL_ERROR_SIZE bytes and gets the server's refusal
-/// or the error of libcurl.
-static inline CURLcode lodestone_curl_send_mail(const char *url, int encrypts, const char *authority, const char *user,
-                                                const char *password, const char *sender, const char *recipients,
-                                                const void *bytes, size_t size, long milliseconds, char *text) {
+/// `authority`, `system_file`, `user` and `password` may be NULL. `text` has room for CURL_ERROR_SIZE bytes and gets the
+/// server's refusal or the error of libcurl.
+static inline CURLcode lodestone_curl_send_mail(const char *url, int encrypts, const char *authority,
+                                                const char *system_file, const char *user, const char *password,
+                                                const char *sender, const char *recipients, const void *bytes,
+                                                size_t size, long milliseconds, char *text) {
     char refusal[CURL_ERROR_SIZE] = "", address[256];
     struct lodestone_curl_mail mail = {(const char *)bytes, size, refusal};
     struct curl_slist *list = NULL;
@@ -132,7 +136,7 @@ static inline CURLcode lodestone_curl_send_mail(const char *url, int encrypts, c
     CURL *easy = curl_global_init(CURL_GLOBAL_ALL) == CURLE_OK ? curl_easy_init() : NULL;
     if (!easy) return CURLE_OUT_OF_MEMORY;
     lodestone_curl_set_habits(easy);
-    lodestone_curl_set_tls(easy, 0, authority, NULL, NULL);
+    lodestone_curl_set_tls(easy, 0, authority, system_file, NULL, NULL);
     curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "smtp,smtps");
     curl_easy_setopt(easy, CURLOPT_URL, url);
     curl_easy_setopt(easy, CURLOPT_USE_SSL, (long)(encrypts ? CURLUSESSL_ALL : CURLUSESSL_TRY));

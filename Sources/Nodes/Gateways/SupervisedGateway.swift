@@ -93,7 +93,7 @@ actor SupervisedGateway {
 
     /// Replaces a process of another executable than that of this host, without closing its port.
     private func current(_ answer: GatewayAnswer) async -> GatewayAnswer {
-        let installed = GatewayAnswer.identity(of: program)
+        let installed = GatewayAnswer.identity(of: OwnProgram.current.executable(startedBy: program))
         guard answer.program != installed, installed == GatewayAnswer.identity(of: "/proc/self/exe"), mayStart,
             !answer.report.isPaused
         else { return answer }
@@ -166,7 +166,7 @@ actor SupervisedGateway {
 
     private func processes() async throws -> [ProcessHandle] {
         try await BlockingTask.run { [argument = directory.argument] in
-            try ProcessTable.processes { $0.dropFirst().starts(with: ["gateway", argument]) }
+            try ProcessTable.processes { OwnProgram.arguments(in: $0).starts(with: ["gateway", argument]) }
                 .compactMap { try ProcessHandle($0) }
         }
     }

@@ -1,6 +1,7 @@
 import Glibc
 public import Model
 import Synchronization
+import System
 public import Transport
 
 /// The machine of this process.
@@ -27,7 +28,7 @@ public final class LocalHost: MemberHost {
         /// Whether the machine is a Pod, whose address changes and whose limits Kubernetes enforces.
         public var isPod: Bool = false
         /// The executable of `lodestone`, which runs gateways; by default that of this process.
-        public var program: String = MachineReading.ownProgram
+        public var program: String = OwnProgram.current.path
         /// The cgroups in which members get their limits.
         public var groups: ControlGroups = .ofThisService
 

@@ -4,13 +4,6 @@ import System
 
 /// Measures this machine, and reads what its kernel says about it.
 enum MachineReading {
-    /// The path from which this process was started.
-    static let ownProgram: String = {
-        var path = [UInt8](repeating: 0, count: Int(PATH_MAX))
-        let length = readlink("/proc/self/exe", &path, path.count)
-        return String(decoding: path[..<max(0, length)], as: UTF8.self)
-    }()
-
     /// How long the disk takes to store a small write; nil if it is full.
     static func writeTime(in directory: String) throws(NodeError) -> Duration? {
         do throws(NodeError) {

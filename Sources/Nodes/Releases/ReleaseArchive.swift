@@ -9,19 +9,7 @@ import Transport
 /// The controller checks it when it is added, and each host again before it installs the programs.
 package struct ReleaseArchive: Sendable {
     /// The architecture of this machine, by Go's name.
-    package static var ownArchitecture: String {
-        #if arch(x86_64)
-        "amd64"
-        #elseif arch(arm64)
-        "arm64"
-        #elseif arch(powerpc64le)
-        "ppc64le"
-        #elseif arch(s390x)
-        "s390x"
-        #else
-        "other"
-        #endif
-    }
+    package static var ownArchitecture: String { Architecture.own }
 
     package let path: String
     /// The checksum that it must have.

@@ -63,9 +63,8 @@ struct ControllerWitnessCommand: Command {
             ("cert", members.certificate), ("key", members.key), ("user", members.user),
             ("password-file", members.passwordFile),
         ]
-        // An upgrade may have replaced the file of the executable.
         let program = ChildProgram(
-            path: "/proc/self/exe",
+            path: OwnProgram.current.lastingPath,
             arguments: ["lodestone", "controller", "witness"]
                 + values.compactMap { name, value in value.map { "--store-\(name)=\($0)" } },
             environment: session.environment.map { "\($0.key)=\($0.value)" }, .attached(readsInput: false))

@@ -1,6 +1,7 @@
 // The only file that uses libcurl, for HTTP/1.1 and e-mail. All code here runs on the engine's thread, except
 // `sendMail`.
 import CCurl
+import HTTP2
 
 /// libcurl's `CURL *` and `CURLM *`, which are `void *` in every release unless `CURL_STRICTER` is defined.
 private typealias CurlHandle = UnsafeMutableRawPointer
@@ -150,17 +151,18 @@ private func setTLS(on handle: CurlHandle, _ endpoint: Endpoint) {
     guard endpoint.scheme == .https else { return }
     let options = endpoint.tls ?? TLSOptions()
     lodestone_curl_set_tls(
-        handle, options.skipsVerification ? 1 : 0, options.certificateAuthority, options.clientCertificate,
-        options.clientKey)
+        handle, options.skipsVerification ? 1 : 0, options.certificateAuthority,
+        options.certificateAuthority == nil ? SystemAuthorities.file : nil, options.clientCertificate, options.clientKey
+    )
 }
 
 /// Sends an e-mail, and blocks the thread until the server has accepted or refused it.
 func sendMail(_ mail: MailMessage, to server: MailServer, milliseconds: Int) throws(TransferFailure) {
     try check { text in
         lodestone_curl_send_mail(
-            server.url, server.requiresEncryption ? 1 : 0, server.certificateAuthority, server.login?.user,
-            server.login?.password, mail.sender, mail.recipients.joined(separator: "\n"), mail.content,
-            mail.content.count, milliseconds, text)
+            server.url, server.requiresEncryption ? 1 : 0, server.certificateAuthority, SystemAuthorities.file,
+            server.login?.user, server.login?.password, mail.sender, mail.recipients.joined(separator: "\n"),
+            mail.content, mail.content.count, milliseconds, text)
     }
 }
 
