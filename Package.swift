@@ -15,22 +15,28 @@ let strict: [SwiftSetting] = [
     .treatAllWarnings(as: .error),
 ]
 
-/// For modules that wait for others most of the time.
-///
-/// They are not optimised, which would more than double the time of their build. Modules that parse, hash or copy data
-/// are, and so is Inspectors, which judges every probe of a fleet.
-let quick: [SwiftSetting] =
+/// `make quickstart` sets this variable: its build optimises only the modules that touch every byte of a backup.
+let isQuick: Bool = Context.environment["LODESTONE_BUILD"] == "quick"
+
+/// For the commands, which wait for the controller or for optimised modules most of the time.
+let unoptimised: [SwiftSetting] =
     strict + [.unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"], .when(configuration: .release))]
+
+/// For the modules that touch every byte of a backup; every release build optimises them.
+let bytes: [SwiftSetting] = strict
+
+/// For all that runs in a service.
+let service: [SwiftSetting] = isQuick ? unoptimised : strict
 
 /// For the modules on the path of each call through a gateway.
 ///
 /// The checks of exclusive access at run time cost a tenth of its CPU. Debug builds, and so the tests, keep them.
-let hot: [SwiftSetting] = strict + [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
+let hot: [SwiftSetting] = service + [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
 
 // The commit that `make release` builds. Only CBuild and Build are compiled again for another one.
 let commit = Context.environment["LODESTONE_COMMIT"] ?? "unknown"
 
-func library(_ name: String, _ dependencies: [Target.Dependency], _ settings: [SwiftSetting] = strict) -> Target {
+func library(_ name: String, _ dependencies: [Target.Dependency], _ settings: [SwiftSetting] = service) -> Target {
     .target(name: name, dependencies: dependencies, swiftSettings: settings)
 }
 
@@ -60,26 +66,28 @@ let package = Package(
         .systemLibrary(name: "CPlatform", path: "Sources/CLibraries/CPlatform"),
         .target(
             name: "CBuild", path: "Sources/CLibraries/CBuild",
-            cSettings: [.define("LODESTONE_COMMIT", to: "\"\(commit)\"")]),
+            cSettings: [
+                .define("LODESTONE_COMMIT", to: "\"\(commit)\""), .define("LODESTONE_QUICK", to: isQuick ? "1" : "0"),
+            ]),
         .target(name: "CDashboard", path: "Sources/Dashboard", exclude: ["pages"]),
 
         // Layer 1: values, files and processes, threads, bytes over a wire, cryptography.
         library("Build", ["CBuild"]),
         library("Model", ["CPlatform"]),
-        library("System", ["CPlatform"]),
-        library("Threads", []),
-        library("Crypto", ["COpenSSL"]),
-        library("HTTP2", ["CNGHTTP2", "CLibSSL"]),
-        library("Transport", ["HTTP2", "CCurl", "CMicroHTTPD", "CZlib", "CPlatform"]),
+        library("System", ["CPlatform"], bytes),
+        library("Threads", [], bytes),
+        library("Crypto", ["COpenSSL"], bytes),
+        library("HTTP2", ["CNGHTTP2", "CLibSSL"], bytes),
+        library("Transport", ["HTTP2", "CCurl", "CMicroHTTPD", "CZlib", "CPlatform"], bytes),
 
         // Layer 2: one foreign format or system each.
         library("Telemetry", ["Model", "System"]),
         library("Manifests", ["Model", "CYAML"]),
         library("Store", ["Model", "System", "Threads", "Crypto", "CSQLite"]),
-        library("Etcd", ["Model", "System", "Transport", "Crypto", "CPlatform"]),
+        library("Etcd", ["Model", "System", "Transport", "Crypto", "CPlatform"], bytes),
 
         // Layer 3: what is done with clusters.
-        library("Archive", ["Model", "System", "Threads", "Transport", "Etcd", "Crypto", "CPlatform", "CZstd"]),
+        library("Archive", ["Model", "System", "Threads", "Transport", "Etcd", "Crypto", "CPlatform", "CZstd"], bytes),
         library("Replication", ["Model", "System", "Threads", "Transport", "Etcd", "Crypto", "CPlatform"]),
         library("Kubernetes", ["Model", "Etcd"]),
         library("KeyRestore", ["Model", "Crypto", "Etcd", "Kubernetes"]),
@@ -87,12 +95,12 @@ let package = Package(
         library("Inspectors", ["Model"]),
         library("Observers", ["Model", "Transport", "Etcd", "Crypto"]),
         library("Report", ["Model"]),
-        library("Pods", ["Model", "System", "Manifests", "Transport"], quick),
+        library("Pods", ["Model", "System", "Manifests", "Transport"]),
         library("Traffic", ["Model", "Etcd", "Telemetry"], hot),
         library("LogAnalysis", ["Model", "Etcd", "Kubernetes"]),
 
         // Layer 4: machines that run members; reconciling in general, which knows nothing of etcd.
-        library("Nodes", ["Model", "System", "Threads", "Crypto", "Transport", "Etcd", "Archive", "CPlatform"], quick),
+        library("Nodes", ["Model", "System", "Threads", "Crypto", "Transport", "Etcd", "Archive", "CPlatform"]),
         library(
             "Gateway",
             [
@@ -104,7 +112,7 @@ let package = Package(
         library(
             "Trends", ["Model", "System", "Threads", "Telemetry", "Store", "Etcd", "Inspectors", "ControllerRuntime"]),
         library("Past", ["Model", "System", "Threads", "Etcd", "Archive"]),
-        library("Plans", ["Model", "Inspectors"], quick),
+        library("Plans", ["Model", "Inspectors"]),
 
         // Layer 5: reconciling etcd, and the face to the outside.
         library(
@@ -112,22 +120,22 @@ let package = Package(
             [
                 "Model", "Threads", "Telemetry", "Transport", "Crypto", "Etcd", "Archive", "Nodes", "Observers",
                 "ControllerRuntime", "Plans",
-            ], quick),
+            ]),
         library(
-            "Admission", ["Model", "Store", "Archive", "Nodes", "Inspectors", "Observers", "Plans", "Members"], quick),
+            "Admission", ["Model", "Store", "Archive", "Nodes", "Inspectors", "Observers", "Plans", "Members"]),
         library(
             "Services",
             [
                 "Model", "System", "Threads", "Telemetry", "Crypto", "Store", "Etcd", "Archive", "Nodes", "Observers",
                 "ControllerRuntime", "Plans", "Members", "Past", "Kubernetes", "KeyRestore", "Inspectors",
-            ], quick),
+            ]),
         library(
             "Controller",
             [
                 "Model", "System", "Threads", "Telemetry", "Transport", "Crypto", "Store", "Etcd", "Archive",
                 "Replication", "Nodes", "Inspectors", "Observers", "Report", "ControllerRuntime", "Plans", "Members",
                 "Admission", "Services", "Past", "Traffic", "Trends", "Pods",
-            ], quick),
+            ]),
         library(
             "API",
             [
@@ -142,7 +150,7 @@ let package = Package(
                 "Model", "System", "Threads", "Crypto", "Manifests", "Transport", "Etcd", "Archive", "Observers",
                 "Inspectors", "Report", "LogAnalysis", "Build", "CPlatform",
                 "Kubernetes", "KeyRestore",
-            ], quick),
+            ], unoptimised),
 
         // Layer 6: the one executable.
         .executableTarget(
@@ -151,7 +159,7 @@ let package = Package(
                 "Model", "Telemetry", "Transport", "Crypto", "Manifests", "Store", "Etcd", "EtcdStore", "Archive",
                 "Nodes", "Inspectors", "ControllerRuntime", "Members", "Admission", "Services", "Controller", "API",
                 "Client", "Build", "CPlatform", "KeyRestore", "Gateway", "System", "Threads", "Trends", "Plans",
-            ], swiftSettings: quick),
+            ], swiftSettings: service),
 
         // Programs that compare with stock tools; scripts/bench runs them.
         .executableTarget(

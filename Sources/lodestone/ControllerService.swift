@@ -56,6 +56,9 @@ struct ControllerService {
         logger.info(
             "The controller starts",
             ["version": .text(Version.current), "commit": .text(Version.commit), "data": .text(data)])
+        if Version.isQuickBuild {
+            logger.info("This quick build needs more CPU for each cluster; for a fleet, use that of \"make release\"")
+        }
         let engine = HTTPEngine(name: "store")
         defer { engine.shutdown() }
         let log = try command.records.log(in: session, command: ControllerCommand.name, engine: engine)

@@ -18,6 +18,7 @@ struct VersionCommand: Command {
 
     func run(in session: Session) async throws -> ExitCode {
         var versions: Value = ["client": .string(Version.current), "clientCommit": .string(Version.commit)]
+        if Version.isQuickBuild { versions["clientBuild"] = "quick" }
         if !isClientOnly {
             let controller = try await controllerVersion(in: session)
             versions["controller"] = controller.map { .string(Self.own($0["gitVersion"]?.string ?? "")) } ?? .null
@@ -33,6 +34,7 @@ struct VersionCommand: Command {
             if let commit = versions["controllerCommit"]?.string, commit != Version.commit {
                 try session.console.print("commit \(commit) (controller)")
             }
+            if Version.isQuickBuild { try session.console.print("quick build; \"make release\" builds a faster one") }
         }
         return .success
     }

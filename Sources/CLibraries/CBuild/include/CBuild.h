@@ -6,4 +6,7 @@
 /// The commit that the program was built from, with "-dirty" where files were changed since; "unknown" outside of git.
 const char *lodestone_build_commit(void);
 
+/// 1 in the build of `make quickstart`, otherwise 0.
+int lodestone_build_is_quick(void);
+
 #endif
