@@ -91,7 +91,7 @@ struct ManifestReaderTests {
             ),
             (
                 "version: 3.4.23\n  endpoints:\n  - http://127.0.0.1:1",
-                "7: E: spec.endpoints: does not apply to provider Local; remove it"
+                "7: E: spec.endpoints: does not apply to provider Local; for an existing cluster set \"provider: Imported\", or remove it"
             ),
             (
                 "version: 3.4.23\n  deletionPolicy: Keep",

@@ -267,13 +267,18 @@ public struct EtcdClusterSpec: Structure {
                 if EtcdVersion(version) == nil {
                     problem("version", .invalid, "\"\(version)\" is not a version; write it like \"3.4.23\"")
                 }
-            } else {
+            } else if endpoints.isEmpty {
                 problem("version", .required, "must be given: the etcd version to run, such as \"3.4.23\"")
             }
             if let size, ![1, 3, 5, 7].contains(size) {
                 problem("size", .unsupported, "\(size) is not supported; use 1, 3, 5 or 7")
             }
-            refuse(!endpoints.isEmpty, "endpoints")
+            if !endpoints.isEmpty {
+                problem(
+                    "endpoints", .forbidden,
+                    "does not apply to provider Local; for an existing cluster set \"provider: Imported\", or remove it"
+                )
+            }
             refuse(!endpointMap.isEmpty, "endpointMap")
             refuse(!metricsURLs.isEmpty, "metricsURLs")
             refuse(tls?.serverName != nil, "tls.serverName")
