@@ -62,8 +62,8 @@ extension APIStatus {
 
     /// Converts the unknown fields of a record, for strict validation.
     init(unknownFields invalid: InvalidRecord, of kind: Kind) {
-        // The same limit as in Kubernetes; a body may have a hundred thousand unknown fields.
-        let shown = Array(invalid.problems.prefix(100))
+        // A body may have a hundred thousand unknown fields.
+        let shown = Array(invalid.problems.prefix(Self.problemLimit))
         let problems = shown.map(\.description).joined(separator: ", ")
         self.init(
             .badRequest,

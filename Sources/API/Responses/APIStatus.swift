@@ -1,3 +1,4 @@
+import Manifests
 public import Model
 import Store
 
@@ -93,8 +94,17 @@ public struct APIStatus: Error, Sendable, Equatable, CustomStringConvertible {
     ///   - details: The record and the fields that the error concerns.
     public init(_ reason: Reason, _ message: String, details: Details? = nil) {
         self.reason = reason
-        self.message = message
+        self.message = Self.limited(message)
         self.details = details
+    }
+
+    /// The most problems that an error lists, as in Kubernetes.
+    static let problemLimit: Int = 100
+
+    /// Returns a message with at most a heading and `problemLimit` lines.
+    private static func limited(_ message: String) -> String {
+        guard message.utf8.count > ErrorLimit.lineLength else { return message }
+        return ErrorLimit.lines(of: message, atMost: problemLimit + 1).joined(separator: "\n")
     }
 
     /// The message.
@@ -145,13 +155,25 @@ extension APIStatus.Details {
     var document: Value {
         var members = Value.Members()
         for (key, value) in [("name", name), ("group", group), ("kind", kind)] where !value.isEmpty {
-            members[key] = .string(value)
+            members[key] = .string(ErrorLimit.shortened(value))
         }
-        let all = causes.map { ($0.reason.rawValue, $0.message, $0.path.description) } + conflicts.flatMap(\.causes)
+        let limit: Int = APIStatus.problemLimit
+        var all: [(reason: String, message: String, field: String)] = causes.prefix(limit).map {
+            ($0.reason.rawValue, $0.message, $0.path.description)
+        }
+        if causes.count > limit {
+            all.append(
+                (FieldProblem.Reason.invalid.rawValue, "\(causes.count - limit) more problems are not listed", ""))
+        }
+        // Every owner stays in the list, because a client forces an apply if all conflicts are its own.
+        for conflict in conflicts { all += conflict.causes.prefix(limit) }
         if !all.isEmpty {
             members["causes"] = .array(
                 all.map { reason, message, field in
-                    ["reason": .string(reason), "message": .string(message), "field": .string(field)]
+                    [
+                        "reason": .string(reason), "message": .string(ErrorLimit.shortened(message)),
+                        "field": .string(ErrorLimit.shortened(field)),
+                    ]
                 })
         }
         if let retryAfterSeconds {
