@@ -7,12 +7,12 @@ extension RecordStore {
 
     /// Removes the keys that no row of the store needs; the key that encrypts new records always stays.
     ///
-    /// Older copies of the database may still need the removed keys.
+    /// Older copies of the database may still need the removed keys. A dry run leaves the key file as it is.
     ///
     /// - Returns: the remaining keys and the removed keys.
     /// - Throws: `.locked` while a process has the store open, because it could use any of the keys; `.badKeys`.
     public static func pruneKeys(
-        _ options: StoreOptions
+        _ options: StoreOptions, isDryRun: Bool = false
     ) throws(StoreError) -> (left: [RecordKey], removed: [RecordKey]) {
         guard StoreDirectory.size(of: options.path) > 0 else {
             throw .unavailable(path: options.path, reason: "the file does not exist")
@@ -26,7 +26,8 @@ extension RecordStore {
         let pass = SealingPass(
             connection: connection, path: options.path, kinds: options.kinds, keyFile: options.keys)
         let needed = try pass.keysInUse()
-        let left = try options.keys.remove(Set(keys.map(\.id)).subtracting(needed))
+        let unused = Set(keys.dropFirst().map(\.id)).subtracting(needed)
+        let left: [RecordKey] = isDryRun ? keys.filter { !unused.contains($0.id) } : try options.keys.remove(unused)
         return (left, keys.filter { !left.contains($0) })
     }
 }
