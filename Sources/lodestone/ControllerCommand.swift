@@ -23,6 +23,7 @@ struct ControllerCommand: Command {
 
     static let name = "controller"
     static let summary = "Run the controller until SIGTERM or SIGINT"
+    static let hasResult: Bool = false
     static let discussion = """
         The controller stores the records in the data directory and serves the API over TLS. It creates and repairs
         clusters, runs inspections and makes backups as the records declare. At the first start it creates a certificate

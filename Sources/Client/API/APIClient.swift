@@ -25,6 +25,8 @@ struct APIClient: Sendable {
     private let caller: String
     private let start: String
     private var warn: @Sendable (String) throws -> Void
+    /// Takes the records that this client writes; nil if the command does not print them.
+    var result: CommandResult?
 
     /// Creates a client.
     ///
@@ -230,12 +232,17 @@ struct APIClient: Sendable {
         body: Value? = nil, type: String = "application/json"
     ) async throws -> Value {
         let bytes = try await send(method, path, parameters, accept: accept, body: body?.jsonBytes, type: type)
+        let answer: Value
         do {
-            return try Value(json: bytes)
+            answer = try Value(json: bytes)
         } catch {
             throw APIError.unintelligible(
                 "\(server) sent a response that is not JSON; is it a Lodestone controller? (\(error))")
         }
+        if let result, method != "GET", path.hasPrefix("/api") {
+            result.track(answer, from: parameters.contains { $0.0 == "dryRun" } ? nil : self)
+        }
+        return answer
     }
 
     private func send(

@@ -15,6 +15,7 @@ struct RecordTable: Sendable {
         let namespace: String
         let name: String
         let cells: [Value]
+        let metadata: Value
     }
 
     /// The kind of the records; it decides on the colours of the cells.
@@ -48,7 +49,7 @@ struct RecordTable: Sendable {
             rows.append(
                 Row(
                     namespace: metadata?["namespace"]?.string ?? "", name: metadata?["name"]?.string ?? "",
-                    cells: row["cells"]?.array ?? []))
+                    cells: row["cells"]?.array ?? [], metadata: metadata ?? [:]))
         }
     }
 
@@ -59,27 +60,38 @@ struct RecordTable: Sendable {
         rows = []
     }
 
+    /// Removes the rows of all records except those with these UIDs.
+    mutating func keepRows(of uids: Set<String>) {
+        rows.removeAll { !uids.contains($0.metadata["uid"]?.string ?? "") }
+    }
+
     /// Formats the table.
     ///
     /// - Parameters:
     ///   - isWide: Whether to include the columns of `-o wide`.
     ///   - showsNamespace: Whether to include a column for the namespace.
+    ///   - showsLabels: Whether to include a column for the labels.
     /// - Returns: the table as text.
-    func text(isWide: Bool, showsNamespace: Bool) -> TextTable {
+    func text(isWide: Bool, showsNamespace: Bool, showsLabels: Bool = false) -> TextTable {
         let shown = columns.indices.filter { isWide || !columns[$0].isWide }
         let offset = showsNamespace ? 1 : 0
         let numbers = shown.indices.filter { columns[shown[$0]].isNumber }.map { $0 + offset }
-        var table = TextTable(
-            (showsNamespace ? ["NAMESPACE"] : []) + shown.map { columns[$0].name.uppercased() },
-            rightAligned: Set(numbers))
+        let headings: [String] = (showsNamespace ? ["NAMESPACE"] : []) + shown.map { columns[$0].name.uppercased() }
+        var table = TextTable(headings + (showsLabels ? ["LABELS"] : []), rightAligned: Set(numbers))
         for row in rows {
-            let cells = shown.map { column -> TextTable.Cell in
+            var cells = shown.map { column -> TextTable.Cell in
                 let text = row.cells.indices.contains(column) ? Self.text(row.cells[column]) : ""
                 return TextTable.Cell(text, CellStyle.style(of: text, column: columns[column].name, kind: kind))
             }
+            if showsLabels { cells.append(TextTable.Cell(Self.labels(of: row))) }
             table.add((showsNamespace ? [TextTable.Cell(row.namespace)] : []) + cells)
         }
         return table
+    }
+
+    private static func labels(of row: Row) -> String {
+        let labels: [String] = (row.metadata["labels"]?.members ?? [:]).map { "\($0.key)=\($0.value.string ?? "")" }
+        return labels.isEmpty ? "<none>" : labels.sorted().joined(separator: ",")
     }
 
     private static func text(_ cell: Value) -> String {

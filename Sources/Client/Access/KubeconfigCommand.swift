@@ -11,6 +11,7 @@ struct KubeconfigCommand: Command {
     var contextName = "lodestone"
     var output: String?
     var isForced = false
+    var isDryRun: Bool = false
     var connection = ConnectionOptions()
 
     static let name = "kubeconfig"
@@ -37,8 +38,11 @@ struct KubeconfigCommand: Command {
             CommandOption("context-name", \.contextName, placeholder: "NAME", "Name of the context in the new file"),
             CommandOption(
                 "output", short: "o", \.output, placeholder: "FILE", completing: .files,
-                "File to write; standard output if not given"),
+                "File to write, or json or yaml for that format on standard output; YAML on standard output if not given"
+            ),
             CommandOption("force", \.isForced, "Overwrite an existing file"),
+            CommandOption(
+                "dry-run", \.isDryRun, "Let the controller check the request; no token and no file are created"),
         ] + ConnectionOptions.options.map { $0.within(\.connection) }
     static let examples = [
         CommandExample(
@@ -49,7 +53,13 @@ struct KubeconfigCommand: Command {
     ]
     static let exitCodes = [ExitCode.unreachable]
 
+    /// The format that `-o` names; nil if it names a file.
+    private var format: OutputFormat? { output.flatMap { OutputFormat(rawValue: $0) } }
+
     func complaint() -> String? {
+        if let format, !format.isDocument {
+            return "-o \(format.rawValue) is not supported; use json or yaml, or ./\(format.rawValue) for a file"
+        }
         let isNamed = !(token.user ?? "").isEmpty
         if isNamed == (tokenFile != nil) { return "give either a user (--user NAME) or a token (--token-file FILE)" }
         if tokenFile != nil, !token.groups.isEmpty || tokenName != nil {
@@ -63,6 +73,7 @@ struct KubeconfigCommand: Command {
     }
 
     func run(in session: Session) async throws -> ExitCode {
+        let output: String? = format == nil ? self.output : nil
         if let output, !isForced, InputFile.exists(session.path(output)) {
             throw CommandFailure("\(output) exists already; use --force to overwrite it")
         }
@@ -74,6 +85,12 @@ struct KubeconfigCommand: Command {
         }
         let connection = try await connection.connect(in: session)
         let (secret, user) = try await secret(connection.client, session)
+        guard !isDryRun else {
+            try session.console.state(
+                "the kubeconfig would be written to \(output ?? "standard output") (dry run)", besides: format ?? .table
+            )
+            return .success
+        }
         let urls = servers.isEmpty ? ([known.server] + known.otherServers).map { $0 + known.prefix } : servers
         if let url = urls.first(where: ListeningAddress.isUnspecified) {
             try session.warnOnce(
@@ -105,7 +122,7 @@ struct KubeconfigCommand: Command {
             ], "current-context": name,
         ]
         guard let output else {
-            try session.console.write(config.yaml)
+            try session.console.write((format ?? .yaml).text(of: config))
             return .success
         }
         do throws(FileError) {
@@ -134,8 +151,9 @@ struct KubeconfigCommand: Command {
         }
         let user = token.user ?? ""
         let (secret, record) = try await token.create(
-            named: tokenName ?? Self.name(of: user, at: session.now()), user: user, dryRun: false, client, session)
-        try session.console.note("\(record.document.reference) created for user \(user), \(record.validity)")
+            named: tokenName ?? Self.name(of: user, at: session.now()), user: user, dryRun: isDryRun, client, session)
+        try session.console.note(
+            "\(record.document.reference) created for user \(user), \(record.validity)\(isDryRun ? " (dry run)" : "")")
         return (secret, user)
     }
 

@@ -2,6 +2,9 @@
 ///
 /// Its stored properties hold the options. The declarations `operands` and `options` define how a user gives them, what
 /// they mean and which default they have; help, completion and the manual page are generated from these declarations.
+///
+/// A command that changes something declares `--dry-run`. `Invocation` adds `--yes` and `-o` where a command lacks them,
+/// and `CommandGroup` has its place in the help.
 public protocol Command: Sendable {
     /// Creates the command with every option at its default.
     init()
@@ -20,6 +23,8 @@ public protocol Command: Sendable {
     static var examples: [CommandExample] { get }
     /// The exit codes in addition to success, failure and usage, which every command has.
     static var exitCodes: [ExitCode] { get }
+    /// Whether the command has a result, which `-o json` prints; a service has none.
+    static var hasResult: Bool { get }
 
     /// Checks options that depend on each other.
     ///
@@ -39,6 +44,8 @@ extension Command {
     public static var operands: [Operand<Self>] { [] }
     /// Only the exit codes of every command.
     public static var exitCodes: [ExitCode] { [] }
+    /// The command has a result.
+    public static var hasResult: Bool { true }
     /// Accepts every combination of options.
     public func complaint() -> String? { nil }
 

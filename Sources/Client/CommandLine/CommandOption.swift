@@ -116,6 +116,18 @@ public struct CommandOption<Root>: Sendable {
         mayBeEmpty = false
     }
 
+    /// Declares an option that can be given several times, and whose values can contain commas.
+    init(
+        _ name: String, each keyPath: any WritableKeyPath<Root, [String]> & Sendable, placeholder: String,
+        completing source: ArgumentSource = .nothing, _ summary: String
+    ) {
+        self.init(
+            name, nil, placeholder, summary, nil, source, implied: nil, isRepeatable: true,
+            defaultArgument: { _ in nil }
+        ) { (root, text) throws(OptionProblem) in root[keyPath: keyPath].append(text) }
+        mayBeEmpty = false
+    }
+
     /// The same option, for which an empty text is a value too.
     public var orEmpty: CommandOption {
         var option = self

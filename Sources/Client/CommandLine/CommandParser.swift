@@ -101,12 +101,33 @@ struct CommandParser<Root: Command> {
         guard option.mayBeEmpty || !(option.isRepeatable ? text.allSatisfy { $0 == "," } : text.isEmpty) else {
             throw error("\(name) is empty; perhaps a variable in the command has no value")
         }
+        let argument: String = try self.argument(text, of: option, as: name)
         do {
-            try option.assign(&invocation, text)
+            try option.assign(&invocation, argument)
         } catch {
             throw self.error("\(name): \(error.message)")
         }
         invocation.common.given.insert(option.name)
+    }
+
+    /// Returns the value for an option, after reading the spellings that all commands share.
+    private mutating func argument(
+        _ text: String, of option: CommandOption<Invocation<Root>>, as name: String
+    ) throws(UsageError) -> String {
+        switch option.name {
+        case "dry-run" where option.placeholder == nil:
+            return ["client", "server"].contains(text) ? "true" : text == "none" ? "false" : text
+        case "output":
+            invocation.common.template = nil
+            guard text == "jsonpath" || text.hasPrefix("jsonpath=") else { return text }
+            do throws(UsageError) {
+                invocation.common.template = try OutputTemplate(String(text.dropFirst("jsonpath=".count)))
+            } catch {
+                throw self.error("\(name) jsonpath: \(error.message); write it like jsonpath='{.status.phase}'")
+            }
+            return "json"
+        default: return option.source.names(in: text, placeholder: option.placeholder)
+        }
     }
 
     /// Returns a summary with a small first letter, to stand after a colon.
@@ -121,7 +142,7 @@ struct CommandParser<Root: Command> {
         guard !text.isEmpty || operand.mayBeEmpty else {
             throw error("an argument (\(operand.placeholder)) is empty; perhaps a variable in the command has no value")
         }
-        operand.assign(&invocation.command, text)
+        operand.assign(&invocation.command, operand.source.names(in: text, placeholder: operand.placeholder))
         operandCount += 1
     }
 }

@@ -11,9 +11,11 @@ struct ManualPage {
         ]
         lines += Self.paragraphs(
             "Lodestone creates, repairs, checks, backs up and restores fleets of etcd clusters.\n\n"
-                + HelpText.controllerLookup(.lodestone))
-        lines.append(".SH COMMANDS")
-        for command in commands { lines += section(of: command) }
+                + HelpText.grammar + "\n\n" + HelpText.controllerLookup(.lodestone))
+        for group in CommandIndex(commands: commands).sections {
+            lines.append(".SH \(group.title.uppercased())")
+            for command in group.commands { lines += section(of: command) }
+        }
         lines.append(".SH OPTIONS OF ALL COMMANDS")
         lines += CommonOptions.options.flatMap { Self.item($0, in: CommonOptions()) }
         lines += Self.item("\\fB\\-h\\fR, \\fB\\-\\-help\\fR", "Show the help of the command.")
@@ -45,7 +47,7 @@ struct ManualPage {
     ]
 
     private func section<Root: Command>(of command: Root.Type) -> [String] {
-        let blank = Root()
+        let blank = Invocation<Root>()
         var lines = [
             ".SS \(Self.quoted("lodestone \(Root.name)"))",
             Self.line(Root.summary.prefix(1).uppercased() + Root.summary.dropFirst() + "."),
@@ -57,7 +59,7 @@ struct ManualPage {
         for operand in Root.operands {
             lines += Self.item("\\fI\(Self.escaped(operand.placeholder))\\fR", operand.summary + ".")
         }
-        for option in Root.ownOptions { lines += Self.item(option, in: blank) }
+        for option in Invocation<Root>.ownOptions { lines += Self.item(option, in: blank) }
         for example in Root.examples {
             lines += [".PP", Self.line(example.meaning), ".PP", ".RS", ".EX", Self.line(example.line), ".EE", ".RE"]
         }

@@ -6,31 +6,37 @@ import Model
 public struct Program: Sendable {
     private let commands: [any Command.Type]
     private var shapes: [CommandShape] { commands.map { CommandShape($0) } }
+    private var index: CommandIndex { CommandIndex(commands: commands) }
+
+    /// The most lines of an error.
+    private static let errorLines: Int = 50
 
     /// The commands that do not need the data directory of a controller.
     static let clientCommands: [any Command.Type] = [
         ApplyCommand.self, ConvertCommand.self, GetCommand.self, DescribeCommand.self, DeleteCommand.self,
         WatchCommand.self,
         EndpointsCommand.self, EditCommand.self, PatchCommand.self, DiffCommand.self, ScaleCommand.self,
-        UpgradeCommand.self,
+        UpgradeCommand.self, CreateSecretCommand.self, LabelCommand.self, AnnotateCommand.self,
         EventsCommand.self, ExplainCommand.self, LogsCommand.self, KeysCommand.self, ValueCommand.self,
         ChangesCommand.self,
         LogsAnalyzeCommand.self,
         RestartCommand.self, MoveLeaderCommand.self, RemoveMemberCommand.self,
         DefragCommand.self, CompactCommand.self, AlarmListCommand.self, AlarmDisarmCommand.self,
-        BackupCommand.self, BackupPruneCommand.self, BackupVerifyCommand.self,
+        BackupCommand.self, BackupListCommand.self, BackupPruneCommand.self, BackupVerifyCommand.self,
         BackupDrillCommand.self, BackupKeyCommand.self, RestoreCommand.self, RecoverCommand.self,
         RestoreKeysCommand.self, RestoreMemberCommand.self,
         UndeleteCommand.self, AcceptCommand.self,
         ImportCommand.self, AdoptCommand.self, ExposeCommand.self,
-        MigrateCommand.self, MigrateWatchCommand.self, MigrateApproveCommand.self, MigrateCancelCommand.self,
+        MigrateCommand.self, MigrateListCommand.self, MigrateWatchCommand.self, MigrateApproveCommand.self,
+        MigrateCancelCommand.self,
         MigrateRemoveCommand.self, MigrateRollbackCommand.self, MigrateFailoverCommand.self,
-        FleetRolloutStartCommand.self, FleetRolloutStatusCommand.self, FleetRolloutPauseCommand.self,
+        FleetRolloutStartCommand.self, FleetRolloutListCommand.self, FleetRolloutStatusCommand.self,
+        FleetRolloutPauseCommand.self,
         FleetRolloutResumeCommand.self, FleetRolloutApproveCommand.self, FleetRolloutSkipCommand.self,
         FleetRolloutAbortCommand.self, FleetRolloutRevertCommand.self,
         SnapshotInspectCommand.self, SnapshotSaveCommand.self,
         SnapshotVerifyCommand.self, SnapshotDiffCommand.self, SnapshotExportCommand.self,
-        ReportCommand.self, TopCommand.self,
+        ReportCommand.self, StatusCommand.self, TopCommand.self,
         DashboardCommand.self, InspectCommand.self, WaitCommand.self, CheckCommand.self,
         AdviseCommand.self, AdvisoriesCommand.self, DiagnoseCommand.self,
         LoadCommand.self, HostInviteCommand.self, HostRemoveCommand.self,
@@ -68,9 +74,9 @@ public struct Program: Sendable {
         let leading = LeadingOptions(arguments, commands: shapes)
         let words = leading.rest[...]
         switch words.first {
-        case nil where arguments.isEmpty: return try showCommands(commands, .usage, in: session)
+        case nil where arguments.isEmpty: return try showOverview(.usage, in: session)
         case nil: throw leading.unknown.map { unknown(option: $0) } ?? missingCommand(after: leading.words)
-        case "--help", "-h": return try showCommands(commands, .success, in: session)
+        case "--help", "-h": return try await help(words.contains("--all") ? ["--all"] : [], in: session)
         case "--version": return try await run(VersionCommand.self, leading.words + words.dropFirst(), in: session)
         case "help": return try await help(words.dropFirst(), in: session)
         case "__complete": return try await complete(Array(words.dropFirst()), in: session)
@@ -80,20 +86,27 @@ public struct Program: Sendable {
             if let option = leading.unknown { throw unknown(option: option) }
             return try showFamily(words, isHelp: ["--help", "-h"].contains(words.dropFirst().first), in: session)
         }
-        // "restore NAME" is older than its subcommands, so a line that fits only it names a cluster such as "member".
-        if command.name.hasPrefix("\(RestoreCommand.name) "),
-            !accepts(command, leading.words + words.dropFirst(2), in: session),
-            accepts(RestoreCommand.self, leading.words + words.dropFirst(), in: session)
+        // These commands are older than their subcommands, so a line that fits only them names a cluster such as "list".
+        if command.name.hasPrefix("\(RestoreCommand.name) ") || command.name.hasSuffix(" list"),
+            let parent = self.command(called: words.prefix(1)),
+            parse(command, leading.words + words.dropFirst(2), in: session) == nil,
+            let common = parse(parent, leading.words + words.dropFirst(), in: session),
+            // "restore keys --from-backup NAME --yes" lacks its cluster, and must not create one named "keys".
+            command.name.hasSuffix(" list") || !common.isConfirmed && common.format == .table
         {
-            return try await run(RestoreCommand.self, leading.words + words.dropFirst(), in: session)
+            return try await run(parent, leading.words + words.dropFirst(), in: session)
         }
         let rest = words.dropFirst(command.name.split(separator: " ").count)
         return try await run(command, leading.words + rest, in: session)
     }
 
-    /// Runs `help COMMAND`, which is the same as `COMMAND --help`, `help --man` or `help --markdown SECTION`.
+    /// Runs `help COMMAND`, which is the same as `COMMAND --help`, `help --all`, `help --man` or `help --markdown SECTION`.
     private func help(_ words: ArraySlice<String>, in session: Session) async throws -> ExitCode {
-        if words.isEmpty { return try showCommands(commands, .success, in: session) }
+        if words.isEmpty { return try showOverview(.success, in: session) }
+        if ["--all", "-a"].contains(words.first) {
+            try session.console.write(HelpText.text(of: index.sections, calledAs: session.program))
+            return .success
+        }
         if words.first == "--man" {
             try session.console.write(ManualPage(commands: commands).text(version: Version.current))
             return .success
@@ -111,13 +124,12 @@ public struct Program: Sendable {
         let family = commands.filter { $0.name.hasPrefix("\(words.first ?? "") ") }
         guard !family.isEmpty else { throw unknown(command: words.first ?? "") }
         guard isHelp || words.count == 1 else { throw unknown(command: words.prefix(2).joined(separator: " ")) }
-        return try showCommands(family, isHelp ? .success : .usage, in: session)
+        try session.console.write(HelpText.text(of: [("Commands", family)], calledAs: session.program))
+        return isHelp ? .success : .usage
     }
 
-    private func showCommands(
-        _ commands: [any Command.Type], _ code: ExitCode, in session: Session
-    ) throws -> ExitCode {
-        try session.console.write(HelpText.text(of: commands, calledAs: session.program))
+    private func showOverview(_ code: ExitCode, in session: Session) throws -> ExitCode {
+        try session.console.write(HelpText.overview(of: index, calledAs: session.program))
         return code
     }
 
@@ -134,12 +146,14 @@ public struct Program: Sendable {
             .max { $0.name.count < $1.name.count }
     }
 
-    private func accepts<Root: Command>(_ command: Root.Type, _ arguments: [String], in session: Session) -> Bool {
+    /// Returns the common options of a command line; nil if the command does not accept the line.
+    private func parse<Root: Command>(_ command: Root.Type, _ arguments: [String], in session: Session)
+        -> CommonOptions?
+    {
         do {
-            _ = try CommandParser<Root>.parse(arguments, environment: session.environment)
-            return true
+            return try CommandParser<Root>.parse(arguments, environment: session.environment)?.common ?? CommonOptions()
         } catch {
-            return false
+            return nil
         }
     }
 
@@ -147,11 +161,11 @@ public struct Program: Sendable {
         _ command: Root.Type, _ arguments: [String], in session: Session
     ) async throws -> ExitCode {
         guard let invocation = try CommandParser<Root>.parse(arguments, environment: session.environment) else {
-            try session.console.write(HelpText.text(of: Root.self, calledAs: session.program))
+            try session.console.write(
+                HelpText.text(of: Root.self, subcommands: index.subcommands(of: Root.name), calledAs: session.program))
             return .success
         }
-        return try await invocation.command.run(
-            in: session.coloured(invocation.common.colour).given(invocation.common.given))
+        return try await invocation.run(in: session)
     }
 
     private func unknown(command name: String) -> UsageError {
@@ -171,7 +185,7 @@ public struct Program: Sendable {
 
     /// Prints an error to standard error and returns its exit code.
     ///
-    /// Each problem of a manifest has a line.
+    /// Each problem of a manifest has a line, up to `errorLines`.
     private func report(_ error: any Error, in session: Session) async -> ExitCode {
         let code: ExitCode
         switch error {
@@ -187,7 +201,7 @@ public struct Program: Sendable {
             } else {
                 let label = session.console.errorsAreTerminal ? session.console.paint(.red, "error:") : "error:"
                 let message = session.program.adapted((error as? UsageError)?.message ?? "\(error)")
-                for line in message.split(separator: "\n", omittingEmptySubsequences: true) {
+                for line in ErrorLimit.lines(of: message, atMost: Self.errorLines) {
                     try session.console.note("\(label) \(line)")
                 }
                 if let usage = error as? UsageError { try session.console.note(usage.advice(session.program)) }

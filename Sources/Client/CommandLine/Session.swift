@@ -1,4 +1,5 @@
 import Glibc
+import Manifests
 public import Model
 
 /// The environment of a command: console, environment variables, working directory and clock.
@@ -15,6 +16,8 @@ public struct Session: Sendable {
     public let now: @Sendable () -> Timestamp
     /// The long names of the options on the command line, without those that environment variables set.
     private(set) var givenOptions: Set<String> = []
+    /// Takes the result for `-o json` and `-o yaml`; nil for text, and in a command with formats of its own.
+    public private(set) var result: CommandResult?
     private let warnings = WarningHistory()
     private let input: @Sendable () throws(FileError) -> [UInt8]
 
@@ -56,6 +59,18 @@ public struct Session: Sendable {
         return session
     }
 
+    /// Returns the session whose JSON output passes through a template.
+    func applying(_ template: OutputTemplate) -> Session {
+        with(console: console.filtered(by: TemplateFilter(template)))
+    }
+
+    /// Returns the session of a command whose standard output is a result; its text goes to standard error or nowhere.
+    func collecting(_ result: CommandResult, keepingText keepsText: Bool) -> Session {
+        var session = with(console: console.withoutOutput(keepingText: keepsText))
+        session.result = result
+        return session
+    }
+
     /// The session for a command that changes several records: it continues if the reader closes the output.
     var forSeveralChanges: Session { with(console: console.forSeveralChanges) }
 
@@ -72,10 +87,12 @@ public struct Session: Sendable {
     }
 
     private func with(console: Console? = nil, environment: [String: String]? = nil) -> Session {
-        Session(
+        var session = Session(
             console: console ?? self.console, environment: environment ?? self.environment,
             workingDirectory: workingDirectory, program: program, now: now, input: input
         ).given(givenOptions)
+        session.result = result
+        return session
     }
 
     /// Reads all of standard input.
@@ -88,7 +105,7 @@ public struct Session: Sendable {
     func warnOnce(_ warning: String) throws {
         guard warnings.add(warning) else { return }
         let label = console.errorsAreTerminal ? console.paint(.yellow, "warning:") : "warning:"
-        try console.note("\(label) \(warning)")
+        try console.note("\(label) \(ErrorLimit.shortened(warning))")
     }
 
     /// Returns an absolute path; a relative one begins at the working directory.

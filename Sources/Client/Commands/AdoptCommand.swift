@@ -65,7 +65,9 @@ struct AdoptCommand: Command {
             try session.console.print("etcdcluster/\(cluster): adoption requested\(isDryRun ? " (dry run)" : "")")
             return .success
         }
-        let adopted = try await follow(query, connection, since: Self.refusal(of: before))
+        let adopted = try await session.console.waiting(for: "the members") {
+            try await follow(query, connection, since: Self.refusal(of: before))
+        }
         try session.console.print("etcdcluster/\(cluster): \(adopted.status.lastOperation?.description ?? "adopted")")
         return .success
     }

@@ -99,6 +99,7 @@ struct ApplyCommand: Command {
         for manifest in Self.ordered(manifests) {
             do {
                 let applied = try await apply(manifest, connection.client)
+                session.result?.track(applied.record)
                 let suffix = dryRun == .server ? " (dry run)" : ""
                 try session.console.print("\(applied.record.reference) \(applied.outcome.rawValue)\(suffix)")
             } catch APIError.refused(let status) where status.code != 401 {
@@ -145,6 +146,7 @@ struct ApplyCommand: Command {
         let manifests = try Self.records(in: sources, connection, connection.namespace ?? "default", session)
         for manifest in Self.ordered(manifests) {
             try session.console.print("\(manifest.document.reference) is valid (dry run)")
+            session.result?.add(manifest.document)
         }
         return .success
     }

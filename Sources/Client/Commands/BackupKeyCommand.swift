@@ -55,6 +55,7 @@ struct BackupKeyCommand: Command {
         // Check that the printed Secret can be read as a keyring.
         _ = try BackupKeyring(record)
         try session.console.write(record.document.yaml)
+        session.result?.add(record.document)
         try session.console.note(
             "keep a copy of this Secret on another machine: without the key the backups cannot be read"
         )

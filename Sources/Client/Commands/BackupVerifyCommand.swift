@@ -6,6 +6,7 @@ struct BackupVerifyCommand: Command {
     var isDryRun = false
     var timeout = Duration.seconds(3600)
     var output = OutputFormat.table
+    var waits: Bool = true
     var connection = ConnectionOptions()
 
     static let name = "backup verify"
@@ -23,6 +24,7 @@ struct BackupVerifyCommand: Command {
     ]
     static let options: [CommandOption<BackupVerifyCommand>] =
         [
+            CommandOption("wait", \.waits, "Wait until the backup is verified; --wait=false returns at once"),
             CommandOption("timeout", \.timeout, "Maximum time to wait"),
             CommandOption(
                 "dry-run", \.isDryRun, "Check the request on the controller, but read no data"),
@@ -43,7 +45,13 @@ struct BackupVerifyCommand: Command {
                 record, as: output, or: "\(record.reference) would be verified (dry run)")
             return .success
         }
-        let finished = try await follow(record, request, query, connection)
+        guard waits else {
+            try session.console.show(record, as: output, or: "\(record.reference): verification requested")
+            return .success
+        }
+        let finished = try await session.console.waiting(for: "the verification of \(record.reference)") {
+            try await follow(record, request, query, connection)
+        }
         let backup = try EtcdBackup(document: finished)
         switch output {
         case .name: try session.console.print(finished.reference)

@@ -58,6 +58,7 @@ struct ConvertCommand: Command {
                 "nothing to convert: \(sources.map(\.file).joined(separator: ", ")) contains no record")
         }
         for warning in warnings { try session.warnOnce("\(warning)") }
+        for manifest in manifests { session.result?.add(manifest.document) }
         try session.console.write(manifests.map(\.document.yaml).joined(separator: "---\n"))
         return .success
     }

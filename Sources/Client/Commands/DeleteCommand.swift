@@ -7,6 +7,7 @@ struct DeleteCommand: Command {
     var targets: [String] = []
     var files: [String] = []
     var isRecursive = false
+    var selector: String?
     var ignoresMissing = false
     var waits = true
     var timeout = Duration.seconds(120)
@@ -40,6 +41,9 @@ struct DeleteCommand: Command {
                 "filename", short: "f", \.files, placeholder: "FILE",
                 "File or directory with manifests, or -; deletes the records that they declare"),
             CommandOption("recursive", short: "R", \.isRecursive, "Read subdirectories too"),
+            CommandOption(
+                "selector", short: "l", \.selector, placeholder: "LABELS",
+                "Delete all records of the kind that have these labels, such as team=a"),
             CommandOption("ignore-not-found", \.ignoresMissing, "Do not fail if a record does not exist"),
             CommandOption("wait", \.waits, "Wait until the records are deleted; --wait=false returns at once"),
             CommandOption("timeout", \.timeout, "Maximum time to wait"),
@@ -50,6 +54,7 @@ struct DeleteCommand: Command {
         ] + ConnectionOptions.options.map { $0.within(\.connection) }
     static let examples = [
         CommandExample("lodestone delete ec orders", "Delete a cluster and wait until its members have stopped."),
+        CommandExample("lodestone delete backups -l run=test --dry-run", "Show which backups a label would delete."),
         CommandExample(
             "lodestone delete -f manifests/quickstart/", "Delete all records that the manifests of a directory declare."
         ),
@@ -60,6 +65,7 @@ struct DeleteCommand: Command {
         switch (targets.isEmpty, files.isEmpty) {
         case (true, true): "name records (KIND NAME) or manifests (-f FILE)"
         case (false, false): "name either records or manifests, not both"
+        case (true, false) where selector != nil: "\"--selector\" needs a kind, and cannot be used with manifests"
         case _ where unprotects && isDryRun: "\"--unprotect\" and \"--dry-run\" cannot be used together"
         default: nil
         }
@@ -85,7 +91,11 @@ struct DeleteCommand: Command {
             }
         }
         if waits, !isDryRun {
-            for query in remaining { try await waitUntilGone(query, client, session) }
+            for query in remaining {
+                try await session.console.waiting(for: "the deletion of \(query.kind.singular)/\(query.name ?? "")") {
+                    try await waitUntilGone(query, client, session)
+                }
+            }
         }
         guard failures.isEmpty else { throw CommandFailure(failures.joined(separator: "\n")) }
         return .success
@@ -107,17 +117,10 @@ struct DeleteCommand: Command {
 
     private func queries(in session: Session) async throws -> (APIClient, [RecordQuery]) {
         if files.isEmpty {
-            let named = try RecordTargets(targets, command: Self.name)
-            guard named.areNamed else {
-                throw UsageError(
-                    "name the records to delete; deleting all records of a kind at once is not supported",
-                    command: Self.name)
-            }
+            let named = try await RecordTargets.read(targets, command: Self.name, asking: self.connection, in: session)
+            try named.requireNames(or: selector, command: Self.name)
             let connection = try await connection.connect(in: session)
-            let queries = named.targets.map {
-                RecordQuery($0.kind.kind, namespace: connection.namespace, name: $0.name)
-            }
-            return (connection.client, queries)
+            return (connection.client, try await named.queries(selectedBy: selector, connection, session))
         }
         let sources = try ManifestFiles.read(files, recursive: isRecursive, in: session)
         let connection = try await connection.connect(in: session)

@@ -28,10 +28,11 @@ struct DescribeCommand: Command {
     static let exitCodes = [ExitCode.unreachable]
 
     func run(in session: Session) async throws -> ExitCode {
-        let targets = try RecordTargets(targets, command: Self.name)
+        let targets = try await RecordTargets.read(targets, command: Self.name, asking: self.connection, in: session)
         let connection = try await connection.connect(in: session)
         try selection.warnOfUnused(for: targets, in: connection.namespace, session)
         var isFirst = true
+        var described: [Value] = []
         for target in targets.targets {
             let query = selection.query(target, in: connection)
             let documents =
@@ -41,11 +42,31 @@ struct DescribeCommand: Command {
                 if !isFirst { try session.console.print() }
                 isFirst = false
                 let context = try await context(of: document, target.kind, connection, session)
+                if session.result != nil { described.append(Self.document(document, events: context.events)) }
                 for line in try context.lines(document) { try session.console.print(line) }
             }
         }
+        session.result?.add(targets.areNamed && described.count == 1 ? described[0] : .list(of: described))
         if isFirst { try session.console.note("no \(targets.targets.map(\.kind.kind.plural).joined(separator: ", "))") }
         return .success
+    }
+
+    /// Returns a record with its events, for scripts; a Secret has the sizes of its values instead of the values.
+    private static func document(_ record: Value, events: [Event]) -> Value {
+        var document: Value = record
+        document["metadata"]?["managedFields"] = .none
+        if record["kind"] == "Secret" {
+            var sizes = Value.Members()
+            for (key, value) in record["data"]?.members ?? [:] {
+                sizes[key] = Base64.decode(value.string ?? "").map { Value.integer(Int64($0.count)) }
+            }
+            document["data"] = .none
+            document["sizes"] = .object(sizes)
+            // This annotation of kubectl contains the data.
+            document["metadata"]?["annotations"]?["kubectl.kubernetes.io/last-applied-configuration"] = .none
+        }
+        document["events"] = .array(events.map { $0.document })
+        return document
     }
 
     /// Returns a description with the related records: the events and, for a cluster, its inspections and backups.

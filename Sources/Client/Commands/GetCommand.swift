@@ -5,6 +5,7 @@ import Model
 struct GetCommand: Command {
     var targets: [String] = []
     var output = OutputFormat.table
+    var layout: TableOptions = TableOptions()
     var selection = SelectionOptions()
     var follows = false
     var showsManagedFields = false
@@ -16,7 +17,8 @@ struct GetCommand: Command {
         A kind can be given by its singular, plural or short name: ec (etcdclusters), ei (etcdinspections), eb
         (etcdbackups), em (etcdmigrations), eg (etcdgateways), etp (etcdtrafficpolicies), er (etcdrollouts), ns
         (namespaces), secrets, ev (events). "all" means clusters, inspections, backups, migrations, gateways, traffic
-        policies and rollouts.
+        policies and rollouts. A kind needs no "etcd" before it: clusters, backups, hosts. A word that is no kind is the
+        name of a cluster.
         """
     static let operands: [Operand<GetCommand>] = [
         Operand(
@@ -29,10 +31,12 @@ struct GetCommand: Command {
             CommandOption("watch", short: "w", \.follows, "Continue with every change until interrupted"),
             CommandOption(
                 "show-managed-fields", \.showsManagedFields, "Show the owner of each field in JSON and YAML"),
-        ] + SelectionOptions.options.map { $0.within(\.selection) }
-        + ConnectionOptions.options.map { $0.within(\.connection) }
+        ] + TableOptions.options.map { $0.within(\GetCommand.layout) }
+        + SelectionOptions.options.map { $0.within(\GetCommand.selection) }
+        + ConnectionOptions.options.map { $0.within(\GetCommand.connection) }
     static let examples = [
-        CommandExample("lodestone get ec", "List the clusters of the namespace."),
+        CommandExample("lodestone get clusters", "List the clusters of the namespace."),
+        CommandExample("lodestone get ec/orders -o jsonpath='{.status.phase}'", "Print one field."),
         CommandExample("lodestone get eb -A -o wide", "List the backups of all namespaces with their locations."),
         CommandExample("lodestone get ec orders -o yaml", "Show the complete record of a cluster."),
         CommandExample("lodestone get ei -w", "List the inspections, then print a line for every new result."),
@@ -40,7 +44,7 @@ struct GetCommand: Command {
     static let exitCodes = [ExitCode.unreachable]
 
     func run(in session: Session) async throws -> ExitCode {
-        let targets = try RecordTargets(targets, command: Self.name)
+        let targets = try await RecordTargets.read(targets, command: Self.name, asking: self.connection, in: session)
         if follows, targets.targets.count > 1 {
             throw UsageError("--watch follows one kind or one record", command: Self.name)
         }
@@ -58,7 +62,7 @@ struct GetCommand: Command {
         }
         let printer = RecordPrinter(
             console: session.console, client: connection.client, format: output,
-            showsNamespace: selection.isEverywhere, showsManagedFields: showsManagedFields)
+            showsNamespace: selection.isEverywhere, showsManagedFields: showsManagedFields, layout: layout)
         let query = queries[0]
         if output == .table || output == .wide {
             let table = try await printer.printTables(queries)

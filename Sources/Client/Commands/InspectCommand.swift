@@ -22,6 +22,7 @@ struct InspectCommand: Command {
     var timeout = Duration.seconds(120)
     var output = Format.table
     var threshold = ReportCommand.Threshold.never
+    var waits: Bool = true
     var connection = ConnectionOptions()
 
     static let name = "inspect"
@@ -44,6 +45,7 @@ struct InspectCommand: Command {
     static let options: [CommandOption<InspectCommand>] =
         [
             CommandOption("only", \.only, "Run only this inspection; the same as the argument INSPECTION"),
+            CommandOption("wait", \.waits, "Wait for the result; --wait=false only starts the inspections"),
             CommandOption("timeout", \.timeout, "Maximum time to wait"),
             CommandOption(
                 "fail-on", \.threshold,
@@ -67,6 +69,7 @@ struct InspectCommand: Command {
     private var choice: InspectionChoice? { topic.flatMap { InspectionChoice(argument: $0) } ?? only }
 
     func complaint() -> String? {
+        if !waits, threshold != .never { return "--fail-on needs the result; remove --wait=false" }
         guard let topic, InspectionChoice(argument: topic) == nil else { return nil }
         return "\"\(topic)\" is no inspection; use \(InspectionChoice.expectation)"
     }
@@ -101,8 +104,16 @@ struct InspectCommand: Command {
             }
             requested.append((query, record))
         }
+        guard waits else {
+            let format: OutputFormat = OutputFormat(argument: output.rawValue) ?? .table
+            let records: Value = .list(of: requested.map { $0.record })
+            try session.console.show(records, as: format, or: "etcdcluster/\(cluster): inspections requested")
+            return .success
+        }
         let deadline = ContinuousClock.now + timeout
-        for (query, record) in requested { try await wait(for: query, record, client, until: deadline) }
+        try await session.console.waiting(for: "the inspections of etcdcluster/\(cluster)") {
+            for (query, record) in requested { try await wait(for: query, record, client, until: deadline) }
+        }
         try await waitForStatus(client, namespace)
         if output == .markdown { return try await writeMarkdown(choice?.check, client, namespace, session) }
         if let check = choice?.check { return try await show(check, client, namespace, session) }

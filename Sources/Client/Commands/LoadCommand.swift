@@ -12,6 +12,7 @@ struct LoadCommand: Command {
     var prefix = "/registry"
     var isForced = false
     var members = MemberOptions()
+    var isDryRun: Bool = false
     var connection = ConnectionOptions()
 
     static let name = "load"
@@ -33,6 +34,7 @@ struct LoadCommand: Command {
             CommandOption("seed", \.seed, "Seed for the keys and values"),
             CommandOption("prefix", \.prefix, "Prefix of all keys"),
             CommandOption("force", \.isForced, "Write even if the prefix contains other keys"),
+            CommandOption("dry-run", \.isDryRun, "Check the cluster and the prefix, but write nothing"),
         ] + MemberOptions.options.map { $0.within(\.members) }
         + ConnectionOptions.options.map { $0.within(\.connection) }
     static let examples = [
@@ -59,8 +61,17 @@ struct LoadCommand: Command {
         let sample = SampleKeyspace(prefix: prefix, valueSize: valueBytes, seed: UInt64(bitPattern: Int64(seed)))
         do {
             if !isForced { try await refuseForeignKeys(endpoints, sample) }
+            guard !isDryRun else {
+                session.result?.add(["keys": .integer(Int64(keys)), "prefix": .string(prefix)])
+                try session.console.print("would write \(keys) keys under \(prefix) (dry run)")
+                return .success
+            }
             let start = ContinuousClock.now
             let summary = try await write(sample, to: endpoints, session)
+            session.result?.add([
+                "keys": .integer(Int64(keys)), "prefix": .string(prefix), "size": .integer(Int64(summary.bytes)),
+                "revision": .integer(Int64(summary.revision)),
+            ])
             let seconds = max((ContinuousClock.now - start).seconds, 0.001)
             try session.console.print(
                 "wrote \(keys) keys (\(ByteCount(Int64(summary.bytes)).rounded)) in \(Self.rounded(seconds)) s, "

@@ -9,6 +9,9 @@ struct RecordPrinter {
     let showsNamespace: Bool
     /// Whether documents contain `metadata.managedFields`, which is long and rarely needed.
     var showsManagedFields = false
+    var layout: TableOptions = TableOptions()
+    /// The UIDs of the records that lists show; nil for all.
+    var uids: Set<String>?
 
     /// Prints a table for each kind.
     ///
@@ -21,6 +24,7 @@ struct RecordPrinter {
             for query in group {
                 if query.name == nil {
                     table = try await client.table(query)
+                    if let uids { table.keepRows(of: uids) }
                 } else {
                     try table.append(try await client.get(query, as: .table))
                 }
@@ -48,6 +52,7 @@ struct RecordPrinter {
                 ]
                 // Items of a list can omit their kind. A record on its own needs it.
                 records += list.items.map { $0["kind"] == nil ? Value.object(head).merging(patch: $0) : $0 }
+                if let uids { records.removeAll { !uids.contains($0[path: "metadata", "uid"]?.string ?? "") } }
                 revision = list.resourceVersion
             } else {
                 records.append(try await client.get(query))
@@ -68,7 +73,7 @@ struct RecordPrinter {
     func followRows(_ query: RecordQuery, after shown: RecordTable) async throws {
         var table = shown
         var widths = text(of: table).widths
-        var needsHeadings = shown.rows.isEmpty
+        var needsHeadings = shown.rows.isEmpty && !layout.hidesHeadings
         let follower = RecordFollower(client: client, query: query, form: .table)
         try await follower.follow(from: shown.resourceVersion) { event in
             table.removeRows()
@@ -103,11 +108,11 @@ struct RecordPrinter {
     }
 
     private func text(of table: RecordTable) -> TextTable {
-        table.text(isWide: format == .wide, showsNamespace: showsNamespace)
+        table.text(isWide: format == .wide, showsNamespace: showsNamespace, showsLabels: layout.showsLabels)
     }
 
     private func lines(of table: RecordTable) -> [String] {
-        text(of: table).lines(console.paint)
+        text(of: table).lines(console.paint, headings: !layout.hidesHeadings)
     }
 
     private static func byKind(_ queries: [RecordQuery]) -> [[RecordQuery]] {
@@ -122,7 +127,8 @@ struct RecordPrinter {
         return groups
     }
 
-    private static func nothing(_ queries: [RecordQuery]) -> String {
+    /// The message for queries that select no record.
+    static func nothing(_ queries: [RecordQuery]) -> String {
         let kinds = queries.map(\.kind.plural).joined(separator: ", ")
         let place = queries.compactMap(\.namespace).first.map { " in namespace \($0)" } ?? ""
         let labels = queries.lazy.compactMap(\.labelSelector).first { !$0.isEmpty }

@@ -39,6 +39,9 @@ struct ReportCommand: Command {
         With --watch the report on a terminal is refreshed until Ctrl-C. In a pipe it is printed again when its content
         changes. With --fail-on the watch ends at the first finding of that severity or above.
         """
+    static let operands: [Operand<ReportCommand>] = [
+        Operand("CLUSTER", \.clusters, completing: .records(EtcdCluster.kind), "Names of clusters; all if not given")
+    ]
     static let options: [CommandOption<ReportCommand>] =
         [
             CommandOption(
@@ -64,7 +67,7 @@ struct ReportCommand: Command {
     static let examples = [
         CommandExample("lodestone report", "Show the whole fleet."),
         CommandExample(
-            "lodestone report --cluster orders --fail-on critical",
+            "lodestone report orders --fail-on critical",
             "Check one cluster in a script: exit code 3 reports a critical finding."),
         CommandExample("lodestone report --watch", "Show the whole fleet and refresh the report."),
         CommandExample("lodestone report -o json", "Print the report as JSON."),
@@ -105,6 +108,25 @@ struct ReportCommand: Command {
         return [(output == .yaml && watches ? "---\n" : "") + (text.hasSuffix("\n") ? String(text.dropLast()) : text)]
     }
 
+    /// Refuses a mistyped selection, whose empty report would look like a healthy one.
+    private func requireKnownSelection(_ client: APIClient) async throws {
+        if let namespace = connection.namespace {
+            do {
+                _ = try await client.get(RecordQuery(Namespace.kind, namespace: nil, name: namespace))
+            } catch let error as APIError where error.hidesKind {
+                // A user who may not read namespaces has rights in this one.
+                if error.isNotFound {
+                    throw CommandFailure("there is no namespace \"\(namespace)\"; see \"lodestone get namespaces\"")
+                }
+            }
+        }
+        if threshold != .never, let labels, !labels.isEmpty {
+            throw CommandFailure(
+                "no cluster has the labels \(labels), so nothing was checked; see \"lodestone get ec -A --show-labels\""
+            )
+        }
+    }
+
     private func records(_ connection: Connection) async throws -> FleetRecords {
         // All namespaces, unless the option or the environment variable selects one.
         let namespace = self.connection.namespace
@@ -112,6 +134,7 @@ struct ReportCommand: Command {
         query.labelSelector = labels
         let client = connection.client
         var clusters: [EtcdCluster] = try await client.records(query)
+        if clusters.isEmpty { try await requireKnownSelection(client) }
         let inspections: [EtcdInspection] = try await client.records(
             RecordQuery(EtcdInspection.kind, namespace: namespace))
         let backups: [EtcdBackup] = try await client.records(RecordQuery(EtcdBackup.kind, namespace: namespace))

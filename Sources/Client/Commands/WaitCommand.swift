@@ -18,7 +18,7 @@ struct WaitCommand: Command {
         records to standard error.
         """
     static let operands: [Operand<WaitCommand>] = [
-        Operand("KIND/NAME", \.targets, completing: .targets, "Records to wait for")
+        Operand("KIND/NAME", \.targets, completing: .targets, "Records to wait for; a name alone is a cluster")
     ]
     static let options: [CommandOption<WaitCommand>] =
         [
@@ -42,7 +42,10 @@ struct WaitCommand: Command {
 
     func run(in session: Session) async throws -> ExitCode {
         if goal == .ready { return try await waitForController(session) }
-        let named = try RecordTargets(targets, command: Self.name)
+        // A single cluster need not exist yet.
+        let words: [String] =
+            targets.count == 1 && RecordTargets.isName(targets[0]) ? RecordTargets.clusters(targets) : targets
+        let named = try await RecordTargets.read(words, command: Self.name, asking: self.connection, in: session)
         guard named.areNamed else {
             throw UsageError("name the records to wait for, such as ec/orders", command: Self.name)
         }
@@ -64,7 +67,7 @@ struct WaitCommand: Command {
         let (goal, timeout) = (goal, timeout)
         try await withTimeLimit(left) {
             CommandFailure(
-                "\(reference) is not \(goal.words) after \(timeout.goText): \(seen.text)", code: .timedOut)
+                "\(reference) \(goal.miss(of: query.kind)) after \(timeout.goText): \(seen.text)", code: .timedOut)
         } _: {
             let present = try await Self.find(query, client, until: ContinuousClock.now + left, seen, session)
             guard present != nil || goal == .delete || goal == .create else {
@@ -110,6 +113,7 @@ struct WaitCommand: Command {
     ) throws -> Bool {
         let verdict = goal.judge(record)
         if verdict.isMet {
+            if let record { session.result?.track(record) }
             try session.console.print("\(reference) is \(goal.words)")
         } else if seen.replace(with: verdict.state) {
             try session.console.note("\(reference): \(verdict.state)")
@@ -139,6 +143,7 @@ struct WaitCommand: Command {
                         current = (connected, .now)
                     }
                     _ = try await connected.client.text("/readyz")
+                    session.result?.add(["ready": true])
                     return try session.console.print("the controller is ready")
                 } catch let error as APIError {
                     _ = seen.replace(with: "\(error)")

@@ -52,6 +52,13 @@ enum WaitGoal: Sendable, Equatable, OptionValue {
         }
     }
 
+    /// What follows the name of a record that does not meet the goal.
+    func miss(of kind: Kind) -> String {
+        // A migration also has a phase Ready.
+        kind == EtcdMigration.kind && words.lowercased() == "ready" && self != .phase(words)
+            ? "does not have the condition Ready" : "is not \(words)"
+    }
+
     /// Returns whether a record meets the goal, and its state as text.
     func judge(_ record: Value?) -> (isMet: Bool, state: String) {
         switch self {
@@ -82,6 +89,15 @@ enum WaitGoal: Sendable, Equatable, OptionValue {
         let observed = condition["observedGeneration"]?.integer ?? record[path: "status", "observedGeneration"]?.integer
         if let observed, let generation = record[path: "metadata", "generation"]?.integer, observed < generation {
             return (false, "\(type) is \(present) for an older generation of the spec")
+        }
+        if record["kind"]?.string == EtcdMigration.kind.name, condition["type"] == "Ready",
+            condition["reason"] == "Ready", present == "False", status.lowercased() == "true"
+        {
+            let message: String = condition["message"]?.string ?? ""
+            return (
+                false,
+                "it waits for its cut-over (\(message)); to wait only until the copy is verified, use --for phase=Ready"
+            )
         }
         let detail = [condition["reason"]?.string, condition["message"]?.string].compactMap(\.self)
             .filter { !$0.isEmpty }.joined(separator: ": ")

@@ -24,7 +24,7 @@ struct WatchCommand: Command {
     static let exitCodes = [ExitCode.unreachable]
 
     func run(in session: Session) async throws -> ExitCode {
-        let targets = try RecordTargets(targets, command: Self.name)
+        let targets = try await RecordTargets.read(targets, command: Self.name, asking: self.connection, in: session)
         guard targets.targets.count == 1 else {
             throw UsageError("name exactly one kind or one record", command: Self.name)
         }
@@ -32,6 +32,14 @@ struct WatchCommand: Command {
         try selection.warnOfUnused(for: targets, in: connection.namespace, session, isWatch: true)
         var query = selection.query(targets.targets[0], in: connection)
         query.labelSelector = selection.labels
+        if let result = session.result {
+            result.beginStream()
+            try await RecordFollower(client: connection.client, query: query).follow { event in
+                try result.stream(["type": .string(event.kind.rawValue), "object": event.object])
+                return false
+            }
+            return .success
+        }
         var table = RecordTable(of: query.kind)
         var widths: [Int] = []
         let follower = RecordFollower(client: connection.client, query: query, form: .table)

@@ -29,7 +29,7 @@ struct CompletionAnswer: Sendable, Equatable {
         var answer = CompletionAnswer()
         var found = question.words
         switch question.source {
-        case .nothing, .words, .targets: break
+        case .nothing, .words, .targets, .newRecord: break
         case .files: answer.directive = []
         case .directories: answer.directive = .directories
         case .kinds: found += kinds
@@ -54,8 +54,10 @@ struct CompletionAnswer: Sendable, Equatable {
     }
 
     private static var kinds: [Completion] {
-        RegisteredKind.all.flatMap { registered in
-            ([registered.kind.plural] + registered.kind.shortNames).map { Completion($0, registered.kind.name) }
+        RegisteredKind.all.flatMap { (registered: RegisteredKind) -> [Completion] in
+            let plural: String = registered.kind.plural
+            let plain: [String] = plural.hasPrefix("etcd") ? [String(plural.dropFirst("etcd".count))] : []
+            return ([plural] + registered.kind.shortNames + plain).map { Completion($0, registered.kind.name) }
         } + [Completion("all", "clusters, inspections, backups and migrations")]
     }
 

@@ -4,6 +4,7 @@ struct CompletionCommand: Command {
 
     static let name = "completion"
     static let summary = "Print the completion script for bash, zsh or fish"
+    static let hasResult: Bool = false
     static let discussion = """
         Commands, options, fixed values and kinds are completed without a controller. For names of records and
         namespaces the completion asks the controller while you type, for at most 2 seconds. Without an answer it offers

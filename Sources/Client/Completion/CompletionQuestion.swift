@@ -40,6 +40,7 @@ struct CompletionQuestion: Sendable {
     private static func names(after before: [String], _ commands: [CommandShape]) -> [Completion] {
         var found: [Completion] = []
         for command in commands where command.words.starts(with: before) && command.words.count > before.count {
+            guard !CommandGroup.internalCommands.contains(command.name) else { continue }
             let word = command.words[before.count]
             let isWhole = command.words.count == before.count + 1
             if let index = found.firstIndex(where: { $0.word == word }) {
@@ -122,6 +123,11 @@ struct CompletionQuestion: Sendable {
         switch wanted {
         case .words(let choices): words += choices.map { Completion($0, "") }
         case .targets: addTargets()
+        case .records(let kind):
+            if let slash = typed.firstIndex(of: "/"), RegisteredKind.called(String(typed[..<slash]))?.kind == kind {
+                keep(through: slash)
+            }
+            source = wanted
         default: source = wanted
         }
     }
@@ -129,11 +135,11 @@ struct CompletionQuestion: Sendable {
     /// Completes the forms `ec`, `ec orders` and `ec/orders eb/first`.
     private mutating func addTargets() {
         if let slash = typed.firstIndex(of: "/") {
-            guard let kind = RegisteredKind.named(String(typed[..<slash])) else { return }
+            guard let kind = RegisteredKind.called(String(typed[..<slash])) else { return }
             keep(through: slash)
             source = .records(kind.kind)
         } else if let first = operands.first, !first.contains("/") {
-            guard let kind = RegisteredKind.named(first) else { return }
+            guard let kind = RegisteredKind.called(first) else { return }
             source = .records(kind.kind)
         } else {
             if let comma = typed.lastIndex(of: ",") { keep(through: comma) }

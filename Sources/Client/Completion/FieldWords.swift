@@ -10,7 +10,7 @@ enum FieldWords {
         guard steps.count > 1 else {
             return RegisteredKind.all.flatMap { [$0.kind.plural] + $0.kind.shortNames }
         }
-        guard let kind = RegisteredKind.named(steps[0]) else { return [] }
+        guard let kind = RegisteredKind.called(steps[0]) else { return [] }
         var schema = kind.schema
         for step in steps[1..<(steps.count - 1)] {
             guard let next = schema.properties.first(where: { $0.name == step }) else { return [] }

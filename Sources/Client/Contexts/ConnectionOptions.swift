@@ -50,11 +50,12 @@ struct ConnectionOptions: Sendable {
     func connect(in session: Session) async throws -> Connection {
         let kubeconfig = try kubeconfig(in: session)
         let (servers, credentials) = try await kubeconfig.open(in: session)
-        let client = APIClient(
+        var client = APIClient(
             servers: servers, prefix: kubeconfig.prefix, credentials: credentials,
             proof: kubeconfig.needsProof ? ServerProof(context: kubeconfig.context, file: kubeconfig.file) : nil,
             timeout: requestTimeout, caller: kubeconfig.described, start: kubeconfig.start,
             warn: { try session.warnOnce($0) })
+        client.result = session.result
         return Connection(client: client, namespace: namespace ?? kubeconfig.namespace)
     }
 }
@@ -128,8 +129,10 @@ extension RegisteredKind {
     ///
     /// - Throws: `UsageError` that lists the known kinds.
     static func find(_ word: String) throws -> RegisteredKind {
-        if let kind = named(word) { return kind }
-        let words = all.flatMap { [$0.kind.singular, $0.kind.plural] + $0.kind.shortNames }
+        if let kind = called(word) { return kind }
+        let words: [String] =
+            all.flatMap { [$0.kind.singular, $0.kind.plural] + $0.kind.shortNames }
+            + all.map { String($0.kind.plural.trimmingPrefix("etcd")) }
         if let known = closestWord(to: word, among: words) {
             throw UsageError("unknown kind \"\(word)\"; did you mean \"\(known)\"?")
         }

@@ -25,7 +25,7 @@ struct ContextListCommand: Command {
         include contexts of kubectl for servers that are not Lodestone controllers; other commands reject these servers.
         """
     static let options: [CommandOption<ContextListCommand>] =
-        [CommandOption("output", short: "o", \.output, only: [.table, .name], "Output format")]
+        [CommandOption("output", short: "o", \.output, only: [.table, .name, .json, .yaml], "Output format")]
         + KubeconfigOption.options.map { $0.within(\.kubeconfig) }
     static let examples = [CommandExample("lodestone context list", "List the possible values of --context.")]
     static let exitCodes = [ExitCode.unreachable]
@@ -37,6 +37,7 @@ struct ContextListCommand: Command {
         let used = try? KubeconfigSet.find(named: kubeconfig.file, context: nil, in: session)
         var table = TextTable(["IN USE", "NAME", "SERVER", "USER", "NAMESPACE", "FILE"])
         var seen: Set<String> = []
+        var documents: [Value] = []
         for set in sets {
             for entry in set.contexts where seen.insert(entry.name).inserted {
                 if output == .name {
@@ -45,6 +46,12 @@ struct ContextListCommand: Command {
                 }
                 let isUsed = set.place == used?.place && entry.name == set.current?.name
                 let cluster = set.entry(.clusters, entry.content["cluster"]?.string ?? "")
+                documents.append([
+                    "name": .string(entry.name), "inUse": .bool(isUsed),
+                    "server": cluster?.content["server"] ?? Value.null, "user": entry.content["user"] ?? Value.null,
+                    "namespace": .string(entry.content["namespace"]?.string ?? "default"),
+                    "file": .string(entry.file.shownAs),
+                ])
                 table.add([
                     .init(isUsed ? "*" : ""), .init(entry.name, isUsed ? .bold : nil),
                     .init(cluster?.content["server"]?.string ?? "-"), .init(entry.content["user"]?.string ?? "-"),
@@ -52,6 +59,7 @@ struct ContextListCommand: Command {
                 ])
             }
         }
+        if output.isDocument { try session.console.write(output.text(of: ["contexts": .array(documents)])) }
         if output == .table {
             for line in table.lines(session.console.paint) { try session.console.print(line) }
         }

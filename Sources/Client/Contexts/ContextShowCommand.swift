@@ -17,7 +17,7 @@ struct ContextShowCommand: Command {
         ignoring them would use another identity. Files in $KUBECONFIG are merged, and the first entry of a name wins.
         """
     static let options: [CommandOption<ContextShowCommand>] =
-        [CommandOption("output", short: "o", \.output, only: [.table, .name], "Output format")]
+        [CommandOption("output", short: "o", \.output, only: [.table, .name, .json, .yaml], "Output format")]
         + ConnectionOptions.options.map { $0.within(\.connection) }
     static let examples = [
         CommandExample("lodestone context show", "Show the controller that other commands use."),
@@ -27,7 +27,7 @@ struct ContextShowCommand: Command {
 
     func run(in session: Session) async throws -> ExitCode {
         let kubeconfig = try connection.kubeconfig(in: session)
-        guard output == .table else {
+        guard output != .name else {
             try session.console.print(kubeconfig.context)
             return .success
         }
@@ -36,6 +36,12 @@ struct ContextShowCommand: Command {
             ("Credential", kubeconfig.credentialShown), ("Namespace", connection.namespace ?? kubeconfig.namespace),
             ("File", kubeconfig.file),
         ]
+        guard !output.isDocument else {
+            var document = Value.Members()
+            for (name, value) in rows { document.append(name.lowercased(), .string(value)) }
+            try session.console.write(output.text(of: .object(document)))
+            return .success
+        }
         for (name, value) in rows {
             let padding = String(repeating: " ", count: 11 - name.count)
             try session.console.print(session.console.paint(.dim, name) + padding + value)

@@ -6,6 +6,7 @@ import Model
 struct ContextUseCommand: Command {
     var context = ""
     var kubeconfig = KubeconfigOption()
+    var isDryRun: Bool = false
 
     static let name = "context use"
     static let summary = "Set the current context of the kubeconfig"
@@ -17,7 +18,8 @@ struct ContextUseCommand: Command {
         Operand("CONTEXT", \.context, completing: .contexts, "Name of the context, see \"lodestone context list\"")
     ]
     static let options: [CommandOption<ContextUseCommand>] =
-        KubeconfigOption.options.map { $0.within(\.kubeconfig) }
+        [CommandOption("dry-run", \.isDryRun, "Show which file would change, but change nothing")]
+        + KubeconfigOption.options.map { $0.within(\.kubeconfig) }
     static let examples = [
         CommandExample("lodestone context use production", "Use the context \"production\" from now on.")
     ]
@@ -38,8 +40,9 @@ struct ContextUseCommand: Command {
         }
         // As in kubectl: the file that sets the current context now, otherwise the first file.
         let file = first.current?.file ?? first.files[0]
-        try CurrentContext(file: file).write(context)
-        try session.console.print("current context set to \(context) (\(file.shownAs))")
+        if !isDryRun { try CurrentContext(file: file).write(context) }
+        session.result?.add(["context": .string(context), "file": .string(file.shownAs)])
+        try session.console.print("current context set to \(context) (\(file.shownAs))\(isDryRun ? " (dry run)" : "")")
         return .success
     }
 }

@@ -27,6 +27,7 @@ struct DashboardCommand: Command {
     func run(in session: Session) async throws -> ExitCode {
         let address = try await connection.connect(in: session).client.dashboardAddress()
         try session.console.print(address)
+        session.result?.add(["url": .string(address)])
         let hasDesktop = ["DISPLAY", "WAYLAND_DISPLAY"].contains { session.environment[$0]?.isEmpty == false }
         // Other users can read the arguments of a process, so the browser gets the address from a private file. The
         // code in the file can be used only once.

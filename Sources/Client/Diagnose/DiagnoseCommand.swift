@@ -64,6 +64,10 @@ struct DiagnoseCommand: Command {
         }
         try requireNewFile()
         try OutputFile.writePrivate(path, bytes)
+        session.result?.add([
+            "file": .string(file), "size": .integer(Int64(bytes.count)),
+            "missing": .array(archive.missing.map { ["path": .string($0.path), "reason": .string($0.note)] }),
+        ])
         var reasons: Set<String> = []
         for entry in archive.missing where reasons.insert(entry.note).inserted {
             let others = archive.missing.count { $0.note == entry.note } - 1

@@ -20,6 +20,7 @@ struct BudgetSetCommand: Command {
     var perZone: Limit?
     var total: Limit?
     var stuckAfter: Duration?
+    var isDryRun: Bool = false
     var connection: ConnectionOptions = ConnectionOptions()
 
     static let name: String = "budget set"
@@ -44,6 +45,7 @@ struct BudgetSetCommand: Command {
             CommandOption(
                 "stuck-after", \.stuckAfter,
                 "Time after which the work on one member is the finding DisruptionStuck, if others wait; 30m at first"),
+            CommandOption("dry-run", \.isDryRun, "Let the controller check the change; nothing is stored"),
         ] + ConnectionOptions.options.map { $0.within(\.connection) }
     static let examples: [CommandExample] = [
         CommandExample(
@@ -64,12 +66,14 @@ struct BudgetSetCommand: Command {
         do {
             var budget = EtcdDisruptionBudget(DisruptionLimits())
             change(&budget)
-            record = try await client.create(budget.document, RecordQuery(EtcdDisruptionBudget.kind, namespace: nil))
+            record = try await client.create(
+                budget.document, RecordQuery(EtcdDisruptionBudget.kind, namespace: nil), dryRun: isDryRun)
         } catch let error as APIError where error.isAlreadyExists {
-            record = try await client.change(BudgetCommand.query, change)
+            record = try await client.change(BudgetCommand.query, dryRun: isDryRun, change)
         }
         let limits = try EtcdDisruptionBudget(answer: record).spec
-        try session.console.print("\(record.reference): \(BudgetOverview.text(of: limits))")
+        try session.console.print(
+            "\(record.reference): \(BudgetOverview.text(of: limits))\(isDryRun ? " (dry run)" : "")")
         return .success
     }
 

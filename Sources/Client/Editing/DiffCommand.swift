@@ -52,7 +52,9 @@ struct DiffCommand: Command {
         let sources = try ManifestFiles.read(files, recursive: isRecursive, in: session)
         let connection = try await connection.connect(in: session)
         var problems: [ManifestProblem] = []
-        var differs = false
+        var differences: [Value] = []
+        // The records of the dry runs are no result, because they contain the values of Secrets.
+        defer { session.result?.add(["differences": .array(differences)]) }
         let manifests = try await ApplyCommand.records(in: sources, self.connection, for: connection, session)
         for manifest in manifests {
             do {
@@ -62,9 +64,12 @@ struct DiffCommand: Command {
                 let (old, new) = DiffText.shown(present, future.record)
                 let lines = LineDifference.unified(old, new)
                 guard !lines.isEmpty else { continue }
-                differs = true
                 let paint = session.console.paint
                 let name = "\(manifest.namespace.isEmpty ? "" : "\(manifest.namespace)/")\(future.record.reference)"
+                differences.append([
+                    "record": .string(name), "isNew": .bool(present == .none),
+                    "lines": .array(lines.map { .string($0.text) }),
+                ])
                 try session.console.print(paint(.bold, "--- \(present == nil ? "/dev/null" : "\(name) (now)")"))
                 try session.console.print(paint(.bold, "+++ \(name) (after apply)"))
                 for line in lines { try session.console.print(line.painted(paint)) }
@@ -73,7 +78,7 @@ struct DiffCommand: Command {
             }
         }
         guard problems.isEmpty else { throw ManifestError(problems) }
-        return differs ? .failure : .success
+        return differences.isEmpty ? .success : .failure
     }
 }
 

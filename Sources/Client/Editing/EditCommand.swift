@@ -26,7 +26,7 @@ struct EditCommand: Command {
     static let exitCodes = [ExitCode.unreachable]
 
     func run(in session: Session) async throws -> ExitCode {
-        let named = try RecordTargets(targets, command: Self.name)
+        let named = try await RecordTargets.read(targets, command: Self.name, asking: self.connection, in: session)
         guard named.areNamed, named.targets.count == 1, let target = named.targets.first else {
             throw UsageError("give exactly one record, such as ec/orders", command: Self.name)
         }

@@ -39,7 +39,7 @@ struct PatchCommand: Command {
     }
 
     func run(in session: Session) async throws -> ExitCode {
-        let named = try RecordTargets(targets, command: Self.name)
+        let named = try await RecordTargets.read(targets, command: Self.name, asking: self.connection, in: session)
         guard named.areNamed, let document else {
             throw UsageError("give the names of the records, such as ec/orders", command: Self.name)
         }

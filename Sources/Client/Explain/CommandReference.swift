@@ -2,16 +2,20 @@
 struct CommandReference {
     let commands: [any Command.Type]
 
-    /// The paragraphs: an index, what all commands share, and a section for each command.
+    /// The paragraphs: an index by group, what all commands share, and a section for each command.
     var paragraphs: [String] {
         let sorted: [any Command.Type] = commands.sorted { $0.name < $1.name }
-        let index: [[String]] = sorted.map {
-            ["[`\($0.name)`](#\($0.name.replacing(" ", with: "-")))", Markdown.text($0.summary)]
+        var paragraphs: [String] = []
+        for group in CommandIndex(commands: commands).sections {
+            let index: [[String]] = group.commands.map {
+                ["[`\($0.name)`](#\($0.name.replacing(" ", with: "-")))", Markdown.text($0.summary)]
+            }
+            paragraphs += ["**\(group.title)**", Markdown.table(["command", "what it does"], index)]
         }
         let codes: [[String]] = ExitCode.allCases.map { ["\($0.rawValue)", $0.meaning] }
-        var paragraphs: [String] = [
-            Markdown.table(["command", "what it does"], index),
-            "## Common options", "All commands have:", Self.table(CommonOptions.options, in: CommonOptions()),
+        paragraphs += [
+            "## Common options", Markdown.text(HelpText.grammar), "All commands have:",
+            Self.table(CommonOptions.options, in: CommonOptions()),
             "Commands that use a controller also have:", Self.table(ConnectionOptions.options, in: ConnectionOptions()),
             Markdown.text(HelpText.controllerLookup(.lodestone)),
             "## Exit codes", Markdown.table(["code", "meaning"], codes),
@@ -27,7 +31,8 @@ struct CommandReference {
         return [
             "## \(Root.name)", Markdown.text(Root.summary) + ".", "`\(usage.joined(separator: " "))`",
             Markdown.text(Root.discussion), Markdown.table(["argument", "meaning"], operands),
-            table(Root.ownOptions, in: Root()), examples.isEmpty ? "" : "```sh\n\(examples.joined())```",
+            table(Invocation<Root>.ownOptions, in: Invocation<Root>()),
+            examples.isEmpty ? "" : "```sh\n\(examples.joined())```",
         ]
     }
 

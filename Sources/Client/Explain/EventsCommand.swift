@@ -5,6 +5,7 @@ struct EventsCommand: Command {
     var target: String?
     var types: [EventType] = []
     var follows = false
+    var hidesHeadings: Bool = false
     var output = OutputFormat.table
     var selection = SelectionOptions()
     var connection = ConnectionOptions()
@@ -25,6 +26,7 @@ struct EventsCommand: Command {
             CommandOption(
                 "for", \.target, placeholder: "KIND/NAME", completing: .targets, "Show only events of this record"),
             CommandOption("types", \.types, "Show only events of this type"),
+            CommandOption("no-headers", \.hidesHeadings, "Print the table without its headings"),
             CommandOption("watch", short: "w", \.follows, "Continue with new events until interrupted"),
             CommandOption(
                 "output", short: "o", \.output, only: [.table, .json, .yaml], "Output format; only table with --watch"),
@@ -57,7 +59,7 @@ struct EventsCommand: Command {
         if events.isEmpty, !follows { try session.console.note("no events") }
         var table = table()
         for (_, event) in events { table.add(row(event, session.now())) }
-        for line in table.lines(session.console.paint, headings: follows || !events.isEmpty) {
+        for line in table.lines(session.console.paint, headings: !hidesHeadings && (follows || !events.isEmpty)) {
             try session.console.print(line)
         }
         guard follows else { return .success }
@@ -81,7 +83,8 @@ struct EventsCommand: Command {
         let namespace = selection.isEverywhere ? nil : connection.namespace
         var query = RecordQuery(Event.kind, namespace: namespace)
         if let target {
-            let targets = try RecordTargets([target], command: Self.name)
+            let targets = try RecordTargets(
+                RecordTargets.isName(target) ? RecordTargets.clusters([target]) : [target], command: Self.name)
             guard let record = targets.targets.first, let name = record.name else {
                 throw UsageError("--for needs one record as KIND/NAME, such as ec/orders", command: Self.name)
             }

@@ -26,6 +26,7 @@ struct ExplainCommand: Command {
 
     func run(in session: Session) async throws -> ExitCode {
         let explanation = try Explanation(field)
+        session.result?.add(explanation.document(recursive: isRecursive))
         for line in explanation.lines(session.console.paint, recursive: isRecursive) {
             try session.console.print(line)
         }

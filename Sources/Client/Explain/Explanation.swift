@@ -67,6 +67,29 @@ struct Explanation {
         return lines
     }
 
+    /// The explanation for scripts.
+    func document(recursive: Bool) -> Value {
+        [
+            "apiVersion": .string(kind.apiVersion), "kind": .string(kind.name),
+            "field": .string(path.joined(separator: ".")), "type": .string(schema.typeName),
+            "description": .string(description), "notes": .array(schema.notes.map { .string($0) }),
+            "fields": Self.fields(of: schema, recursive: recursive),
+        ]
+    }
+
+    private static func fields(of schema: Schema, recursive: Bool) -> Value {
+        .array(
+            schema.properties.map { (field: Schema.Property) -> Value in
+                var document: Value = [
+                    "name": .string(field.name), "type": .string(field.schema.typeName),
+                    "required": .bool(field.isRequired), "description": .string(field.documentation),
+                    "notes": .array(field.schema.notes.map { .string($0) }),
+                ]
+                if recursive { document["fields"] = fields(of: field.schema, recursive: true) }
+                return document
+            })
+    }
+
     private static func tree(_ fields: [Schema.Property], depth: Int, _ paint: Paint) -> [String] {
         fields.flatMap { field in
             let line =

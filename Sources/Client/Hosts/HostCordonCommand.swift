@@ -3,6 +3,7 @@ import Model
 /// `lodestone host cordon`: keeps new members away from a machine.
 struct HostCordonCommand: Command {
     var host = ""
+    var isDryRun: Bool = false
     var connection = ConnectionOptions()
 
     static let name = "host cordon"
@@ -13,15 +14,19 @@ struct HostCordonCommand: Command {
     static let operands: [Operand<HostCordonCommand>] = [
         Operand("HOST", \.host, completing: .records(EtcdHost.kind), "Name of the machine")
     ]
-    static let options: [CommandOption<HostCordonCommand>] = ConnectionOptions.options.map { $0.within(\.connection) }
+    static let options: [CommandOption<HostCordonCommand>] =
+        [CommandOption("dry-run", \.isDryRun, "Let the controller check the change; nothing is stored")]
+        + ConnectionOptions.options.map { $0.within(\.connection) }
     static let examples = [CommandExample("lodestone host cordon rack2", "Place no new members on \"rack2\".")]
     static let exitCodes = [ExitCode.unreachable]
 
     func run(in session: Session) async throws -> ExitCode {
         let client = try await connection.connect(in: session).client
         let query = RecordQuery(EtcdHost.kind, namespace: nil, name: host)
-        let record = try await client.change(query) { (host: inout EtcdHost) in host.spec.unschedulable = true }
-        try session.console.print("\(record.reference) cordoned")
+        let record = try await client.change(query, dryRun: isDryRun) { (host: inout EtcdHost) in
+            host.spec.unschedulable = true
+        }
+        try session.console.print("\(record.reference) cordoned\(isDryRun ? " (dry run)" : "")")
         return .success
     }
 }

@@ -6,6 +6,7 @@ struct HostInviteCommand: Command {
     var zone = ""
     var server: String?
     var lifetime = Duration.seconds(3600)
+    var isDryRun: Bool = false
     var connection = ConnectionOptions()
 
     static let name = "host invite"
@@ -25,6 +26,7 @@ struct HostInviteCommand: Command {
                 "server", \.server, placeholder: "URL",
                 "URL at which the machine reaches the controller; that of the kubeconfig if not given"),
             CommandOption("expires", \.lifetime, "How long the command can be used"),
+            CommandOption("dry-run", \.isDryRun, "Check the name, but create no invitation"),
         ] + ConnectionOptions.options.map { $0.within(\.connection) }
     static let examples = [
         CommandExample("lodestone host invite rack2 --zone b", "Invite a machine in the zone b."),
@@ -40,6 +42,7 @@ struct HostInviteCommand: Command {
 
     func run(in session: Session) async throws -> ExitCode {
         let client = try await connection.connect(in: session).client
+        guard !isDryRun else { return try await preview(client, session) }
         let answer = try await client.json(
             "POST", "/host-invitations",
             body: [
@@ -53,10 +56,27 @@ struct HostInviteCommand: Command {
             try session.warnOnce(
                 "other machines cannot reach \(server); give the controller's address with --server URL")
         }
-        try session.console.print(
-            "echo \(secret) | lodestone host join \(name) --server \(server) --authority \(fingerprint)")
+        let line: String = "echo \(secret) | lodestone host join \(name) --server \(server) --authority \(fingerprint)"
+        if let result = session.result {
+            // The secret stays out of standard error, which is often logged.
+            result.add(["name": .string(name), "command": .string(line), "expires": answer["expires"] ?? Value.null])
+        } else {
+            try session.console.print(line)
+        }
         try session.console.note(
             "Run this command on the machine. It works once, until \(answer["expires"]?.string ?? "its end").")
+        return .success
+    }
+
+    private func preview(_ client: APIClient, _ session: Session) async throws -> ExitCode {
+        var host = EtcdHost()
+        (host.metadata, host.spec.zone) = (ObjectMeta(name: name, namespace: ""), zone)
+        _ = try EtcdHost(document: host.document)
+        guard try await client.find(RecordQuery(EtcdHost.kind, namespace: nil, name: name)) == .none else {
+            throw CommandFailure("the machine \"\(name)\" exists already; choose another name")
+        }
+        session.result?.add(["name": .string(name)])
+        try session.console.print("the machine \(name) would be invited for \(lifetime.goText) (dry run)")
         return .success
     }
 }

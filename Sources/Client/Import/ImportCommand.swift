@@ -36,7 +36,9 @@ struct ImportCommand: Command {
 
         Findings in the report do not change the exit code.
         """
-    static let operands: [Operand<ImportCommand>] = [Operand("NAME", \.cluster, "Name of the new EtcdCluster")]
+    static let operands: [Operand<ImportCommand>] = [
+        Operand("NAME", \.cluster, completing: .newRecord(EtcdCluster.kind), "Name of the new EtcdCluster")
+    ]
     static let options: [CommandOption<ImportCommand>] =
         (MemberOptions.options + [MemberOptions.metricsOption]).map { $0.within(\.members) }
         + KubernetesOptions.options.map { $0.within(\.kubernetes) }

@@ -83,7 +83,10 @@ struct LogsAnalyzeCommand: Command {
         let reading: LogReading
         if let cluster {
             reading = try await read(cluster, analysis, in: session)
-        } else if let name = sources.first, sources.count == 1, Self.isCluster(name, in: session) {
+        } else if sources.count == 1, !InputFile.exists(session.path(sources[0])),
+            case let name = RecordName.bare(sources[0], of: EtcdCluster.kind),
+            name != sources[0] || Self.isCluster(name, in: session)
+        {
             reading = try await read(implied: name, analysis, in: session)
         } else {
             guard member == nil else { throw UsageError("\"--member\" needs a cluster", command: Self.name) }

@@ -14,6 +14,11 @@ struct MemberRestoreReport {
     func show(directory: String, kept: String?, _ session: Session) throws {
         let (console, id) = (session.console, String(outcome.cluster.id, radix: 16))
         let raised = outcome.bump > 0 ? ", raised to \(plan.revision + outcome.bump) and compacted" : ""
+        session.result?.add([
+            "member": .string(restore.name), "clusterID": .string(id), "backup": .string(plan.backup.name),
+            "revision": .integer(plan.revision), "raisedRevision": .integer(plan.revision + outcome.bump),
+            "dataDirectory": .string(directory), "formerData": kept.map { Value.string($0) } ?? Value.null,
+        ])
         let rows: [(String, String)] = [
             ("Member", restore.name), ("Members", MemberChoice.list(restore.members)), ("Cluster ID", id),
             ("Backup", plan.backup.name), ("Revision", "\(plan.revision)\(raised)"),

@@ -232,6 +232,11 @@ struct RestoreMemberCommand: Command {
     private func preview(_ feed: StatePart.Feed?, _ members: [EtcdMember], _ session: Session) async throws {
         let plan = if let feed { try await StateFile.plan(of: feed) } else { try await readFile(session).1 }
         let from = plan.location.isEmpty ? location ?? "" : plan.location
+        session.result?.add([
+            "from": .string(from), "revision": .integer(plan.revision),
+            "raisedRevision": .integer(plan.revision + bump(for: plan)),
+            "dataDirectory": .string(session.path(dataDirectory ?? "")),
+        ])
         try session.console.print(
             "\(session.path(dataDirectory ?? "")) would get revision \(plan.revision) from \(from), raised to "
                 + "\(plan.revision + bump(for: plan)), with the members "

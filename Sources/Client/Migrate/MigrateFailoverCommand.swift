@@ -29,7 +29,7 @@ struct MigrateFailoverCommand: Command {
     static let operands = [MigrationChange.operand.within(\MigrateFailoverCommand.change)]
     static let options: [CommandOption<MigrateFailoverCommand>] =
         [
-            CommandOption("yes", \.isSure, "Confirm the loss of writes that were not copied"),
+            CommandOption("yes", short: "y", \.isSure, "Confirm the loss of writes that were not copied"),
             CommandOption(
                 "revision-bump", \.revisionBump, placeholder: "NUMBER",
                 "Add this number to the revision and compact all older ones; 1000000000 for Kubernetes, else 0"),

@@ -14,7 +14,7 @@ struct MigrateRemoveCommand: Command {
         """
     static let operands = [MigrationChange.operand.within(\MigrateRemoveCommand.change)]
     static let options: [CommandOption<MigrateRemoveCommand>] =
-        [CommandOption("yes", \.isSure, "Confirm that all clients use the destination")]
+        [CommandOption("yes", short: "y", \.isSure, "Confirm that all clients use the destination")]
         + MigrationChange.options.map { $0.within(\.change) }
     static let examples = [
         CommandExample("lodestone migrate remove k8s-to-events --yes", "Remove the moved events from the source.")

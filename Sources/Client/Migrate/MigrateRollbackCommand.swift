@@ -23,7 +23,8 @@ struct MigrateRollbackCommand: Command {
     static let operands = [MigrationChange.operand.within(\MigrateRollbackCommand.change)]
     static let options: [CommandOption<MigrateRollbackCommand>] =
         [
-            CommandOption("yes", \.isSure, "Confirm the loss of writes to the destination if there is no way back"),
+            CommandOption(
+                "yes", short: "y", \.isSure, "Confirm the loss of writes to the destination if there is no way back"),
             CommandOption(
                 "lose-writes", \.losesWrites, "Do not wait for the way back, and lose the writes that the source lacks"),
         ] + MigrationChange.options.map { $0.within(\.change) }

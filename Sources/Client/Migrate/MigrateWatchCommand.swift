@@ -31,6 +31,7 @@ struct MigrateWatchCommand: Command {
                 "there is no migration \"\(name)\" in namespace \(connection.namespace); see "
                     + connection.command("get em"))
         }
+        session.result?.track(document, from: connection.client)
         return try await MigrationFollower(name: name, limit: timeout).follow(
             document, until: .ready, connection, session)
     }

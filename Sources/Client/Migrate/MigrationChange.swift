@@ -33,12 +33,16 @@ struct MigrationChange: Sendable {
     ) async throws -> ExitCode {
         let connection = try await connection.connect(in: session)
         let query = RecordQuery(EtcdMigration.kind, namespace: connection.namespace, name: name)
-        guard try await connection.client.find(query) != nil else {
+        guard let former = try await connection.client.find(query) else {
             throw CommandFailure(
                 "there is no migration \"\(name)\" in namespace \(connection.namespace); see "
                     + connection.command("get em"))
         }
         let stored = try await connection.client.change(query, dryRun: isDryRun, change)
+        if isDryRun {
+            let patch: Value = .mergePatch(from: former["spec"] ?? [:], to: stored["spec"] ?? [:])
+            try session.console.note(patch == [:] ? "the spec would stay as it is" : "the spec would get \(patch.json)")
+        }
         guard waits, !isDryRun else {
             try session.console.print("etcdmigration/\(name) changed\(isDryRun ? " (dry run)" : "")")
             return .success

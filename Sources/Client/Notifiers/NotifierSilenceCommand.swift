@@ -7,6 +7,7 @@ struct NotifierSilenceCommand: Command {
     var length = Duration.seconds(3600)
     var codes: [String] = []
     var reason = ""
+    var isDryRun: Bool = false
     var connection = ConnectionOptions()
 
     static let name = "notifier silence"
@@ -18,7 +19,7 @@ struct NotifierSilenceCommand: Command {
     static let operands: [Operand<NotifierSilenceCommand>] = [
         Operand("NOTIFIER", \.notifier, completing: .records(EtcdNotifier.kind), "Name of the EtcdNotifier"),
         Operand(
-            "CLUSTER", \.clusters, completing: .records(EtcdCluster.kind),
+            "[NAMESPACE/]CLUSTER", \.clusters, completing: .records(EtcdCluster.kind),
             "Names of clusters, with NAMESPACE/ unless that is \"default\" or given with -n; all if not given"),
     ]
     static let options: [CommandOption<NotifierSilenceCommand>] =
@@ -26,6 +27,7 @@ struct NotifierSilenceCommand: Command {
             CommandOption("for", \.length, "Length of the silence"),
             CommandOption("code", \.codes, placeholder: "CODE", "Only findings with this code, such as BackupOverdue"),
             CommandOption("reason", \.reason, placeholder: "TEXT", "Reason, for other users"),
+            CommandOption("dry-run", \.isDryRun, "Let the controller check the change; nothing is stored"),
         ] + ConnectionOptions.options.map { $0.within(\.connection) }
     static let examples = [
         CommandExample("lodestone notifier silence on-call --for 2h", "Send no messages to \"on-call\" for two hours."),
@@ -39,7 +41,9 @@ struct NotifierSilenceCommand: Command {
 
     func run(in session: Session) async throws -> ExitCode {
         let client = try await connection.connect(in: session).client
-        let clusters = Self.places(of: clusters, in: connection.namespace)
+        var names: [String] = []
+        for text in self.clusters { names.append(try await RecordName.cluster(text, asking: client)) }
+        let clusters = Self.places(of: names, in: connection.namespace)
         let query = RecordQuery(EtcdNotifier.kind, namespace: nil, name: notifier)
         let now = session.now()
         var silence = NotifierSilence()
@@ -48,14 +52,15 @@ struct NotifierSilenceCommand: Command {
         silence.reason = reason
         silence.until = (now + length).wholeSeconds
         let added = silence
-        let record = try await client.change(query) { (notifier: inout EtcdNotifier) in
+        let record = try await client.change(query, dryRun: isDryRun) { (notifier: inout EtcdNotifier) in
             notifier.spec.silences.removeAll { $0.until.map { $0 <= now } ?? false }
             notifier.spec.silences.append(added)
         }
         for cluster in clusters { try await Self.warnIfMissing(cluster, client, session) }
         let topics = [codes, clusters].filter { !$0.isEmpty }.map { $0.joined(separator: ", ") }
         let subject = topics.isEmpty ? "" : " about \(topics.joined(separator: " of "))"
-        try session.console.print("\(record.reference) is silent\(subject) until \(silence.until?.description ?? "")")
+        let end: String = (silence.until?.description ?? "") + (isDryRun ? " (dry run)" : "")
+        try session.console.print("\(record.reference) is silent\(subject) until \(end)")
         return .success
     }
 

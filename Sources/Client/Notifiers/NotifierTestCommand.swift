@@ -5,6 +5,8 @@ import Model
 struct NotifierTestCommand: Command {
     var notifier = ""
     var timeout = Duration.seconds(60)
+    var isDryRun: Bool = false
+    var waits: Bool = true
     var connection = ConnectionOptions()
 
     static let name = "notifier test"
@@ -17,7 +19,11 @@ struct NotifierTestCommand: Command {
         Operand("NOTIFIER", \.notifier, completing: .records(EtcdNotifier.kind), "Name of the EtcdNotifier")
     ]
     static let options: [CommandOption<NotifierTestCommand>] =
-        [CommandOption("timeout", \.timeout, "Maximum time to wait")]
+        [
+            CommandOption("wait", \.waits, "Wait until the message is delivered; --wait=false returns at once"),
+            CommandOption("timeout", \.timeout, "Maximum time to wait"),
+            CommandOption("dry-run", \.isDryRun, "Check the request on the controller, but send no message"),
+        ]
         + ConnectionOptions.options.map { $0.within(\.connection) }
     static let examples = [
         CommandExample("lodestone notifier test on-call", "Find out whether \"on-call\" gets messages.")
@@ -28,18 +34,24 @@ struct NotifierTestCommand: Command {
         let client = try await connection.connect(in: session).client
         let query = RecordQuery(EtcdNotifier.kind, namespace: nil, name: notifier)
         let id = Hex.encode(RandomBytes.make(count: 8))
-        let record = try await client.change(query) { (notifier: inout EtcdNotifier) in
+        let record = try await client.change(query, dryRun: isDryRun) { (notifier: inout EtcdNotifier) in
             notifier.metadata.annotations[EtcdNotifier.testKey] = id
         }
+        guard waits, !isDryRun else {
+            try session.console.print("\(record.reference): test message requested\(isDryRun ? " (dry run)" : "")")
+            return .success
+        }
         let (name, limit) = (notifier, timeout)
-        let document = try await FollowedRecord(
-            client: client, query: query, limit: limit,
-            late: { _ in
-                "the controller has not sent the message within \(limit.goText); see `lodestone get en \(name)`"
-            },
-            gone: "etcdnotifier/\(name) was deleted during the test"
-        ).follow(from: record) { _ in
-            { document in try EtcdNotifier(answer: document).status.test?.id == id }
+        let document = try await session.console.waiting(for: "the delivery") {
+            try await FollowedRecord(
+                client: client, query: query, limit: limit,
+                late: { _ in
+                    "the controller has not sent the message within \(limit.goText); see `lodestone get en \(name)`"
+                },
+                gone: "etcdnotifier/\(name) was deleted during the test"
+            ).follow(from: record) { _ in
+                { document in try EtcdNotifier(answer: document).status.test?.id == id }
+            }
         }
         let test = try EtcdNotifier(answer: document).status.test ?? NotifierTest()
         guard test.isDelivered else { throw CommandFailure("the test message was not delivered: \(test.message)") }

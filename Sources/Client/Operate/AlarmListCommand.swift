@@ -23,6 +23,10 @@ struct AlarmListCommand: Command {
         guard let time = cluster.status.observedTime else {
             throw CommandFailure("etcdcluster/\(cluster.metadata.name) was not observed yet")
         }
+        session.result?.add([
+            "cluster": .string(cluster.metadata.name), "observedTime": .string(time.description),
+            "alarms": .array(cluster.status.alarms.map { $0.encoded }),
+        ])
         let alarms = cluster.status.alarms.map { "\($0.type) \($0.member)" }
         for line in alarms { try session.console.print(line) }
         try session.console.note(

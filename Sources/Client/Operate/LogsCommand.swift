@@ -56,6 +56,7 @@ struct LogsCommand: Command {
         ]
         let stream = try await connection.client.open(
             query.path + "/log", parameters.compactMap { name, value in value.map { (name, $0) } })
+        session.result?.beginStream()
         var rest: [UInt8] = []
         let chunks = stream.makeAsyncIterator()
         while let chunk = try await Self.next(of: chunks) {
@@ -63,6 +64,7 @@ struct LogsCommand: Command {
             guard let end = rest.lastIndex(of: UInt8(ascii: "\n")) else { continue }
             for line in rest[..<end].split(separator: UInt8(ascii: "\n")) {
                 let text = String(decoding: line, as: UTF8.self)
+                try session.result?.stream(LogText.document(text, member: member))
                 try session.console.print(
                     isRaw
                         ? LogText.raw(text, hasName: member == nil)
@@ -97,6 +99,16 @@ enum LogText {
     static func raw(_ line: String, hasName: Bool) -> String {
         guard hasName, let space = line.firstIndex(of: " ") else { return line }
         return String(line[line.index(after: space)...])
+    }
+
+    /// The line for scripts: its member, and etcd's `entry`, or the `text` of a line that is not JSON.
+    static func document(_ line: String, member: String?) -> Value {
+        let text: String = raw(line, hasName: member == nil)
+        let name: Value = .string(member ?? String(line.prefix { $0 != " " }))
+        guard let entry = try? Value(json: text), entry.members != nil else {
+            return ["member": name, "text": .string(text)]
+        }
+        return ["member": name, "entry": entry]
     }
 
     /// The line as text; unchanged if it is not in etcd's JSON format.

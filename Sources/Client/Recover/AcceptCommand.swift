@@ -5,6 +5,8 @@ struct AcceptCommand: Command {
     var cluster: String = ""
     var lostRevision: Int?
     var timeout: Duration = .seconds(120)
+    var isDryRun: Bool = false
+    var waits: Bool = true
     var connection: ConnectionOptions = ConnectionOptions()
 
     static let name: String = "accept"
@@ -29,6 +31,8 @@ struct AcceptCommand: Command {
             CommandOption(
                 "lost-revision", \.lostRevision, placeholder: "NUMBER",
                 "Accept only the loss of this revision, as the finding names it"),
+            CommandOption("dry-run", \.isDryRun, "Show which revision would be given up, but change nothing"),
+            CommandOption("wait", \.waits, "Wait until the finding ends; --wait=false returns at once"),
             CommandOption("timeout", \.timeout, "Maximum time to wait"),
         ] + ConnectionOptions.options.map { $0.within(\.connection) }
     static let examples: [CommandExample] = [
@@ -40,7 +44,7 @@ struct AcceptCommand: Command {
         let connection = try await connection.connect(in: session)
         let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
         let subject = "etcdcluster/\(cluster)"
-        let asked = try await connection.client.change(query) { (record: inout EtcdCluster) in
+        let asked = try await connection.client.change(query, dryRun: isDryRun) { (record: inout EtcdCluster) in
             guard let history = record.history, history.wentBack else {
                 throw CommandFailure("\(subject): its revision did not go back; nothing was changed")
             }
@@ -51,11 +55,20 @@ struct AcceptCommand: Command {
             }
             record.metadata.annotations[EtcdCluster.acceptedLoss] = String(history.highestRevision)
         }
-        let ended = try await FollowedRecord(
-            client: connection.client, query: query, limit: timeout,
-            late: { _ in "\(subject): the loss is accepted as soon as a member serves" }, gone: "\(subject) was deleted"
-        ).follow(from: asked) { _ in
-            { document in !(try EtcdCluster(answer: document).history?.wentBack ?? false) }
+        guard waits, !isDryRun else {
+            let lost: String = asked[path: "metadata", "annotations", EtcdCluster.acceptedLoss]?.string ?? ""
+            let verb: String = isDryRun ? "would be accepted (dry run)" : "is accepted as soon as a member serves"
+            try session.console.print("\(subject): the loss of revision \(lost) \(verb)")
+            return .success
+        }
+        let ended = try await session.console.waiting(for: "a member of \(subject)") {
+            try await FollowedRecord(
+                client: connection.client, query: query, limit: timeout,
+                late: { _ in "\(subject): the loss is accepted as soon as a member serves" },
+                gone: "\(subject) was deleted"
+            ).follow(from: asked) { _ in
+                { document in !(try EtcdCluster(answer: document).history?.wentBack ?? false) }
+            }
         }
         let revision = try EtcdCluster(answer: ended).history?.highestRevision ?? 0
         try session.console.print("\(subject): the loss is accepted; the history continues at revision \(revision)")

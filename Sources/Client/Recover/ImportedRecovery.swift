@@ -31,6 +31,11 @@ struct ImportedRecovery {
                         + "--at-time, --at-revision or --from")
             }
             try await showSteps(for: record)
+            guard command.waits else {
+                try session.console.note(
+                    "when the members run, confirm them with \(connection.command("recover \(name)"))")
+                return .success
+            }
             record = try await wait(until: deadline) {
                 progress.restoredID(of: $0) == nil ? "no restored member answers" : nil
             }
@@ -38,6 +43,10 @@ struct ImportedRecovery {
         let id = progress.restoredID(of: record) ?? record.status.clusterID
         _ = try await connection.client.change(query) { (record: inout EtcdCluster) in
             record.metadata.annotations[EtcdCluster.acceptedClusterID] = id
+        }
+        guard command.waits else {
+            try session.console.state("etcdcluster/\(name): the restored cluster is accepted", besides: command.output)
+            return .success
         }
         await observe()
         record = try await wait(until: deadline) { ImportedProgress.missing(in: $0, accepting: id) }

@@ -11,6 +11,7 @@ struct RecoverCommand: Command {
     var isDryRun = false
     var timeout = Duration.seconds(1800)
     var output = OutputFormat.table
+    var waits: Bool = true
     var connection = ConnectionOptions()
 
     static let name = "recover"
@@ -55,6 +56,8 @@ struct RecoverCommand: Command {
                 "For an Imported cluster: data directory of its members, for the printed commands"),
             CommandOption("yes", short: "y", \.isApproved, "Do not ask"),
             CommandOption("dry-run", \.isDryRun, "Show the choices, but do not create the cluster again"),
+            CommandOption(
+                "wait", \.waits, "Wait until the cluster serves; --wait=false returns when the work has begun"),
             CommandOption("timeout", \.timeout, "Maximum time to wait"),
             CommandOption("output", short: "o", \.output, "Format of the choices"),
         ] + PastOptions.options.filter { $0.name != "from-backup" }.map { $0.within(\.past) }
@@ -112,6 +115,11 @@ struct RecoverCommand: Command {
         guard try isApproved || session.console.ask(question, to: "recover") else {
             try session.console.note("nothing was changed")
             return .failure
+        }
+        guard waits else {
+            _ = try await request.send(.recover, [choice.name])
+            try session.console.state("etcdcluster/\(cluster): recovery requested", besides: output)
+            return .success
         }
         let recovered = try await request.make(
             .recover, [choice.name],

@@ -25,16 +25,7 @@ struct RecoveryRequest {
         progress: @escaping @Sendable (EtcdCluster) -> (phase: String, percent: Int64, message: String),
         until isOver: @escaping @Sendable (EtcdCluster) -> Bool = { _ in true }
     ) async throws -> EtcdCluster {
-        var wish = ClusterOperation()
-        (wish.id, wish.type, wish.members) = (session.now().text(fractionDigits: 9), type, members)
-        wish.revisionBump = type == .recover ? revisionBump : nil
-        let (id, request) = (wish.id, wish.request)
-        let asked = try await connection.client.change(query) { (record: inout EtcdCluster) in
-            guard record.spec.provider == .local else {
-                throw CommandFailure("etcdcluster/\(cluster) is Imported; restore it with \"lodestone recover\"")
-            }
-            record.metadata.annotations[EtcdCluster.operationKey] = request
-        }
+        let (id, asked) = try await send(type, members)
         let (name, limit, console) = (cluster, limit, session.console)
         let ended = try await FollowedRecord(
             client: connection.client, query: query, limit: limit,
@@ -62,5 +53,20 @@ struct RecoveryRequest {
             throw CommandFailure("etcdcluster/\(cluster): \(operation.message)")
         }
         return record
+    }
+
+    /// Requests an operation, and returns its ID and the record with the request.
+    func send(_ type: ClusterOperation.Kind, _ members: [String]) async throws -> (id: String, record: Value) {
+        var wish = ClusterOperation()
+        (wish.id, wish.type, wish.members) = (session.now().text(fractionDigits: 9), type, members)
+        wish.revisionBump = type == .recover ? revisionBump : nil
+        let (id, request) = (wish.id, wish.request)
+        let asked = try await connection.client.change(query) { (record: inout EtcdCluster) in
+            guard record.spec.provider == .local else {
+                throw CommandFailure("etcdcluster/\(cluster) is Imported; restore it with \"lodestone recover\"")
+            }
+            record.metadata.annotations[EtcdCluster.operationKey] = request
+        }
+        return (id, asked)
     }
 }

@@ -8,6 +8,7 @@ struct UndeleteCommand: Command {
     var waits = true
     var timeout = Duration.seconds(120)
     var output = OutputFormat.table
+    var isDryRun: Bool = false
     var connection = ConnectionOptions()
 
     static let name = "undelete"
@@ -26,9 +27,12 @@ struct UndeleteCommand: Command {
     ]
     static let options: [CommandOption<UndeleteCommand>] =
         [
-            CommandOption("as", \.newName, placeholder: "NAME", "Name of the new record; by default the former name"),
+            CommandOption(
+                "as", \.newName, placeholder: "NAME", completing: .newRecord(EtcdCluster.kind),
+                "Name of the new record; by default the former name"),
             CommandOption(
                 "uid", \.uid, placeholder: "UID", "The deleted cluster, if several had this name; by default the last"),
+            CommandOption("dry-run", \.isDryRun, "Let the controller check the new record; nothing is restored"),
             CommandOption("wait", \.waits, "Wait until the members serve; --wait=false returns at once"),
             CommandOption("timeout", \.timeout, "Maximum time to wait"),
             CommandOption("output", short: "o", \.output, "Format of the list, or of the restored record"),
@@ -63,16 +67,17 @@ struct UndeleteCommand: Command {
         let created: Value
         do {
             created = try await connection.client.create(
-                document, RecordQuery(EtcdCluster.kind, namespace: connection.namespace))
+                document, RecordQuery(EtcdCluster.kind, namespace: connection.namespace), dryRun: isDryRun)
         } catch let error as APIError where error.isAlreadyExists {
             throw CommandFailure(
                 "etcdcluster/\(record.metadata.name) exists; choose another name for the deleted cluster with --as")
         }
-        guard waits else {
-            try session.console.show(created, as: output, or: "etcdcluster/\(record.metadata.name) created")
+        guard waits, !isDryRun else {
+            try session.console.show(
+                created, as: output, or: "etcdcluster/\(record.metadata.name) created\(isDryRun ? " (dry run)" : "")")
             return .success
         }
-        let back = try await follow(query, connection)
+        let back = try await session.console.waiting(for: "the members") { try await follow(query, connection) }
         try session.console.show(
             back.document, as: output,
             or: "etcdcluster/\(back.metadata.name): \(back.status.phase.rawValue), revision "

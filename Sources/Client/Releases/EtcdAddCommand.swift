@@ -6,6 +6,7 @@ struct EtcdAddCommand: Command {
     var archive: String = ""
     var sha256: String?
     var sums: String?
+    var isDryRun: Bool = false
     var connection: ConnectionOptions = ConnectionOptions()
 
     /// The API takes 3 MiB in one request.
@@ -31,6 +32,7 @@ struct EtcdAddCommand: Command {
             CommandOption(
                 "sums", \.sums, placeholder: "FILE",
                 "File SHA256SUMS of the release, or its https URL; instead of --sha256"),
+            CommandOption("dry-run", \.isDryRun, "Read the archive and compare its SHA-256, but do not send it"),
         ] + ConnectionOptions.options.map { $0.within(\.connection) }
     static let examples: [CommandExample] = [
         CommandExample(
@@ -54,6 +56,12 @@ struct EtcdAddCommand: Command {
         // A user without the right learns it before the download.
         _ = try await client.releaseArchives()
         let (bytes, checksum) = try await verifiedArchive(in: session)
+        guard !isDryRun else {
+            session.result?.add(["sha256": .string(checksum), "size": .integer(Int64(bytes.count))])
+            try session.console.print(
+                "the archive with the SHA-256 \(checksum) would be sent to the controller (dry run)")
+            return .success
+        }
         let path = "\(EtcdRelease.archivesPath)/\(checksum)"
         var (position, setbacks) = (0, 0)
         while position < bytes.count {
@@ -66,6 +74,7 @@ struct EtcdAddCommand: Command {
         }
         let answer = try await client.json("POST", path)
         let release = try EtcdRelease(answer: answer["release"] ?? .null)
+        session.result?.add(release.document)
         let (version, architecture) = (release.spec.version, release.spec.architecture)
         let result = answer["new"] == .bool(true) ? "added" : "was added before; its archive is stored again"
         try session.console.print("etcd \(version) for \(architecture) \(result)")

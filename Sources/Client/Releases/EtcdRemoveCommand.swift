@@ -4,6 +4,7 @@ import Model
 struct EtcdRemoveCommand: Command {
     var version: String = ""
     var architecture: String?
+    var isDryRun: Bool = false
     var connection: ConnectionOptions = ConnectionOptions()
 
     static let name: String = "etcd remove"
@@ -18,7 +19,8 @@ struct EtcdRemoveCommand: Command {
         [
             CommandOption(
                 "architecture", \.architecture, placeholder: "NAME",
-                "Only the archive for this architecture, such as arm64")
+                "Only the archive for this architecture, such as arm64"),
+            CommandOption("dry-run", \.isDryRun, "Let the controller check the request; nothing is removed"),
         ] + ConnectionOptions.options.map { $0.within(\.connection) }
     static let examples: [CommandExample] = [
         CommandExample("lodestone etcd remove 3.5.16", "Remove the archives of a release for all architectures.")
@@ -41,8 +43,11 @@ struct EtcdRemoveCommand: Command {
         for isTrial in [true, false] {
             for release in chosen {
                 _ = try await client.delete(
-                    RecordQuery(EtcdRelease.kind, namespace: nil, name: release.name), dryRun: isTrial)
-                if !isTrial { try session.console.print("etcd \(release.version) for \(release.architecture) removed") }
+                    RecordQuery(EtcdRelease.kind, namespace: nil, name: release.name), dryRun: isTrial || isDryRun)
+                if !isTrial {
+                    try session.console.print(
+                        "etcd \(release.version) for \(release.architecture) removed\(isDryRun ? " (dry run)" : "")")
+                }
             }
         }
         return .success

@@ -30,7 +30,8 @@ extension RestoreCommand {
                 succeed(try EtcdCluster(answer: source), &record)
             }
         } else if let sourceCluster {
-            let parts = sourceCluster.split(separator: "/").map(String.init)
+            let source: String = try await RecordName.cluster(sourceCluster, asking: connection.client)
+            let parts = source.split(separator: "/").map(String.init)
             var owner = BackedUpCluster()
             owner.name = parts.last ?? ""
             owner.namespace = parts.count == 2 ? parts[0] : nil

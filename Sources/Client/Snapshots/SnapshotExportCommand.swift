@@ -23,7 +23,7 @@ struct SnapshotExportCommand: Command {
         The database of a member (member/snap/db) has no checksum. Its data is copied into a new snapshot.
         """
     static let operands: [Operand<SnapshotExportCommand>] = [
-        Operand("FILE", \.file, "Snapshot, location of backups, or ec/NAME"),
+        Operand("FILE", \.file, "Snapshot, location of backups, or cluster"),
         Operand("TARGET", \.target, "Path of the new file"),
     ]
     static let options = StateOptions.options.map { $0.within(\SnapshotExportCommand.source) }
@@ -53,6 +53,8 @@ struct SnapshotExportCommand: Command {
             if isRecord, !InputFile.exists(session.path(file)) {
                 let connection = try await source.connection.connect(in: session)
                 try await write(source.feed(of: words[1], connection), session)
+            } else if let connection = await clusterConnection(in: session) {
+                try await write(source.feed(of: file, connection), session)
             } else if source.namesFile(file, in: session) {
                 try await unpack(session)
             } else {
@@ -64,11 +66,26 @@ struct SnapshotExportCommand: Command {
         }
     }
 
+    /// The connection to the controller if FILE does not exist and is the name of a cluster there.
+    private func clusterConnection(in session: Session) async -> Connection? {
+        // After any error, the command reports the missing file.
+        guard !file.contains("/"), !InputFile.exists(session.path(file)), file != "-",
+            let connection = try? await source.connection.connect(in: session)
+        else { return nil }
+        let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: file)
+        return (try? await connection.client.get(query)) == .none ? nil : connection
+    }
+
     private func write(_ feed: @escaping StatePart.Feed, _ session: Session) async throws {
         guard !InputFile.exists(session.path(target)) else {
             throw CommandFailure("\(target) exists already; name a new file")
         }
         let state = try await StateFile.export(feed, to: session.path(target))
+        session.result?.add([
+            "file": .string(target), "size": .integer(Int64(state.summary.byteCount)),
+            "revision": .integer(Int64(state.plan.revision)), "keys": .integer(Int64(state.summary.liveKeys)),
+            "backup": .string(state.plan.backup.name),
+        ])
         try session.console.print(
             "\(target) is written: \(ByteCount(Int64(state.summary.byteCount)).rounded), revision \(state.plan.revision), "
                 + "\(state.summary.liveKeys) keys, from the backup \(state.plan.backup.name)")
@@ -79,6 +96,9 @@ struct SnapshotExportCommand: Command {
         let snapshot = try await source.reading.open(file, in: session)
         let plain = try await PlainSnapshot(snapshot, scratch: session.path(source.reading.scratch))
         try await plain.write(to: session.path(target))
+        session.result?.add([
+            "file": .string(target), "size": .integer(Int64(plain.byteCount)), "sha256": .string("\(plain.sha256)"),
+        ])
         try session.console.print(
             "\(target) is written: \(ByteCount(Int64(plain.byteCount)).rounded), SHA-256 \(plain.sha256)")
         if plain.isOfMember {

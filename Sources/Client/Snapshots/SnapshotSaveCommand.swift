@@ -55,6 +55,11 @@ struct SnapshotSaveCommand: Command {
         } catch  where SnapshotOptions.isDamage(error) {
             throw CommandFailure("\(error)", code: .findings)
         }
+        session.result?.add([
+            "file": .string(file), "size": .integer(Int64(figures.size)),
+            "revision": .integer(Int64(figures.content.revision)), "keys": .integer(Int64(figures.content.liveKeys)),
+            "hashKV": .integer(Int64(figures.content.hashKV)),
+        ])
         try session.console.print(
             "\(file) is saved and verified: revision \(figures.content.revision), \(figures.content.liveKeys) keys, "
                 + "HashKV \(figures.content.hashKV), \(ByteCount(figures.size).rounded)")

@@ -33,6 +33,11 @@ struct SnapshotVerifyCommand: Command {
             let snapshot = try await reading.open(file, in: session)
             let summary = try await snapshot.prove()
             let manifest = snapshot.manifest == nil ? "" : "; the file matches its manifest"
+            session.result?.add([
+                "file": .string(file), "revision": .integer(Int64(summary.revision)),
+                "keys": .integer(Int64(summary.liveKeys)), "hashKV": .integer(Int64(summary.hash.hash)),
+                "hasManifest": .bool(snapshot.manifest != nil),
+            ])
             try session.console.print(
                 "\(file) is verified: revision \(summary.revision), \(summary.liveKeys) keys, HashKV "
                     + "\(summary.hash.hash)\(manifest)")

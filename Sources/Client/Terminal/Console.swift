@@ -38,6 +38,8 @@ public struct Console: Sendable {
     /// Writes bytes that need not be text; nil to write them as text.
     private let data: (@Sendable ([UInt8]) throws(OutputClosed) -> Void)?
     private let progress = OpenProgress()
+    /// Whether documents are left out, because the result of the command replaces them.
+    private var dropsDocuments: Bool = false
 
     /// Creates a console that writes with two functions.
     public init(
@@ -106,6 +108,21 @@ public struct Console: Sendable {
         return console
     }
 
+    /// The console whose output passes through a filter.
+    func filtered(by filter: TemplateFilter) -> Console {
+        Console(
+            errorsAreTerminal: errorsAreTerminal,
+            output: { (text) throws(OutputClosed) in try self.write(try filter.text(for: text)) }, errors: errors)
+    }
+
+    /// The console that leaves standard output to a result; lines for people go to standard error or nowhere.
+    func withoutOutput(keepingText keepsText: Bool) -> Console {
+        var console = Console(
+            errorsAreTerminal: errorsAreTerminal, output: keepsText ? errors : Self.silent.output, errors: errors)
+        console.dropsDocuments = true
+        return console
+    }
+
     /// The console for a command that changes several records.
     ///
     /// If the reader closes an output, as `grep -q` does, the command continues and the rest of its text is lost.
@@ -137,7 +154,9 @@ public struct Console: Sendable {
     /// Writes a document for programs to standard output.
     ///
     /// Control characters are replaced only on a terminal.
-    public func write(_ text: String) throws(OutputClosed) { try output(isTerminal ? paint.finished(text) : text) }
+    public func write(_ text: String) throws(OutputClosed) {
+        if !dropsDocuments { try output(isTerminal ? paint.finished(text) : text) }
+    }
 
     /// Writes bytes to standard output, unchanged except on a terminal.
     func write(bytes: [UInt8]) throws(OutputClosed) {

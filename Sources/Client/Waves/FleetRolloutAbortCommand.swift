@@ -11,7 +11,7 @@ struct FleetRolloutAbortCommand: Command {
         still undo it. Deleting the record ends the rollout too, and forgets the former values.
         """
     static let operands: [Operand<FleetRolloutAbortCommand>] = [FleetRolloutTarget.operand.within(\.target)]
-    static let options: [CommandOption<FleetRolloutAbortCommand>] = FleetRolloutTarget.options.map {
+    static let options: [CommandOption<FleetRolloutAbortCommand>] = FleetRolloutTarget.changeOptions.map {
         $0.within(\.target)
     }
     static let examples: [CommandExample] = [

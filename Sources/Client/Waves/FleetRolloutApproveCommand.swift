@@ -14,7 +14,7 @@ struct FleetRolloutApproveCommand: Command {
     static let operands: [Operand<FleetRolloutApproveCommand>] = [
         FleetRolloutTarget.operand.within(\.target), Operand("WAVE", \.wave, "Name of the wave"),
     ]
-    static let options: [CommandOption<FleetRolloutApproveCommand>] = FleetRolloutTarget.options.map {
+    static let options: [CommandOption<FleetRolloutApproveCommand>] = FleetRolloutTarget.changeOptions.map {
         $0.within(\.target)
     }
     static let examples: [CommandExample] = [

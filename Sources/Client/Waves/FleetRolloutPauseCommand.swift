@@ -10,7 +10,7 @@ struct FleetRolloutPauseCommand: Command {
         Clusters whose change has begun finish it, and changed clusters are still observed.
         """
     static let operands: [Operand<FleetRolloutPauseCommand>] = [FleetRolloutTarget.operand.within(\.target)]
-    static let options: [CommandOption<FleetRolloutPauseCommand>] = FleetRolloutTarget.options.map {
+    static let options: [CommandOption<FleetRolloutPauseCommand>] = FleetRolloutTarget.changeOptions.map {
         $0.within(\.target)
     }
     static let examples: [CommandExample] = [

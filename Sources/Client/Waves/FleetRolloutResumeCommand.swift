@@ -17,7 +17,7 @@ struct FleetRolloutResumeCommand: Command {
     static let operands: [Operand<FleetRolloutResumeCommand>] = [FleetRolloutTarget.operand.within(\.target)]
     static let options: [CommandOption<FleetRolloutResumeCommand>] =
         [CommandOption("take-over", \.takesOver, "Change the remaining clusters with your own rights")]
-        + FleetRolloutTarget.options.map { $0.within(\.target) }
+        + FleetRolloutTarget.changeOptions.map { $0.within(\.target) }
     static let examples: [CommandExample] = [
         CommandExample("lodestone rollout resume to-3-5", "Continue a rollout.")
     ]

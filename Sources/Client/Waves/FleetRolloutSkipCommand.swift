@@ -13,9 +13,9 @@ struct FleetRolloutSkipCommand: Command {
         """
     static let operands: [Operand<FleetRolloutSkipCommand>] = [
         FleetRolloutTarget.operand.within(\.target),
-        Operand("CLUSTER", \.clusters, required: true, "Clusters, as NAME or NAMESPACE/NAME"),
+        Operand("[NAMESPACE/]CLUSTER", \.clusters, required: true, "Clusters, as NAME, ec/NAME or NAMESPACE/NAME"),
     ]
-    static let options: [CommandOption<FleetRolloutSkipCommand>] = FleetRolloutTarget.options.map {
+    static let options: [CommandOption<FleetRolloutSkipCommand>] = FleetRolloutTarget.changeOptions.map {
         $0.within(\.target)
     }
     static let examples: [CommandExample] = [
@@ -24,6 +24,9 @@ struct FleetRolloutSkipCommand: Command {
     static let exitCodes: [ExitCode] = [.unreachable]
 
     func run(in session: Session) async throws -> ExitCode {
+        let client = try await target.connection.connect(in: session).client
+        var clusters: [String] = []
+        for text in self.clusters { clusters.append(try await RecordName.cluster(text, asking: client)) }
         try await target.change(in: session) { rollout in
             let known = Set(rollout.status.clusters.map(\.name))
             for cluster in clusters {

@@ -4,10 +4,15 @@ import Model
 struct FleetRolloutTarget: Sendable {
     var name: String = ""
     var connection: ConnectionOptions = ConnectionOptions()
+    var isDryRun: Bool = false
 
     static let operand: Operand<FleetRolloutTarget> = Operand(
         "ROLLOUT", \.name, completing: .records(EtcdRollout.kind), "Name of the EtcdRollout")
     static let options: [CommandOption<FleetRolloutTarget>] = ConnectionOptions.options.map { $0.within(\.connection) }
+
+    /// The options of a command whose only work is `change`.
+    static let changeOptions: [CommandOption<FleetRolloutTarget>] =
+        [CommandOption("dry-run", \.isDryRun, "Let the controller check the change; nothing is stored")] + options
 
     /// Reads the record.
     ///
@@ -19,6 +24,7 @@ struct FleetRolloutTarget: Sendable {
                 "there is no EtcdRollout \"\(name)\" in namespace \(connection.namespace); see "
                     + connection.command("get er"))
         }
+        session.result?.track(record, from: connection.client)
         return (record, connection)
     }
 
@@ -35,13 +41,14 @@ struct FleetRolloutTarget: Sendable {
     ) async throws -> (record: Value, connection: Connection) {
         let connection = try await read(in: session).connection
         var sentence = ""
-        let record = try await connection.client.change(query(connection)) { (rollout: inout EtcdRollout) in
+        let record = try await connection.client.change(query(connection), dryRun: isDryRun) {
+            (rollout: inout EtcdRollout) in
             guard mayBeOver || !rollout.status.phase.isFinal else {
                 throw CommandFailure("etcdrollout/\(name) has ended: it is \(rollout.status.phase.rawValue)")
             }
             sentence = try change(&rollout)
         }
-        try session.console.print("etcdrollout/\(name) \(sentence)")
+        try session.console.print("etcdrollout/\(name) \(sentence)\(isDryRun ? " (dry run)" : "")")
         return (record, connection)
     }
 

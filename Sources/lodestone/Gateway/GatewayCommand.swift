@@ -10,6 +10,7 @@ struct GatewayCommand: Command {
 
     static let name: String = "gateway"
     static let summary: String = "Run one instance of a gateway, until SIGTERM or SIGINT"
+    static let hasResult: Bool = false
     static let discussion: String = """
         You do not need this command to get a gateway: apply an EtcdGateway, and the controller or the agent of a host starts
         its instances. They keep running when those stop.

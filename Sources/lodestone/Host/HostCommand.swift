@@ -20,6 +20,7 @@ struct HostCommand: Command {
 
     static let name = "host"
     static let summary = "Run members on this machine for a controller on another one, until SIGTERM or SIGINT"
+    static let hasResult: Bool = false
     static let discussion = """
         The machine must have joined: "lodestone host invite" prints the command. The agent starts and stops members as the
         controller orders, and keeps them running while no controller answers.

@@ -13,6 +13,7 @@ struct HostJoinCommand: Command {
     var address: String?
     var port = 7421
     var dataDirectory = HostDirectory.standard
+    var isDryRun: Bool = false
 
     static let name = "host join"
     static let summary = "Let this machine join a controller; \"lodestone host invite\" prints the whole command"
@@ -33,6 +34,7 @@ struct HostJoinCommand: Command {
         CommandOption("port", \.port, placeholder: "PORT", "Port at which the controller reaches the agent"),
         CommandOption(
             "data-dir", \.dataDirectory, placeholder: "DIRECTORY", "Directory for the members and the certificate"),
+        CommandOption("dry-run", \.isDryRun, "Check that this machine has not joined, but leave the invitation unused"),
     ]
     static let examples = [
         CommandExample(
@@ -48,7 +50,7 @@ struct HostJoinCommand: Command {
 
     func run(in session: Session) async throws -> ExitCode {
         umask(0o077)
-        let data = try ControllerService.directory(dataDirectory)
+        let data = isDryRun ? dataDirectory : try ControllerService.directory(dataDirectory)
         let path = HostDirectory.identity(in: data)
         if let joined = try HostIdentity(path: path) {
             throw CommandFailure(
@@ -61,6 +63,11 @@ struct HostJoinCommand: Command {
         ).filter { !$0.isWhitespace }
         guard !secret.isEmpty else { throw CommandFailure("standard input contains no secret of an invitation") }
 
+        guard !isDryRun else {
+            session.result?.add(["name": .string(name), "file": .string(path)])
+            try session.console.print("This machine would join \(server) as \"\(name)\", and write \(path) (dry run)")
+            return .success
+        }
         let request = try CertificateRequest(commonName: String(name.prefix(64)))
         var message: Value = ["request": .string(request.pem), "port": .integer(Int64(port))]
         if let address { message["address"] = .string(address) }
@@ -73,6 +80,7 @@ struct HostJoinCommand: Command {
             credentials, name: name, address: answer["address"]?.string ?? "", port: UInt16(port), server: server,
             path: path)
         try give(path, toOwnerOf: data)
+        session.result?.add(["name": .string(name), "file": .string(path)])
         try session.console.print("This machine has joined as \"\(name)\".")
         try session.console.note("Start its agent: systemctl enable --now lodestone-host")
         return .success

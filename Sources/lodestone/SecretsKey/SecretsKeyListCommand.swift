@@ -1,4 +1,5 @@
 import Client
+import Model
 import Store
 
 /// `lodestone secrets-key list`: lists the keys that encrypt Secrets.
@@ -18,6 +19,10 @@ struct SecretsKeyListCommand: Command {
         guard let all = try file.keys() else {
             throw CommandFailure("there is no key file \(file.path); the controller creates it at its first start")
         }
+        let documents: [Value] = all.enumerated().map { (place: Int, key: RecordKey) -> Value in
+            ["id": .string("\(key.id)"), "created": .string("\(key.created)"), "encrypts": .bool(place == 0)]
+        }
+        session.result?.add(["keys": .array(documents)])
         try session.console.print("KEY               CREATED               USE")
         for (place, key) in all.enumerated() {
             try session.console.print("\(key.id)  \(key.created)  \(place == 0 ? "encrypts and decrypts" : "decrypts")")

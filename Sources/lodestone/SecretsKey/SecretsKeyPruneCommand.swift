@@ -1,9 +1,11 @@
 import Client
+import Model
 import Store
 
 /// `lodestone secrets-key prune`: removes keys that no stored Secret needs.
 struct SecretsKeyPruneCommand: Command {
     var keys = SecretsKeyOptions()
+    var isDryRun: Bool = false
 
     static let name = "secrets-key prune"
     static let summary = "Remove keys that no stored Secret needs"
@@ -13,7 +15,9 @@ struct SecretsKeyPruneCommand: Command {
 
         Older copies of the database may need the removed keys. Keep a copy of the key file for them.
         """
-    static let options = SecretsKeyOptions.options.map { $0.within(\SecretsKeyPruneCommand.keys) }
+    static let options: [CommandOption<SecretsKeyPruneCommand>] =
+        [CommandOption("dry-run", \.isDryRun, "Show which keys would be removed, but remove none")]
+        + SecretsKeyOptions.options.map { $0.within(\SecretsKeyPruneCommand.keys) }
     static let examples = [
         CommandExample(
             "lodestone secrets-key prune --data-dir /var/lib/lodestone",
@@ -21,8 +25,9 @@ struct SecretsKeyPruneCommand: Command {
     ]
 
     func run(in session: Session) async throws -> ExitCode {
-        let (left, removed) = try RecordStore.pruneKeys(keys.store(in: session))
-        for key in removed { try session.console.print("key \(key.id) removed") }
+        let (left, removed) = try RecordStore.pruneKeys(keys.store(in: session), isDryRun: isDryRun)
+        session.result?.add(["removed": .array(removed.map { .string("\($0.id)") })])
+        for key in removed { try session.console.print("key \(key.id) removed\(isDryRun ? " (dry run)" : "")") }
         if removed.isEmpty { try session.console.print("nothing removed: all \(left.count) keys are in use") }
         return .success
     }

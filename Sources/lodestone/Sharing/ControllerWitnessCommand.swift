@@ -16,6 +16,7 @@ struct ControllerWitnessCommand: Command {
 
     static let name: String = "controller witness"
     static let summary: String = "End the lease of a controller when its process ends"
+    static let hasResult: Bool = false
     static let discussion: String = """
         You do not need this command: a controller with --store etcd starts it. If that controller crashes or is killed,
         another one leads at once. Without a witness, such as after the loss of the machine, the others wait until the

@@ -12,6 +12,7 @@ struct StoreMoveCommand: Command {
     var dataDirectory = ".lodestone"
     var secretsKeyFile: String?
     var records = StoreChoice()
+    var isDryRun: Bool = false
 
     static let name = "store move"
     static let summary = "Move the records of a stopped controller to etcd, or back into its file"
@@ -32,6 +33,8 @@ struct StoreMoveCommand: Command {
             CommandOption(
                 "secrets-key-file", \.secretsKeyFile, placeholder: "FILE",
                 "File with the keys that encrypt Secrets; DATA-DIR/keys/records.key if not given"),
+            CommandOption(
+                "dry-run", \.isDryRun, "Check that the controllers have stopped and the clusters allow the move"),
         ] + StoreChoice.memberOptions.map { $0.within(\StoreMoveCommand.records) }
     static let examples = [
         CommandExample(
@@ -59,6 +62,7 @@ struct StoreMoveCommand: Command {
         options.keyFile = secretsKeyFile.map(absolute)
         let election = LeaderElection(log, name: "")
         try await requireNoController(election)
+        guard !isDryRun else { return try await preview(options, log, session) }
         let digest: StoreDigest
         if target == .etcd {
             try await requireMovable(options, log)
@@ -71,10 +75,29 @@ struct StoreMoveCommand: Command {
             try FormerTerm(in: options.directory).store(max(term, session.now().secondsSinceEpoch))
         }
         let place = target == .etcd ? log.name : options.directory
+        session.result?.add([
+            "place": .string(place), "records": .integer(Int64(digest.records)),
+            "revision": .integer(Int64(digest.revision)), "sha256": .string(Hex.encode(digest.bytes)),
+        ])
         try session.console.print("\(digest.records) records at revision \(digest.revision) are in \(place)")
         try session.console.print("SHA-256 of both sides: \(Hex.encode(digest.bytes))")
         let advice = target == .etcd ? "with --store etcd and the same --store options" : "without --store options"
         try session.console.note("start the controller \(advice)")
+        return .success
+    }
+
+    private func preview(_ options: StoreOptions, _ log: EtcdCommitLog, _ session: Session) async throws -> ExitCode {
+        if target == .etcd {
+            guard access("\(options.directory)/store.db", F_OK) == 0 else {
+                throw CommandFailure("\(options.directory)/store.db does not exist, so there is nothing to move")
+            }
+            try await requireMovable(options, log)
+        }
+        let (from, place): (String, String) =
+            target == .etcd ? (options.directory, log.name) : (log.name, options.directory)
+        session.result?.add(["place": .string(place)])
+        try session.console.print("the records of \(from) would move to \(place) (dry run)")
+        try session.console.note("only the move itself compares the records of both sides")
         return .success
     }
 

@@ -6,7 +6,7 @@ struct ProgramTests {
     @Test("Every command has a help with summary, options, examples and exit codes")
     func help() async throws {
         let overview = TestSession()
-        #expect(await overview.run("--help") == .success)
+        #expect(await overview.run("help --all") == .success)
         let rows = overview.output.split(separator: "\n").filter { $0.hasPrefix("  ") }.map { line in
             line.dropFirst(2).split(separator: "  ", maxSplits: 1).map { $0.drop { $0 == " " } }.map(String.init)
         }
@@ -52,7 +52,7 @@ struct ProgramTests {
             ("get ec,eb -w", .usage, "error: --watch follows one kind or one record\nSee \"lodestone get --help\".\n"),
             (
                 "delete ec", .usage,
-                "error: name the records to delete; deleting all records of a kind at once is not supported\nSee \"lodestone delete --help\".\n"
+                "error: name the records to delete, or select them with -l; all records of a kind are never changed at once\nSee \"lodestone delete --help\".\n"
             ),
             (
                 "delete", .usage,
