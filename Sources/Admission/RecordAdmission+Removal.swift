@@ -16,7 +16,11 @@ extension RecordAdmission {
             case EtcdHost.kind: return try await residents(of: record)
             case EtcdHostPool.kind: return try await PoolRules(store: store).objection(toRemoving: record)
             case EtcdRelease.kind: return try await ReleaseRules(store: store).objection(toRemoving: record)
-            case Secret.kind: return try await needers(ofSecret: record)
+            case Secret.kind:
+                if let objection = try await AuthorityRules(store: store).objection(toRemoving: record) {
+                    return objection
+                }
+                return try await needers(ofSecret: record)
             case Namespace.kind: return try await protectedContent(of: record)
             default: return nil
             }

@@ -31,7 +31,10 @@ public struct RecordAdmission: Sendable {
         var problems = RecordRules.problems(new, replacing: old, of: kind)
         do throws(StoreError) {
             if let old {
-                if kind == Secret.kind { problems += try await lostKeys(new, replacing: old) }
+                if kind == Secret.kind {
+                    problems += try await lostKeys(new, replacing: old)
+                    problems += try await AuthorityRules(store: store).problems(new, replacing: old)
+                }
             } else {
                 problems += try await missingReferences(of: new, kind)
             }

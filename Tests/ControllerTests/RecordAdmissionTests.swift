@@ -182,6 +182,34 @@ struct RecordAdmissionTests {
         }
     }
 
+    @Test("The authority of a cluster is neither deleted nor replaced until a person allows it")
+    func authority() async throws {
+        try await withStore { store, admission in
+            var secret = Secret()
+            secret.metadata = ObjectMeta(name: "orders-authority")
+            secret.metadata.ownerReferences = [OwnerReference(to: try await store.create(try cluster("orders", "")))]
+            secret.data = ["authority.key": "YQ==", "trusted.crt": "Yg=="]
+            secret = try await store.create(secret)
+            func refusals(of secret: Secret) async -> (removal: String?, change: [String]) {
+                var changed = secret
+                changed.data["authority.key"] = "Yw=="
+                let problems = await admission.problems(changed.document, replacing: secret.document, of: Secret.kind)
+                return (
+                    await admission.objection(toRemoving: secret.document, of: Secret.kind), problems.map { "\($0)" }
+                )
+            }
+            let (removal, change) = await refusals(of: secret)
+            #expect(removal?.contains("delete secret orders-authority --unprotect") == true && change.count == 1)
+            var (allowed, orphan) = (secret, secret)
+            allowed.metadata.annotations[Secret.deletionProtection] = "false"
+            orphan.metadata.ownerReferences[0].uid = "former"
+            for other in [allowed, orphan] {
+                let (removal, change) = await refusals(of: other)
+                #expect(removal == nil && change.isEmpty)
+            }
+        }
+    }
+
     @Test("A Secret with the keys of backups is protected until a person allows its deletion")
     func keys() async throws {
         try await withStore { store, admission in
