@@ -107,6 +107,14 @@ public struct HealthInspector: Inspector {
                     .membershipUncertain, .warning, "the list of members may be incomplete: \(problem)",
                     remedy: remedies.compareMemberLists))
         }
+        if observation.areEndpointsOutdated, reached {
+            let urls = voters.map(\.0.endpoint).joined(separator: ", ")
+            findings.append(
+                Finding(
+                    .endpointsOutdated, .warning,
+                    "no endpoint in spec.endpoints answers for the cluster; its members are at \(urls)",
+                    remedy: remedies.correctEndpoints))
+        }
         // One slow read does not show that a member is down.
         let down = voters.filter { !$0.1.serves && !$0.1.isMisdirected && !($0.1.answers && isLate($0.0)) }
             .map(\.0.name)

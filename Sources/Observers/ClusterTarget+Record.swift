@@ -34,6 +34,11 @@ extension ClusterTarget {
             self.init(
                 endpoints: cluster.spec.endpoints, endpointMap: Dictionary(map) { first, _ in first },
                 tls: try Self.tls(of: cluster, secrets), credentials: try Self.credentials(of: cluster, secrets))
+            let seen = cluster.status.clusterID.isEmpty ? [] : cluster.status.members
+            lastMembers = seen.filter { $0.isVoter && !$0.id.isEmpty && !$0.endpoint.isEmpty }.map {
+                KnownMember(name: $0.name, endpoint: $0.endpoint)
+            }
+            isEdited = cluster.status.observedGeneration != cluster.metadata.generation
         }
         learners = cluster.status.learners.map {
             KnownMember(name: $0.name, endpoint: $0.endpoint, peerURL: $0.peerURL)

@@ -33,6 +33,10 @@ public struct ClusterTarget: Sendable, Equatable {
     public var credentials: EtcdCredentials?
     /// The members known in advance; they are probed even if no member list contains them.
     public var knownMembers: [KnownMember]
+    /// The voting members of an Imported cluster when it was last observed; they are asked if no endpoint answers for it.
+    public var lastMembers: [KnownMember] = []
+    /// Whether the spec has changed since; the endpoints are then probed if nothing answers, not the last members.
+    public var isEdited: Bool = false
     /// The members of `spec.learners`, which are kept apart from the others.
     public var learners: [KnownMember] = []
     /// The quota of the database, at which etcd rejects writes; nil if it is unknown.

@@ -52,6 +52,7 @@ public struct HealthObserver: Sendable {
                 of: own, target, named: name, timeout: min(timeout / 3, deadline - ContinuousClock.now))
         }
         observation.removedMembers = membership.removed
+        observation.areEndpointsOutdated = membership.areEndpointsOutdated
         (observation.startedAt, observation.learners) = (start, learners)
         observation.lagLimit = target.lagLimit
         return observation

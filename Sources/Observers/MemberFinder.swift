@@ -17,6 +17,8 @@ public final class MemberFinder: Sendable {
         public var strangers: [ForeignEndpoint] = []
         /// The members known in advance that are no longer in the member list.
         public var removed: [String] = []
+        /// Whether no endpoint answers for the cluster or belongs to a member, so that only the last members led to it.
+        public var areEndpointsOutdated: Bool = false
         /// The cluster whose member list this is; nil without a list.
         var clusterID: UInt64?
     }
@@ -41,6 +43,8 @@ public final class MemberFinder: Sendable {
         let list: [EtcdMember]
         let clusterID: UInt64?
         var foundAt: ContinuousClock.Instant
+        /// Whether an endpoint gave the list, and not only one of the last members.
+        let isFromEndpoint: Bool
 
         /// The list, marked as old, so that it is read again next time.
         func outdated(by age: Duration) -> KnownList {
@@ -113,10 +117,13 @@ public final class MemberFinder: Sendable {
         if let known, known.target == target, now - known.foundAt < listLifetime {
             return membership(known)
         }
-        let (lists, failure) = await askForLists(target, timeout: timeout)
+        let (given, failure) = await askForLists(at: target.urls, target, timeout: timeout)
+        let lists = given.clusterID == nil ? await askLastMembers(after: given, target, timeout: timeout / 2) : given
         guard lists.clusterID == nil else {
             let list = await locate(lists, of: target, timeout: timeout)
-            let found = KnownList(target: target, list: list, clusterID: lists.clusterID, foundAt: now)
+            let found = KnownList(
+                target: target, list: list, clusterID: lists.clusterID, foundAt: now,
+                isFromEndpoint: given.clusterID != nil)
             // Lists that disagree are read again at the next observation.
             state.withLock { $0.lists[name] = lists.isSettled ? found : found.outdated(by: listLifetime) }
             closeAbandoned(named: name, for: target, found.list)
@@ -139,6 +146,18 @@ public final class MemberFinder: Sendable {
             reduced.endpoints.removeAll { !lists.silent.contains($0) }
         }
         return Membership(members: dial([], of: reduced), problem: failure, strangers: strangers)
+    }
+
+    /// Adds the lists of the last members: every member at the endpoints may have been replaced, one after the other.
+    ///
+    /// Only answers for the record's own cluster count, because other clusters may have got these addresses.
+    private func askLastMembers(after given: MemberLists, _ target: ClusterTarget, timeout: Duration) async
+        -> MemberLists
+    {
+        let urls = target.lastMembers.map(\.endpoint).filter { !target.endpoints.contains($0) }
+        guard let expected = target.expectedClusterID, !urls.isEmpty else { return given }
+        let own = await askForLists(at: urls, target, timeout: timeout).0.answers.filter { $0.clusterID == expected }
+        return MemberLists(answers: given.answers + own, silent: given.silent, expected: expected)
     }
 
     private static func strangers(in lists: MemberLists, except known: [String]) -> [ForeignEndpoint] {
@@ -181,7 +200,8 @@ public final class MemberFinder: Sendable {
     private func keys(of target: ClusterTarget, _ list: [EtcdMember]) -> Set<ClientKey> {
         // Members that are known in advance may still advertise a former address.
         let advertised = target.knownMembers.isEmpty ? list.flatMap(\.clientURLs).map(target.reachable) : []
-        let urls = target.endpoints + place(list, of: target).map(\.endpoint) + advertised
+        let urls =
+            target.endpoints + target.lastMembers.map(\.endpoint) + place(list, of: target).map(\.endpoint) + advertised
         return Set(urls.map { ClientKey($0, of: target) })
     }
 
@@ -191,8 +211,9 @@ public final class MemberFinder: Sendable {
     }
 
     /// The member lists of all endpoints; if none answers, the first failure.
-    private func askForLists(_ target: ClusterTarget, timeout: Duration) async -> (MemberLists, EvidenceFailure?) {
-        let urls = target.urls
+    private func askForLists(
+        at urls: [String], _ target: ClusterTarget, timeout: Duration
+    ) async -> (MemberLists, EvidenceFailure?) {
         let results = await withTaskGroup(of: (Int, Result<EtcdMemberList, EvidenceFailure>).self) { group in
             for (index, url) in urls.enumerated() {
                 group.addTask { (index, await self.askForList(url, target, timeout: timeout)) }
@@ -299,6 +320,8 @@ public final class MemberFinder: Sendable {
         }
         return Membership(
             members: members, learners: all.filter(isLasting), problem: nil, removed: removed.map(\.name),
+            areEndpointsOutdated: !known.isFromEndpoint
+                && !all.contains { known.target.endpoints.contains($0.endpoint) },
             clusterID: known.clusterID)
     }
 
@@ -326,7 +349,7 @@ public final class MemberFinder: Sendable {
         }
         // A member that is not in the list was removed and does not count for the quorum.
         if members.isEmpty {
-            members = target.knownMembers.map {
+            members = target.expectedMembers.map {
                 DialledMember(name: $0.name, id: nil, isLearner: false, endpoint: $0.endpoint, peerURLs: [])
             }
         }
@@ -346,6 +369,9 @@ extension ClusterTarget {
         for url in endpoints + knownMembers.map(\.endpoint) where !urls.contains(url) { urls.append(url) }
         return urls
     }
+
+    /// The members that are probed while no member list is known.
+    fileprivate var expectedMembers: [KnownMember] { knownMembers + (isEdited ? [] : lastMembers) }
 
     /// The certificates for a URL; nil without TLS.
     fileprivate func tls(for url: String) -> TLSOptions? { url.hasPrefix("https://") ? tls ?? TLSOptions() : nil }

@@ -34,6 +34,27 @@ struct MemberFinderTests {
         }
     }
 
+    @Test("A cluster whose endpoints have all left is found at its last members, unless another cluster is there now")
+    func lastMembers() async throws {
+        try await withRealEtcd { etcd in
+            let engine = HTTPEngine(name: "test")
+            defer { engine.shutdown() }
+            let finder = MemberFinder(engine: engine)
+            let first = await finder.members(
+                of: ClusterTarget(endpoints: etcd.endpoints), named: "first", timeout: .seconds(20))
+            let id = try #require(first.clusterID)
+            var target = ClusterTarget(endpoints: ["http://127.0.0.1:\(try FreePort.next())"])
+            (target.expectedClusterID, target.lastMembers) = (id, [.init(name: "last", endpoint: etcd.endpoints[0])])
+            let found = await finder.members(of: target, named: "test", timeout: .seconds(20))
+            #expect(found.members.map(\.id) == first.members.map(\.id) && found.problem == nil)
+            #expect(found.areEndpointsOutdated && !first.areEndpointsOutdated)
+
+            target.expectedClusterID = id ^ 1
+            let other = await finder.members(of: target, named: "test", timeout: .seconds(20))
+            #expect(other.clusterID == nil && other.problem != nil && other.members.map(\.name) == ["last"])
+        }
+    }
+
     @Test("A grpc-proxy as the only endpoint is named as the cause")
     func proxy() async throws {
         try await withRealEtcd { etcd in

@@ -11,7 +11,7 @@ struct ImportedProgress: Sendable {
             ([record.status.clusterID] + backups.map(\.status.clusterID)).compactMap { UInt64($0, radix: 16) })
     }
 
-    /// The ID of a cluster that was restored from the record's data, if most members answer for it instead.
+    /// The ID of a cluster that was restored from the record's data, if most members answer for it, or all that answer.
     ///
     /// Any other cluster, such as that of members that started empty, is never accepted here.
     func restoredID(of record: EtcdCluster) -> String? {
@@ -19,7 +19,11 @@ struct ImportedProgress: Sendable {
         let voters = status.members.filter(\.isVoter)
         // The incarnation follows another cluster when all members answer for it. Until then, each has a message.
         let ids = voters.filter { $0.phase != .unreachable }.map { $0.foreignClusterID ?? status.incarnation }
-        return ids.first { id in id != status.clusterID && ids.count { $0 == id } * 2 > voters.count && isRestored(id) }
+        return ids.first { id in
+            let count = ids.count { $0 == id }
+            // A cluster can be restored with fewer members than it had.
+            return id != status.clusterID && (count * 2 > voters.count || count == ids.count) && isRestored(id)
+        }
     }
 
     /// Whether the record has accepted a restored cluster, which serves.

@@ -13,6 +13,8 @@ public struct FindingCode: OpenName {
     public static let notObserved: FindingCode = "NotObserved"
     /// The list of members may be incomplete.
     public static let membershipUncertain: FindingCode = "MembershipUncertain"
+    /// No endpoint of an Imported cluster answers or belongs to a member; the controller uses the members it last saw.
+    public static let endpointsOutdated: FindingCode = "EndpointsOutdated"
 
     // MARK: Health of a member
 
@@ -69,6 +71,8 @@ public struct FindingCode: OpenName {
     public static let alarmCorrupt: FindingCode = "AlarmCorrupt"
     /// A restored or migrated cluster has less protection than its source.
     public static let weakerThanSource: FindingCode = "WeakerThanSource"
+    /// A standby cannot be refilled, because its etcd cannot read the data of its source.
+    public static let standbyOutdated: FindingCode = "StandbyOutdated"
     /// A migration froze the cluster, which rejects writes.
     public static let frozenByMigration: FindingCode = "FrozenByMigration"
     /// A migration that has no record froze the cluster.

@@ -22,6 +22,8 @@ public struct HealthObservation: Sendable, Equatable {
     public var strangers: [ForeignEndpoint]
     /// The names of planned members that are no longer in the member list.
     public var removedMembers: [String] = []
+    /// Whether the members were found although no endpoint of the record answers or belongs to one of them.
+    public var areEndpointsOutdated: Bool = false
     /// The member IDs of freezes by migrations that have a record here; nil if they were not read.
     public var knownFreezes: Set<UInt64>?
 

@@ -107,6 +107,11 @@ struct RestoreMemberCommandTests {
         #expect(progress.restoredID(of: record) == nil)
         record.status.members = [restored, member, restored]
         #expect(progress.restoredID(of: record) == Self.restoredID(from: 0xa))
+
+        // After the loss of two machines, the cluster is restored with one member.
+        member.phase = .unreachable
+        record.status.members = [restored, member, member]
+        #expect(progress.restoredID(of: record) == Self.restoredID(from: 0xa))
     }
 
     @Test("Former data is kept, other files stay, a second restore waits, and a failed one leaves nothing")
