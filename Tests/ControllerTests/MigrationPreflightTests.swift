@@ -47,6 +47,27 @@ struct MigrationPreflightTests {
     }
 
     @Test(
+        "Clients on other machines get no destination on a loopback address, unless a user accepts it",
+        arguments: [
+            ("https://10.0.0.1:2379", [], true), ("https://10.0.0.1:2379", ["placement"], false), ("", [], false),
+        ]
+            as [(String, [String], Bool)])
+    func reach(endpoint: String, without: [String], isRefused: Bool) async throws {
+        try await ControllerParts.run { parts in
+            var (migration, source) = (EtcdMigration(), SourceProtection())
+            migration.spec.destination = MigrationDestination()
+            migration.spec.destination?.without = without
+            source.networkEndpoint = endpoint
+            let executor = parts.services.migrationReconciler.executor
+            let preflight = MigrationPreflight(
+                work: executor.work(MigrationJobID(.check, migration.status, isOpen: false), of: migration),
+                hosts: executor.hosts, staging: executor.staging, events: executor.events)
+            let isAccepted = (try? preflight.requireReach(of: EtcdCluster(), from: source)) != nil
+            #expect(isAccepted != isRefused)
+        }
+    }
+
+    @Test(
         "The controller's disk needs space for the recorded changes, also if no member runs there",
         arguments: [(1 << 20, nil), (1 << 60, "NoSpace")] as [(Int64, String?)])
     func changes(size: Int64, reason: String?) async throws {

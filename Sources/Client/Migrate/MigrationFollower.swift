@@ -90,6 +90,11 @@ struct MigrationFollower {
             throw CommandFailure("etcdcluster/\(name) does not serve: \(restore.message)")
         }
         for line in CopyNotes(cluster: destination).lines { try session.console.note(line) }
+        if let isolation = destination.status.source?.isolation(of: destination) {
+            throw CommandFailure(
+                "etcdcluster/\(name) serves, but \(isolation); \(connection.command("report --cluster \(name)")) shows the remedy"
+            )
+        }
     }
 
     private static func hasReached(_ migration: EtcdMigration, _ goal: Goal) -> Bool {

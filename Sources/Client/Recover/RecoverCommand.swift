@@ -34,6 +34,7 @@ struct RecoverCommand: Command {
         The members of spec.learners are choices too, and have the users and the leases. No write waits for a learner, so
         its loss is a minimum or unknown unless enough voting members are left. Remove machines that are lost with
         "lodestone host remove --force". If no other machine fits, the voting members are created on the learners' machines.
+        A cluster that other machines reached never gets a loopback address; the command fails if no other one is left.
 
         The controller does not run the members of an Imported cluster. For such a cluster, the command prints a
         "lodestone restore member" for each member's machine, and waits. When the restored cluster answers, the record
@@ -132,6 +133,11 @@ struct RecoverCommand: Command {
             }, until: { $0.status.phase == .running })
         try session.console.state(
             "etcdcluster/\(cluster): \(recovered.status.recovery?.message ?? "recovered")", besides: output)
+        let endpoints = recovered.status.members.map(\.endpoint)
+        if endpoints != surveyed.status.members.map(\.endpoint) {
+            try session.console.note(
+                "members run on other machines now; clients need \(endpoints.joined(separator: ","))")
+        }
         return .success
     }
 

@@ -265,7 +265,33 @@ struct MigrationPreflight: MigrationJob {
         planned.spec.size = migration.spec.destination?.size ?? source.copySize
         planned.spec.place(in: pool(after: source))
         let size = source.health.members.compactMap { $0.status.answer?.answer.dbSize }.max() ?? 0
-        try await requireRoom(size, in: record ?? planned)
+        var destination = record ?? planned
+        let gateways = try await work.gateways.moving(with: migration)
+        var protection = SourceProtection()
+        protection.name = source.cluster.metadata.name
+        protection.networkEndpoint =
+            CopySource(of: migration, record: source.cluster, gateways: gateways)?.networkEndpoint ?? ""
+        destination.status.source = protection
+        try requireReach(of: destination, from: protection)
+        try await requireRoom(size, in: destination)
+    }
+
+    /// Requires that clients on other machines can reach the destination, unless a user accepts that they cannot.
+    func requireReach(of destination: EtcdCluster, from source: SourceProtection) throws(MigrationFailure) {
+        let dropped = (migration.spec.destination?.without ?? []) + (destination.spec.restore?.without ?? [])
+        guard !source.networkEndpoint.isEmpty, !dropped.contains("placement") else { return }
+        var isOnLoopback = destination.networkEndpoint == nil
+        if destination.plannedMembers.isEmpty {
+            // `requireRoom` reports that no machine fits.
+            let machines = try? hosts.placement(for: destination).spread(destination.spec.size ?? 3)
+            isOnLoopback = destination.spec.pool.isEmpty && machines?.first?.isLoopback == true
+        }
+        guard isOnLoopback else { return }
+        throw refusal(
+            "NotReachable",
+            "clients reach \(source.name) at \(source.networkEndpoint), but the destination would listen only on a "
+                + "loopback address; add a machine, or start the controller with --member-address. If all clients run "
+                + "on the controller's machine, create the migration with --without placement")
     }
 
     /// Requires free disk space for a database on the machines of the destination's members, or on those that they

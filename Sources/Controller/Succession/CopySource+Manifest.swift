@@ -25,6 +25,9 @@ extension CopySource {
         }
         settings.makeRoom(for: manifest.file.size)
         self.init(name: manifest.cluster.name, settings: settings, record: record)
+        if record == nil, HostName.isOnNetwork(url: manifest.member.endpoint) {
+            networkEndpoint = manifest.member.endpoint
+        }
     }
 
     /// The settings that a copy does not get, as `backup` or `args.NAME`.

@@ -25,7 +25,8 @@ struct SuccessionReader: Sendable {
             let migrations = try await store.list(EtcdMigration.self, in: namespace)
             guard let migration = CopySource.migration(to: cluster, among: migrations) else { return nil }
             let record = try await store.find(EtcdCluster.self, named: migration.spec.sourceRef.name, in: namespace)
-            return CopySource(of: migration, record: record)
+            let gateways = record?.networkEndpoint == nil ? [] : try await store.list(EtcdGateway.self, in: namespace)
+            return CopySource(of: migration, record: record, gateways: gateways)
         }
         let backup = try await sources.find(for: cluster)
         let archive = try await sources.archives.archive(backup.storage, with: sources.access.secrets(of: cluster))

@@ -12,6 +12,8 @@ public struct SourceProtection: Structure {
     public var args: [String] = []
     /// The labels that its machines had to have.
     public var hostSelector: [String: String] = [:]
+    /// A client URL at which other machines reached it; empty if only its own machine did.
+    public var networkEndpoint: String = ""
     /// Whether it had a backup policy.
     public var backup: Bool = false
     /// Whether its backups were encrypted.
@@ -46,6 +48,7 @@ public struct SourceProtection: Structure {
         Field("quota", \.quota, "Its quota, if it was not etcd's default."),
         Field("args", \.args, "The names of its additional flags."),
         Field("hostSelector", \.hostSelector, "The labels that its machines had to have."),
+        Field("networkEndpoint", \.networkEndpoint, "A client URL at which other machines reached it."),
         Field("backup", \.backup, "Whether it had a backup policy."),
         Field("backupEncryption", \.backupEncryption, "Whether its backups were encrypted."),
         Field("deletionProtection", \.deletionProtection, "Whether its spec.deletionProtection was true."),
@@ -90,6 +93,7 @@ public struct SourceProtection: Structure {
         check(
             "placement", !hostSelector.isEmpty && spec.pool.isEmpty && spec.placement?.hostSelector.isEmpty ?? true,
             "\(name) runs only on selected machines, but this cluster on any")
+        if let isolation = isolation(of: copy) { check("placement", true, isolation) }
         check("backup", backup && spec.backup == nil, "\(name) has a backup policy, but this cluster has none")
         check(
             "backup", backupEncryption && spec.backup != nil && spec.backup?.encryption == nil,
@@ -98,5 +102,14 @@ public struct SourceProtection: Structure {
             "deletionProtection", deletionProtection && spec.deletionProtection == false,
             "\(name) is protected from deletion, but this cluster is not")
         return found
+    }
+
+    /// Why the clients of the source cannot reach a copy; nil if they can, or if `spec.restore.without` accepts it.
+    public func isolation(of copy: EtcdCluster) -> String? {
+        guard !networkEndpoint.isEmpty, copy.spec.restore?.without.contains("placement") == false,
+            let own = copy.status.members.first?.endpoint,
+            !copy.status.members.contains(where: { HostName.isOnNetwork(url: $0.endpoint) })
+        else { return nil }
+        return "clients reached \(name) at \(networkEndpoint), but no other machine reaches this cluster at \(own)"
     }
 }

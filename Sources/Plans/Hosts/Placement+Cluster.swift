@@ -34,10 +34,13 @@ extension Placement {
                 member.peerURL.hasPrefix("https://") && HostName.isLoopback(MemberStatus.host(of: member.peerURL) ?? "")
                     && host(of: member)?.isLoopback == false
             }?.name
+        // The hosts of all members may be gone, but their clients are not.
+        if cluster.networkEndpoint != nil { isOnLoopback = false }
+        hasRemoteClients = isOnLoopback == false || cluster.status.source?.networkEndpoint.isEmpty == false
         guard !cluster.status.clusterID.isEmpty else { return }
         let holders = cluster.plannedMembers.filter { !$0.isJoining }.compactMap(host(of:))
         // The address of a host that has never answered is unknown.
-        isOnLoopback = holders.first { $0.silentSince == nil }?.isLoopback
+        isOnLoopback = holders.first { $0.silentSince == nil }?.isLoopback ?? isOnLoopback
         clientPorts = ClientPorts(of: cluster)
     }
 

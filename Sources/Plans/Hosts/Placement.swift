@@ -36,6 +36,10 @@ package struct Placement: Equatable, Sendable {
     ///
     /// A new member must reach them, even if all of them leave.
     package var isOnLoopback: Bool?
+    /// Whether clients on other machines use the cluster, or the one whose data it gets.
+    ///
+    /// Its first members then get a loopback address only if no other host fits.
+    package var hasRemoteClients: Bool = false
     /// The ports at which clients know the members.
     package var clientPorts: ClientPorts = ClientPorts()
 
@@ -61,11 +65,16 @@ package struct Placement: Equatable, Sendable {
             return chosen
         }
         // Members cannot reach each other if only some of their hosts listen on a loopback address.
+        let candidates = isOnLoopback == false ? reachable(from: []) : hosts
         let groups = [true, false].map { isLoopback in
-            hosts.filter { $0.isLoopback == isLoopback && objection(to: $0) == nil }
+            candidates.filter { $0.isLoopback == isLoopback && objection(to: $0) == nil }
         }
         let own = hosts.first?.isLoopback ?? true
+        if hasRemoteClients, groups[1].isEmpty {
+            try expectHosts(or: "only the controller's machine could run the members")
+        }
         let best = groups.max { first, second in
+            if hasRemoteClients, !groups[1].isEmpty { return second.first?.isLoopback == false }
             let (left, right) = (min(first.count, count), min(second.count, count))
             return left == right ? second.first?.isLoopback == own : left < right
         }
@@ -85,6 +94,8 @@ package struct Placement: Equatable, Sendable {
     /// The disk space that a member needs beside its database, as its host counts it (`FileSystemSpace`).
     package static let memberOverhead: Int64 = 130 << 20
 
+    /// The reason of a refusal that needs a person.
+    package static let unfit: String = "NoMachineFits"
     /// The reason of a refusal that ends by itself.
     package static let waiting = "MachinesExpected"
 
@@ -189,13 +200,17 @@ package struct Placement: Equatable, Sendable {
 
     private func refusal(_ taken: [String]) -> ChangeRefusal {
         let group = reachable(from: taken).map(\.name)
+        let separation =
+            taken.isEmpty && isOnLoopback == false
+            ? "listens on a loopback address, which the clients of the cluster cannot reach"
+            : "cannot reach the other members, because only one side listens on a loopback address"
         let reasons = hosts.filter { $0.pool == pool && isFree($0, taken) }.map { host in
             let reason =
                 objection(to: host) ?? shortage(of: host, taken)
                 ?? (group.contains(host.name)
                     ? "fits"
-                    : "cannot reach the other members, because only one side listens on a loopback address; start the "
-                        + "controller with --member-address and an address that the other machines reach")
+                    : "\(separation); start the controller with --member-address and an address that the other "
+                        + "machines reach")
             return "\(host.name) \(reason)"
         }
         guard pool.isEmpty else {
@@ -207,7 +222,7 @@ package struct Placement: Equatable, Sendable {
                 reason: Self.waiting, description: "a member waits for a Pod of pool \(pool): \(cause)")
         }
         return ChangeRefusal(
-            reason: "NoMachineFits",
+            reason: Self.unfit,
             description: "no machine can run the member: \(reasons.joined(separator: "; "))")
     }
 }

@@ -7,6 +7,12 @@ extension EtcdCluster {
     /// All members that have a home on a host: the planned ones and the learners.
     package var hostedMembers: [MemberStatus] { plannedMembers + status.learners }
 
+    /// A client URL at which other machines reach the cluster; nil if there is none.
+    package var networkEndpoint: String? {
+        (spec.endpoints + status.members.map(\.endpoint) + spec.endpointMap.map(\.advertised))
+            .first(where: HostName.isOnNetwork)
+    }
+
     /// Whether the member's data is being moved away, so that its process must not be started.
     package func isRetiring(_ member: MemberStatus) -> Bool {
         guard let action = status.action, action.member == member.name else { return false }
@@ -19,18 +25,4 @@ extension EtcdCluster {
 extension MemberStatus {
     /// The name of its host; a record without one is from an earlier version.
     package var hostName: String { host.isEmpty ? HostName.own : host }
-}
-
-/// What the name or the address of a host shows.
-package enum HostName {
-    /// The name of the controller's host in records.
-    package static let own: String = "local"
-
-    /// Whether a host is that of a controller, and not one with an agent.
-    package static func isController(_ host: String) -> Bool { host == own || host.hasPrefix("\(own).") }
-
-    /// Whether only the same host can connect to an address.
-    package static func isLoopback(_ address: String) -> Bool {
-        address.hasPrefix("127.") || ["", "::1", "localhost"].contains(address)
-    }
 }

@@ -99,7 +99,7 @@ package enum RecoveryStep {
                 Condition(type, isBegun ? .false : .unknown, reason: reason, message: message), at: now,
                 generation: cluster.metadata.generation)
         }
-        if [.running, .degraded].contains(cluster.status.phase) {
+        if [.running, .standby, .degraded].contains(cluster.status.phase) {
             cluster.status.phase = isBegun ? .quorumLost : .unknown
         }
     }
@@ -266,6 +266,13 @@ package enum RecoveryStep {
             beginAgain(&step.record, as: facts.incarnation)
             let survivor = step.record.recoveredChoice.flatMap { $0.isBackup ? nil : $0 }
             try facts.after(.planPlaces(step.record, plansFence: survivor != nil))
+            if let problem = facts.failure as? AccessProblem, problem.reason == Placement.unfit {
+                var recovery = recovery
+                (step.record, recovery.phase) = (former, .waiting)
+                refuse(recovery, for: problem, &step, now)
+                step.next = .again(after: .zero, because: "the refusal is stored")
+                return
+            }
             (step.record.status.members, step.failure) = (facts.members, facts.failure)
             // Without its fence, the restore would look for a backup instead. The next pass begins again.
             // It also does until the pool has new Pods, because the restore would keep the silent ones.

@@ -12,11 +12,16 @@ package struct CopySource: Equatable, Sendable {
     package var sharesSecrets: Bool = true
     /// The fields that the migration does not pass on.
     package var dropped: [String] = []
+    /// Whether the migration names the etcd version of the copy.
+    package var namesVersion: Bool = false
+    /// A client URL at which other machines reached the source; nil if the copy needs no such address.
+    package var networkEndpoint: String?
     /// The storage in which the backup was found; nil if the data comes from elsewhere.
     package var storage: BackupStorageSpec?
 
     package init(name: String, settings: SourceSettings, record: EtcdCluster? = nil) {
         (self.name, self.settings, self.record) = (name, settings, record)
+        networkEndpoint = record?.networkEndpoint
     }
 
     /// The migration that fills a cluster from another one.
@@ -31,9 +36,17 @@ package struct CopySource: Equatable, Sendable {
     }
 
     /// The source of a migration; nil if its record is lost, or belongs to another cluster now.
-    package init?(of migration: EtcdMigration, record: EtcdCluster?) {
+    ///
+    /// `gateways` are those of the namespace. One that runs only on the controller's machine reaches any copy.
+    package init?(of migration: EtcdMigration, record: EtcdCluster?, gateways: [EtcdGateway] = []) {
         guard let record, ["", record.status.clusterID].contains(migration.status.sourceClusterID) else { return nil }
         self.init(name: record.metadata.name, settings: SourceSettings(of: record), record: record)
         dropped = migration.spec.destination?.without ?? []
+        namesVersion = migration.spec.destination?.version != nil
+        let ends = [migration.spec.sourceRef.name, migration.spec.destinationRef.name]
+        let instances = gateways.filter { ends.contains($0.clusterName) }.flatMap(\.status.instances)
+        if migration.spec.movesGateways, !instances.isEmpty, instances.allSatisfy({ HostName.isController($0.host) }) {
+            networkEndpoint = nil
+        }
     }
 }
