@@ -47,7 +47,7 @@ public struct LearnerJudge {
 
     /// The condition LearnersReady; nil without `spec.learners`.
     public var condition: Condition? {
-        guard let wish = cluster.spec.learners else { return nil }
+        guard let wish = cluster.spec.learners, !cluster.status.isFollowing else { return nil }
         guard !references.isEmpty else {
             return Condition(
                 .learnersReady, .unknown, reason: "NotObserved", message: "the lag is unknown while no quorum serves")
@@ -63,7 +63,7 @@ public struct LearnerJudge {
 
     /// The findings; a learner that restarts or joins again within `maxLag` has none.
     var findings: [Finding] {
-        guard let wish = cluster.spec.learners, !references.isEmpty else { return [] }
+        guard let wish = cluster.spec.learners, !cluster.status.isFollowing, !references.isEmpty else { return [] }
         let since = cluster.status.conditions[.learnersReady].flatMap {
             $0.status == .false ? $0.lastTransitionTime : nil
         }

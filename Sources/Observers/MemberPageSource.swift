@@ -21,7 +21,7 @@ package struct MemberPageSource: Sendable {
         (self.finder, self.target) = (finder, target)
         member = DialledMember(
             name: status.name, id: UInt64(status.id, radix: 16), isLearner: status.role == .learner,
-            endpoint: status.endpoint, peerURLs: [])
+            endpoint: target.knownMembers.first { $0.name == status.name }?.endpoint ?? status.endpoint, peerURLs: [])
     }
 
     /// The name under which files of a member are stored, in at most `limit` + 9 bytes.

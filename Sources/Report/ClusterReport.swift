@@ -164,6 +164,8 @@ public struct InspectionReport: Structure {
 public struct BackupReport: Structure {
     /// Whether scheduled backups are enabled.
     public var isScheduled = false
+    /// The source of a standby, which needs no backups of its own; empty for other clusters.
+    public var standbyOf: String = ""
     /// The name of the newest good backup.
     public var name = ""
     /// When the newest good backup was completed.
@@ -197,6 +199,7 @@ public struct BackupReport: Structure {
     /// The fields.
     public static let fields: [Field<BackupReport>] = [
         Field("scheduled", \.isScheduled, "Whether scheduled backups are enabled."),
+        Field("standbyOf", \.standbyOf, "The source of a standby, which needs no backups of its own."),
         Field("name", \.name, "The name of the newest good backup."),
         Field("time", \.time, "When the newest good backup was completed."),
         Field("age", \.age, "The time since the newest good backup."),

@@ -8,7 +8,7 @@ enum MissingBackup {
     /// The finding, unless a backup exists, another finding says why none does, or the check `backup` is switched off.
     static func findings(of cluster: EtcdCluster, _ backup: BackupReport, at now: Timestamp) -> [Finding] {
         guard backup.time == nil, !backup.isOverdue, cluster.status.backup?.failures ?? 0 == 0, !cluster.isDrill,
-            [.running, .degraded].contains(cluster.status.phase),
+            [.running, .degraded].contains(cluster.status.phase), !cluster.status.isFollowing,
             cluster.spec.inspections.checkup.checks["backup"]?.enabled ?? true
         else { return [] }
         let (name, created) = (cluster.metadata.name, cluster.metadata.creationTimestamp)

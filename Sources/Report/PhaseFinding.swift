@@ -49,7 +49,9 @@ struct PhaseFinding {
         }
         var remedy: Remedy =
             found.first { $0.code == .quorumLost }?.remedySteps ?? "Do not remove members or data. \(describe)"
-        if cluster.spec.provider == .local {
+        if cluster.status.isFollowing, cluster.spec.repair == .automatic {
+            remedy += " If the majority of the members lost their data, the migration refills the standby."
+        } else if cluster.spec.provider == .local {
             remedy +=
                 " If the majority of the members lost their data, run "
                 + "\(cluster.metadata.command("recover \(cluster.metadata.name)")) to see what is left."

@@ -44,7 +44,7 @@ extension ReportBuilder {
     /// The delay leaves time for a backup that is still running. A cluster that does not serve yet, such as the
     /// destination of a migration, misses no backup.
     private func isOverdue(_ cluster: EtcdCluster, _ report: BackupReport) -> Bool {
-        guard report.isScheduled, let policy = cluster.spec.backup,
+        guard report.isScheduled, let policy = cluster.spec.backup, !cluster.status.isFollowing,
             ![.pending, .creating, .restoring].contains(cluster.status.phase)
         else { return false }
         let grace = max((policy.interval ?? .seconds(600)) / 2, .seconds(60))

@@ -13,7 +13,7 @@ extension ReportBuilder {
     ///
     /// They are often down for less than a second, which no report would show.
     func restartFindings(_ cluster: EtcdCluster) -> [Finding] {
-        guard cluster.status.phase == .running else { return [] }
+        guard cluster.status.phase.isWhole else { return [] }
         let names = Set(cluster.status.members.map(\.name))
         var newest: [String: Timestamp] = [:]
         // The controller writes the name of the member before its reason.

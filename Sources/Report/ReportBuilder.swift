@@ -158,7 +158,7 @@ public struct ReportBuilder: Sendable {
             return inspection.verdict == .unknown && inspection.type != .checkup && !isExplained
         }
         if report.phase == .unknown || isUnknown && !isNew { return .unknown }
-        if severities.contains(.warning) || report.phase != .running { return .attention }
+        if severities.contains(.warning) || !report.phase.isWhole { return .attention }
         return .ok
     }
 

@@ -2,8 +2,19 @@ import Model
 
 /// Reports a copy that has less protection than the cluster whose data it has.
 enum SourceFindings {
-    /// The finding of a cluster; none if it is no copy, or is as protected as its source.
-    static func findings(of cluster: EtcdCluster) -> [Finding] {
+    /// The findings of a cluster; none if it is no copy, or is as protected as its source.
+    static func findings(of cluster: EtcdCluster) -> [Finding] { weakness(of: cluster) + age(of: cluster) }
+
+    private static func age(of cluster: EtcdCluster) -> [Finding] {
+        guard let condition = cluster.status.conditions[.refillable], condition.status == .false else { return [] }
+        var finding = Finding(
+            .standbyOutdated, .warning, "the standby cannot be refilled: \(condition.message)",
+            remedy: "Give the standby the etcd version of its source. Until then, it keeps the data that it has.")
+        finding.since = condition.lastTransitionTime
+        return [finding]
+    }
+
+    private static func weakness(of cluster: EtcdCluster) -> [Finding] {
         guard let source = cluster.status.source, cluster.status.restore?.phase != .failed else { return [] }
         let shortfalls = source.shortfalls(of: cluster)
         guard !shortfalls.isEmpty else { return [] }
@@ -13,7 +24,12 @@ enum SourceFindings {
         // The members of a standby get neither TLS nor users while they follow.
         let needsNewCopy = shortfalls.contains { ["tls", "auth"].contains($0.field) }
         let remedy: Remedy =
-            if let migration = cluster.spec.restore?.migrationRef, source.isFollowed, needsNewCopy {
+            if source.isolation(of: cluster) != nil {
+                """
+                Add a machine, or start the controller with --member-address. Then \
+                \(source.isFollowed ? "create the migration again" : "migrate this cluster") with a new destination.
+                """
+            } else if let migration = cluster.spec.restore?.migrationRef, source.isFollowed, needsNewCopy {
                 """
                 Run \(cluster.metadata.command("migrate cancel \(migration.name)")), and create the migration again \
                 with a new destination, which inherits the present settings.

@@ -8,7 +8,7 @@ extension EtcdCluster {
         guard status.phase != .hibernated else { return false }
         guard let observed = status.observedTime else {
             // A new cluster has no observation yet. Its phase, Pending or Creating, already shows that.
-            return [.running, .degraded].contains(status.phase)
+            return [.running, .standby, .degraded].contains(status.phase)
         }
         return now - observed > max(lookInterval * 3, .seconds(45))
     }

@@ -65,6 +65,53 @@ struct MemoryClusterTests {
         }
     }
 
+    @Test("Passwords that were replaced and users that were deleted since the backup do not return with it")
+    func passwords() async throws {
+        @Sendable func manifest(password: String, users: String) -> String {
+            let secrets = ["root", "app", "former"].map {
+                "apiVersion: v1\nkind: Secret\nmetadata: {name: \($0)}\nstringData: {password: \(password)}\n---\n"
+            }
+            let more = """
+                  storage: {medium: Memory}
+                  args: {bcrypt-cost: "4"}
+                  backup: {interval: 1h}
+                  auth: {enabled: true, secretRef: {name: root}, users: [\(users)]}
+                """
+            return secrets.joined() + ControllerFixture.manifest("orders", size: 1, more: more)
+        }
+        try await ControllerFixture.run { fixture, controller in
+            defer { Self.loseMemory(of: fixture) }
+            let users = ["app", "former"].map { "{name: \($0), roles: [root], secretRef: {name: \($0)}}" }
+            let output = try await fixture.apply(manifest(password: "first", users: users.joined(separator: ", ")))
+            try #require(output.status == 0, "\(output)")
+            let endpoint = try await fixture.wait(for: EtcdCluster.self, "orders", until: "has users and a backup") {
+                $0.status.conditions["UsersReady"]?.status == .true && $0.status.backup?.lastSuccessTime != nil
+            }.status.members[0].endpoint
+            @Sendable func accepts(_ user: String) async throws -> Bool {
+                try await Etcdctl.attempt(endpoint, ["--user", user, "get", "a"]).status == 0
+            }
+            try await fixture.succeed("backup", "orders", "--wait")
+            try await fixture.apply(manifest(password: "second", users: users[0]))
+            try await fixture.wait(for: EtcdCluster.self, "orders", until: "has one user") {
+                $0.status.conditions["UsersReady"]?.message.contains("1 user ") == true
+            }
+
+            controller.signal(SIGKILL)
+            try await controller.waitForExit()
+            Self.loseMemory(of: fixture)
+            controller = try await fixture.start()
+            try await fixture.waitUntilReady()
+
+            try await fixture.wait(for: EtcdCluster.self, "orders", until: "is back", timeout: .seconds(240)) {
+                $0.status.recovery?.phase == .succeeded && $0.status.phase == .running
+            }
+            for user in ["root:first", "app:first", "former:first"] { #expect(try await !accepts(user), "\(user)") }
+            for user in ["root:second", "app:second"] {
+                try await eventually("\(user) logs in", timeout: .seconds(120)) { try await accepts(user) }
+            }
+        }
+    }
+
     /// Ends the members and deletes their data in memory, as a restart of the machine does.
     private static func loseMemory(of fixture: ControllerFixture) {
         endMembers(under: fixture.data)

@@ -29,7 +29,7 @@ struct PrometheusTargets {
 
     private func groups(of cluster: EtcdCluster) -> [Value] {
         let members = (cluster.status.members + cluster.status.learners).filter { !$0.endpoint.isEmpty }.map {
-            (name: $0.name, url: $0.endpoint)
+            (name: $0.name, url: cluster.status.address(of: $0))
         }
         let endpoints = cluster.spec.endpoints.map { (name: $0, url: $0) }
         let (kind, metadata) = (EtcdCluster.kind, cluster.metadata)

@@ -85,6 +85,10 @@ struct ClusterText {
     }
 
     private func row(_ backup: BackupReport) -> [TextTable.Cell] {
+        guard backup.standbyOf.isEmpty || backup.time != nil else {
+            let text = "a standby of \(backup.standbyOf); its own backups begin when it serves"
+            return [.init("Backup", .bold), .init("None", .dim), .init("never"), .init(text)]
+        }
         let verdict: TextTable.Cell =
             if backup.isOverdue {
                 .init("Overdue", .yellow)

@@ -58,6 +58,12 @@ struct ClusterAccess: Sendable {
         }
         var target = try ClusterTarget(of: cluster, secrets: secrets)
         target.barred = barred
+        // Only the controller may use the private addresses of a standby.
+        if cluster.status.isFollowing {
+            for (index, member) in target.knownMembers.enumerated() {
+                target.knownMembers[index].endpoint = cluster.status.restore?.fence[member.name] ?? member.endpoint
+            }
+        }
         return target
     }
 }

@@ -247,8 +247,9 @@ public struct ControllerAssembly: Sendable {
     var recovery: ClusterRecovery {
         ClusterRecovery(
             local: local, jobs: restores,
-            job: { [store, local, access, members, health] work, cluster in
-                RecoveryJob(work: work, cluster: cluster, store: store, local: local) { cluster in
+            job: { [store, local, access, members, health, restoreSources] work, cluster in
+                RecoveryJob(work: work, cluster: cluster, store: store, local: local, sources: restoreSources) {
+                    cluster in
                     let target = try await access.target(for: cluster)
                     members.refresh(cluster.displayName)
                     return await health.observe(target, named: cluster.displayName, timeout: .seconds(3))
@@ -284,13 +285,13 @@ public struct ControllerAssembly: Sendable {
         RestoreExecutor(
             reader: RestoreReader(local: local, sources: restoreSources, jobs: restores), origins: origins,
             destination: { [migrationEnds] in try await migrationEnds.destination(of: $0).endpoints },
-            finder: members, observer: health, events: events)
+            finder: members, observer: health, changes: changes, users: users, events: events)
     }
 
     var succession: SuccessionExecutor {
         SuccessionExecutor(
             reader: SuccessionReader(store: store, sources: restoreSources, hosts: local.hosts), restorer: restorer,
-            reach: reach, store: store, events: events)
+            installed: installedEtcd, reach: reach, store: store, events: events)
     }
 
     var drills: DrillExecutor { DrillExecutor(store: store, hosts: local.hosts, turns: drillTurns, events: events) }

@@ -51,7 +51,7 @@ public struct ClusterReconciler: Reconciler {
         case .recovery: return try await recovery.advance(&cluster, at: now)
         case .creation: return try await creation.plan(&cluster, at: now)
         case .undeletion: try await creation.finishUndeletion(&cluster)
-        case .succession: return try await succession.follow(&cluster)
+        case .succession: return try await succession.follow(&cluster, at: now)
         case .certificates: try await certificates.advance(&cluster, at: now)
         case .restore: return try await restorer.advance(&cluster, at: now)
         case .adoption: try await creation.finishAdoption(&cluster)

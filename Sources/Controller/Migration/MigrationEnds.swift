@@ -91,6 +91,13 @@ struct MigrationEnds: Sendable {
     /// - Throws: `MigrationFailure` if its record is missing, or if another cluster or no member answers.
     func source(of migration: EtcdMigration) async throws -> MigrationEnd {
         let cluster = try await record(migration.spec.sourceRef.name, "spec.sourceRef", of: migration)
+        // A cut-over would freeze it, and stop the migration that fills it.
+        guard !cluster.status.isFollowing else {
+            throw MigrationFailure(
+                "ClusterUnavailable",
+                "EtcdCluster \"\(cluster.metadata.name)\" is a standby and serves no clients; migrate its source",
+                .again)
+        }
         let end = try await end(cluster, target: try await access.target(for: cluster))
         let expected = migration.status.sourceClusterID
         guard try end.belongs(to: expected) else {

@@ -13,6 +13,7 @@ struct RecoveryJob: Job {
     let cluster: EtcdCluster
     let store: RecordStore
     let local: LocalProvider
+    let sources: RestoreSources
     /// Asks the members for their health, with a new member list.
     let observe: @Sendable (EtcdCluster) async throws -> HealthObservation
 
@@ -80,6 +81,12 @@ struct RecoveryJob: Job {
         let served = try await local.remains.servedIncarnations(of: cluster)
         var evidence = RecoveryEvidence(of: cluster, findings, found: try await foundHomes(), silentHosts: silent)
         evidence.add(backups, of: cluster, served: served, at: .now)
+        // If the storage does not answer, the status still shows a part of the log.
+        if let backup = backups.first(where: { $0.metadata.name == evidence.backupName }),
+            let reach = try? await sources.lastRevision(of: backup, for: cluster)
+        {
+            evidence.noteLog(reaching: reach)
+        }
         if let best = evidence.fullest, let member = cluster.hostedMembers.first(where: { $0.name == best.name }) {
             let revisions = evidence.comparedRevisions.sorted()
             let counts = try await local.remains.changedKeys(

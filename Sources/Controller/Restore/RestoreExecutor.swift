@@ -4,6 +4,7 @@ import Model
 import Nodes
 import Observers
 import Plans
+import Store
 
 /// Does what `RestoreStep` decides.
 struct RestoreExecutor: RoundExecutor {
@@ -12,6 +13,8 @@ struct RestoreExecutor: RoundExecutor {
     let destination: KubernetesSearch.Destination
     let finder: MemberFinder
     let observer: HealthObserver
+    let changes: JobBoard<Never, ChangeResult>
+    let users: UserKeeper
     let events: EventRecorder
 
     private var local: LocalProvider { reader.local }
@@ -38,6 +41,16 @@ struct RestoreExecutor: RoundExecutor {
         case .read(let question): try await reader.answer(question, of: cluster, in: &facts)
         case .members(let effect): try await local.executor.perform(effect, for: cluster)
         case .planFence: facts.fence = try await local.planner.planFence(of: cluster)
+        case .extendFence(let names):
+            for name in names {
+                var single = cluster
+                single.status.members.removeAll { $0.name != name }
+                // The other members must still be observed, and the next pass asks again.
+                facts.fence[name] = (try? await local.planner.planFence(of: single))?[name]
+            }
+        case .endUpkeep:
+            facts.isUpkeepOver = await changes.forget(cluster)
+            try await deleteInspections(of: cluster)
         case .planAgain:
             facts.incarnation = MemberPlanner.newIncarnation(of: cluster.metadata)
             unformed.status.incarnation = facts.incarnation
@@ -53,12 +66,23 @@ struct RestoreExecutor: RoundExecutor {
         case .start(let job, let restore):
             let work = RestoreWork(
                 name: job, cluster: cluster, restore: restore, local: local, sources: reader.sources, origins: origins,
-                finder: finder, observer: observer)
+                finder: finder, observer: observer, users: users)
             await reader.jobs.start(work, for: cluster)
         case .askForKubernetes(let job, let migration):
             await reader.jobs.start(
                 KubernetesSearch(name: job, migration: migration, destination: destination), for: cluster)
         case .endJobs: facts.areJobsGone = await reader.jobs.forget(cluster)
+        }
+    }
+
+    private func deleteInspections(of cluster: EtcdCluster) async throws {
+        let (store, metadata) = (reader.sources.store, cluster.metadata)
+        for type in InspectionType.allCases {
+            let name = EtcdCluster.inspectionName(type, of: metadata.name)
+            guard let inspection = try await store.find(EtcdInspection.self, named: name, in: metadata.namespace),
+                inspection.metadata.ownerReferences.contains(where: { $0.uid == metadata.uid })
+            else { continue }
+            try await store.delete(inspection)
         }
     }
 }

@@ -194,6 +194,11 @@ struct RestoreFetch {
                     + "\(migration.status.sourceClusterID)",
                 .again)
         }
+        // A refill gives up the former copy for this snapshot.
+        if let obstacle = StandbyVersion.obstacle(of: cluster, toReading: origin.description.etcdVersion) {
+            throw RestoreFailure("VersionTooOld", obstacle, .again)
+        }
+        try await local.staging.requireRestoreTool(for: cluster)
         let subject = "the snapshot of \(origin.description.memberName) of \(source.displayName)"
         let staged = try await local.staging.stage(
             .member(

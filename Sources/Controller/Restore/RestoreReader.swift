@@ -18,7 +18,6 @@ struct RestoreReader: Sendable {
                 EtcdMigration.self, named: name, in: cluster.metadata.namespace)
         case .receivedBytes: facts.receivedBytes = try await local.staging.receivedBytes(of: cluster)
         case .processes: facts.processes = Array(try await local.processes.views(of: cluster).values)
-        case .startedProcesses: facts.startedProcesses = Array(try await local.processes.views(of: cluster).values)
         case .job(let name):
             facts.job = await jobs.collect(name, for: cluster)
             if case .failed(let error) = facts.job { facts.job = .failed(RestoreFailure(error)) }

@@ -140,6 +140,18 @@ struct RestoreSources: Sendable {
             encryption: cluster.spec.restore?.encryption ?? backup.status.encryption)
     }
 
+    /// The last revision that a backup and its change log restore; nil if the record names no storage.
+    func lastRevision(of backup: EtcdBackup, for cluster: EtcdCluster) async throws -> Int64? {
+        guard let storage = backup.status.storage else { return nil }
+        let archive = try await archives.archive(storage, with: access.secrets(of: cluster))
+        let manifest = try await archive.manifest(of: backup.storedID)
+        let own = manifest.content.revision
+        let source = RestoreSource(storage: storage, id: backup.storedID, encryption: nil)
+        let last = try await log(of: source, nil, for: cluster).reach(behind: own)
+        // Changes that were stored before the backup was made belong to data that was replaced.
+        return last <= manifest.replaced?.log ?? own ? own : last
+    }
+
     /// The change log of a backup.
     func log(of source: RestoreSource, _ keys: BackupKeyring?, for cluster: EtcdCluster) async throws -> ChangeLog {
         let storage = try await archives.storage(source.storage, with: access.secrets(of: cluster))

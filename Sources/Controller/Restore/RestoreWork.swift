@@ -19,6 +19,7 @@ struct RestoreWork: Job {
     let origins: BackupOrigins
     let finder: MemberFinder
     let observer: HealthObserver
+    let users: UserKeeper
 
     /// Reports the completed part of the phase and the current activity.
     typealias Report = @Sendable (Double, String) -> Void
@@ -59,7 +60,8 @@ struct RestoreWork: Job {
         target.expectedClusterID = nil
         let name = "\(cluster.displayName) (fenced)"
         defer { finder.forget(name) }
-        let isFailover = try await isFailover()
+        // A raise replaces the data of all members, so it needs only the quorum that has failed over.
+        let isFailover = try await isFailover() || restore.phase == .fetching
         let health = try await waitUntilServing(target, named: name, isFailover: isFailover, report) {
             try await local.executor.perform(.runFenced(restore.fence), for: cluster)
         }
@@ -68,7 +70,12 @@ struct RestoreWork: Job {
 
     /// Runs the members at private addresses, and checks the data of each.
     private func start(_ report: @escaping Report) async throws -> RestoreResult {
-        let (health, target) = try await serveFenced(report)
+        var (health, target) = try await serveFenced(report)
+        if let choice = cluster.recoveredChoice, choice.isBackup || choice.loss != .exact,
+            try await users.renew(in: cluster, behind: restore.fence, hasUsers: restore.authEnabled)
+        {
+            (health, target) = try await serveFenced(report)
+        }
         try await liftFreezes(health, target)
         let id = try await judge(health, target)
         if restore.opensInPlace(cluster), restore.leases ?? 0 > 0 { try await renewLeases(health, target) }
@@ -121,9 +128,11 @@ struct RestoreWork: Job {
             report(
                 0.8 * Double(serving.count) / Double(max(1, restore.fence.count)),
                 "\(serving.count) of \(restore.fence.count) members serve at private addresses")
+            // A failover may interrupt the replacement of a member.
+            let count = isFailover ? health.members.count { !$0.isLearner } : restore.fence.count
             let areEnough = Self.areEnough(
-                serving.count, of: restore.fence.count, after: ContinuousClock.now - start, isFailover: isFailover)
-            if areEnough, health.members.count == restore.fence.count { return health }
+                serving.count, of: count, after: ContinuousClock.now - start, isFailover: isFailover)
+            if areEnough, isFailover ? !serving.isEmpty : health.members.count == count { return health }
             if ContinuousClock.now - start >= Self.patience {
                 let views = try await local.processes.views(of: cluster).sorted { $0.key < $1.key }
                 // A member that reads its data accepts connections, but does not answer yet.

@@ -17,6 +17,13 @@ struct UserBook: Equatable, Sendable {
     var users: [String: String] = [:]
     /// The roles.
     var roles: Set<String> = []
+    /// The passwords that root had before, the newest first; recovered data may require one of them.
+    var formerRootPasswords: [String] = []
+    /// The users that the controller has deleted; recovered data may still have them.
+    var formerUsers: Set<String> = []
+
+    /// How many former passwords are kept; a recovery uses the newest backup.
+    private static let passwordLimit: Int = 32
 
     /// Reads the book of a cluster; nil if its users are not managed.
     static func read(of cluster: EtcdCluster, _ store: RecordStore) async throws -> UserBook? {
@@ -28,6 +35,8 @@ struct UserBook: Equatable, Sendable {
         let state = try Value(json: secret.text("state") ?? "{}")
         for (name, fingerprint) in state["users"]?.members ?? [:] { book.users[name] = fingerprint.string ?? "" }
         book.roles = Set((state["roles"]?.array ?? []).compactMap(\.string))
+        book.formerRootPasswords = (state["formerRootPasswords"]?.array ?? []).compactMap(\.string)
+        book.formerUsers = Set((state["formerUsers"]?.array ?? []).compactMap(\.string))
         return book
     }
 
@@ -35,7 +44,11 @@ struct UserBook: Equatable, Sendable {
     func write(for cluster: EtcdCluster, _ store: RecordStore) async throws {
         var members = Value.Members()
         for (name, fingerprint) in users.sorted(by: { $0.key < $1.key }) { members.append(name, .string(fingerprint)) }
-        let state: Value = ["users": .object(members), "roles": .array(roles.sorted().map { .string($0) })]
+        let state: Value = [
+            "users": .object(members), "roles": .array(roles.sorted().map { .string($0) }),
+            "formerRootPasswords": .array(formerRootPasswords.map { .string($0) }),
+            "formerUsers": .array(formerUsers.sorted().map { .string($0) }),
+        ]
         try await OwnedSecrets(store: store, cluster: cluster).put(
             cluster.usersSecret, ["password": rootPassword, "applied": applied, "state": state.json])
     }
@@ -64,6 +77,30 @@ struct UserBook: Equatable, Sendable {
             default: break
             }
         }
+        return book
+    }
+
+    /// The book after everything that a record asks for was applied.
+    func applying(_ wanted: WantedUsers) -> UserBook {
+        var book = self
+        let former = ([rootPassword] + formerRootPasswords.filter { $0 != rootPassword })
+        book.formerRootPasswords = Array(former.filter { $0 != wanted.rootPassword }.prefix(Self.passwordLimit))
+        book.formerUsers = formerUsers.union(users.keys).subtracting(wanted.users.keys)
+        (book.rootPassword, book.applied, book.roles) = (
+            wanted.rootPassword, wanted.fingerprint, Set(wanted.roles.keys)
+        )
+        book.users = [:]
+        for user in wanted.users.keys {
+            book.users[user] = Self.fingerprint(of: wanted.passwords[user] ?? nil, of: user)
+        }
+        return book
+    }
+
+    /// The book for data from an earlier time, which may have any former password and any former user.
+    var setBack: UserBook {
+        var book = self
+        book.applied = Self.unknown
+        for user in formerUsers.union(users.keys) { book.users[user] = Self.unknown }
         return book
     }
 

@@ -26,16 +26,49 @@ struct UserKeeper: EffectExecutor {
     /// Whether users are being changed; no member gets another version meanwhile.
     func isWorking(on cluster: EtcdCluster) async -> Bool { await jobs.peek(UserWork.name, for: cluster).isUnderway }
 
+    /// Replaces the users and passwords in recovered data by the present ones, before a client reaches the members.
+    ///
+    /// What cannot be applied here does not hold up the recovery: the next pass over the serving cluster retries it.
+    ///
+    /// - Returns: Whether the users were changed.
+    func renew(in cluster: EtcdCluster, behind fence: [String: String], hasUsers: Bool) async throws -> Bool {
+        guard let auth = cluster.spec.auth, auth.enabled,
+            let book = try await UserBook.read(of: cluster, store)?.setBack
+        else { return false }
+        try await book.write(for: cluster, store)
+        guard hasUsers, case .complete(let passwords) = try await read(auth, of: cluster) else { return false }
+        var fenced = cluster
+        for (index, member) in cluster.status.members.enumerated() {
+            fenced.status.members[index].endpoint = fence[member.name] ?? member.endpoint
+        }
+        let wanted = WantedUsers(auth, passwords, in: cluster)
+        do {
+            _ = try await UserWork(
+                store: store, access: access, finder: finder, cluster: fenced, book: book, wanted: wanted
+            )
+            .perform()
+        } catch let problem as AccessProblem {
+            events.warning(cluster, problem.reason, "the recovered data keeps its former passwords: \(problem)")
+            return false
+        }
+        events.normal(cluster, "UsersApplied", "the recovered data has the present users and passwords")
+        return true
+    }
+
+    private func read(_ auth: ClusterAuth, of cluster: EtcdCluster) async throws -> UserPasswords.Reading {
+        var secrets: [String: Secret] = [:]
+        for reference in [auth.secretRef] + auth.users.compactMap(\.secretRef) {
+            secrets[reference.name] = try await access.secrets(of: cluster).find(reference.name)
+        }
+        return UserPasswords.read(auth, from: secrets)
+    }
+
     private func facts(of cluster: EtcdCluster) async throws -> UserFacts {
         var facts = UserFacts()
         facts.applied = try await UserBook.read(of: cluster, store)?.applied
         facts.job = await jobs.collect(UserWork.name, for: cluster)
         guard let auth = UserStep.wanted(by: cluster, facts) else { return facts }
-        var secrets: [String: Secret] = [:]
-        for reference in [auth.secretRef] + auth.users.compactMap(\.secretRef) {
-            secrets[reference.name] = try await access.secrets(of: cluster).find(reference.name)
-        }
-        facts.passwords = UserPasswords.read(auth, from: secrets)
+        facts.passwords = try await read(auth, of: cluster)
         guard case .complete(let passwords) = facts.passwords else { return facts }
         let wanted = WantedUsers(auth, passwords, in: cluster)
         (facts.fingerprint, facts.summary) = (wanted.fingerprint, wanted.summary)

@@ -22,7 +22,10 @@ struct UserWork: Job {
 
     var name: String { Self.name }
 
-    @concurrent func run(_ handle: JobHandle<Never>) async throws -> ChangeResult {
+    @concurrent func run(_ handle: JobHandle<Never>) async throws -> ChangeResult { try await perform() }
+
+    /// Does the work outside a job.
+    func perform() async throws -> ChangeResult {
         guard let wanted else {
             let client = try await login([book.rootPassword])
             if try await client.hasAuthentication() { try await client.authDisable() }
@@ -38,7 +41,8 @@ struct UserWork: Job {
     ///
     /// - Returns: The book afterwards, and what was done.
     private func apply(_ wanted: WantedUsers) async throws -> (UserBook, String) {
-        let client = try await login([book.rootPassword, wanted.rootPassword])
+        let former = book.applied == UserBook.unknown ? book.formerRootPasswords : []
+        let client = try await login([book.rootPassword, wanted.rootPassword] + former)
         var (present, granted): ([String: Set<String>], [String: Set<EtcdPermission>]) = ([:], [:])
         for user in try await client.users() { present[user] = Set(try await client.userRoles(user)) }
         for role in try await client.roles() { granted[role] = Set(try await client.rolePermissions(role)) }
@@ -60,20 +64,12 @@ struct UserWork: Job {
         if steps.contains(.setPassword("root")) { try await take(.setPassword("root"), wanted, client) }
         let isNew = try await !client.hasAuthentication()
         if isNew { try await client.authEnable() }
-        var new = book
-        new.rootPassword = wanted.rootPassword
-        new.applied = wanted.fingerprint
-        new.users = Dictionary(
-            uniqueKeysWithValues: wanted.users.keys.map {
-                ($0, UserBook.fingerprint(of: wanted.passwords[$0] ?? nil, of: $0))
-            })
-        new.roles = Set(wanted.roles.keys)
         let strangers = plan.strangers
         let left =
             strangers.isEmpty
             ? "" : "; not in the record and left unchanged: \(strangers.prefix(10).joined(separator: ", "))"
         let enabled = isNew ? "authentication is enabled; " : ""
-        return (new, "\(enabled)\(wanted.summary) match the record\(left)")
+        return (book.applying(wanted), "\(enabled)\(wanted.summary) match the record\(left)")
     }
 
     /// A client that may change users.

@@ -9,6 +9,7 @@ import Store
 struct SuccessionExecutor: RoundExecutor {
     let reader: SuccessionReader
     let restorer: RestoreExecutor
+    let installed: InstalledEtcd
     let reach: ReachControl
     let store: RecordStore
     let events: EventRecorder
@@ -23,8 +24,10 @@ struct SuccessionExecutor: RoundExecutor {
     }
 
     /// Keeps the destination of a migration informed of its source; nil if the pass continues.
-    func follow(_ cluster: inout EtcdCluster) async throws -> Outcome? {
-        try await rounds(&cluster, from: SuccessionFacts(toleratesFailure: true), SuccessionStep.follow)
+    func follow(_ cluster: inout EtcdCluster, at now: Timestamp) async throws -> Outcome? {
+        try await rounds(&cluster, from: SuccessionFacts(toleratesFailure: true)) {
+            SuccessionStep.follow($0, $1, now: now)
+        }
     }
 
     func perform(_ effect: SuccessionEffect, for cluster: EtcdCluster, noting facts: inout SuccessionFacts) async throws
@@ -37,6 +40,7 @@ struct SuccessionExecutor: RoundExecutor {
                 facts.untrusted = facts.source?.untrustedFields(for: cluster) ?? []
             case .readHeritage(let source): facts.heritage = try await reader.heritage(of: source, for: cluster)
             case .store(let copy, let old, let source): try await admit(copy, replacing: old, from: source)
+            case .reviewUpgrade(let version): facts.upgradeRefusal = await refusal(of: version, for: cluster)
             case .passAuthority(let source, let settings):
                 let certificates = try await SourceCertificates.read(
                     of: source, settings, in: cluster.metadata.namespace, store)
@@ -51,6 +55,18 @@ struct SuccessionExecutor: RoundExecutor {
             }
         } catch  where facts.toleratesFailure && (error is RestoreFailure || error is AccessProblem) {
             facts.failure = RestoreFailure(error)
+        }
+    }
+
+    private func refusal(of version: String, for cluster: EtcdCluster) async -> String? {
+        var upgraded = cluster
+        upgraded.spec.version = version
+        let outline = UpgradeOutline(upgraded, replacing: cluster, installed: await installed.versions(for: cluster))
+        if let refusal = outline?.refusal { return refusal.description }
+        do {
+            return try await installed.objection(toFlagsOf: upgraded, by: version)?.description
+        } catch {
+            return "\(error)"
         }
     }
 

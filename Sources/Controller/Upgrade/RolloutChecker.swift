@@ -70,7 +70,7 @@ struct RolloutChecker: Job {
         guard let member, let wanted = EtcdVersion(cluster.spec.version ?? ""),
             max(next, wanted) >= EtcdVersion(3, 6, 0)
         else { return [] }
-        let endpoint = try finder.client(for: member.endpoint, of: target).endpoint
+        let endpoint = try finder.client(for: cluster.status.address(of: member), of: target).endpoint
         let client = EtcdV2Client(engine: engine, endpoint)
         defer { client.close() }
         do {

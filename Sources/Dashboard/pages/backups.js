@@ -24,7 +24,7 @@ export function backups(query) {
   function update(isNew = false) {
     // The order needs all clusters.
     const clusters = feed.isWhole ? [...feed.clusters.values()] : [];
-    summary.show(clusters.filter(isAtRisk).length, clusters.filter((cluster) => !cluster.backup?.recoverableTo).length, feed.isSilent || !feed.isWhole);
+    summary.show(clusters.filter(isAtRisk).length, clusters.filter((cluster) => isAtRisk(cluster) && !cluster.backup?.recoverableTo).length, feed.isSilent || !feed.isWhole);
     rows.show(clusters.filter((cluster) => isWanted(cluster, { text })), feed.isWhole ? "No cluster matches the filter." : feed.problem || "Loading", isNew);
   }
   return { title: "Backups", node: h("div.page.fleet.backups", h("div.head", summary, rows.again, search), rows), update, follows: { detail: "brief" } };

@@ -11,9 +11,10 @@ import { bytes, command, count, drawing, mark, num, size, ticks } from "./parts.
 
 const isLogBehind = ({ findings = [] }) => findings.some((finding) => finding.code === "LogBehind");
 
-/** Whether a cluster has no backup, or no new ones as often as it should; a hibernated cluster needs no new ones. */
+/** Whether a cluster has no backup, or no new ones as often as it should; a hibernated cluster and a standby need no new ones. */
 export function isAtRisk(cluster) {
-  const { recoverableTo, scheduled, overdue } = cluster.backup ?? {};
+  const { recoverableTo, scheduled, overdue, standbyOf } = cluster.backup ?? {};
+  if (standbyOf) return false;
   if (!recoverableTo || cluster.findings?.some((finding) => finding.code === "BackupStorageNotShared")) return true;
   return cluster.state !== "Hibernated" && (!scheduled || Boolean(overdue) || isLogBehind(cluster));
 }
@@ -27,13 +28,15 @@ function reach(cluster, suffix = "") {
 
 /** What would be lost if all members failed now. */
 export function lossOf(cluster) {
+  if (cluster.backup?.standbyOf) return h("span.aside", { title: `${cluster.backup.standbyOf} has its data.` }, "standby");
   if (!cluster.backup?.recoverableTo) return h("span.stale", "everything");
   return cluster.state === "Hibernated" ? h("span.aside", "stopped") : reach(cluster);
 }
 
 /** The place in a list by loss, the greatest first. The end of a change log advances all the time, so such clusters share a place. */
 export function lossRank(cluster) {
-  const { recoverableTo, logged } = cluster.backup ?? {};
+  const { recoverableTo, logged, standbyOf } = cluster.backup ?? {};
+  if (standbyOf) return 1e14;
   if (!recoverableTo) return 0;
   return cluster.state === "Hibernated" || (logged && !isLogBehind(cluster)) ? 1e14 : Date.parse(recoverableTo);
 }

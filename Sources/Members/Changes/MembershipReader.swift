@@ -76,7 +76,7 @@ package struct MembershipReader: Sendable {
     package func proposeNothing(in cluster: EtcdCluster) async {
         guard let target = try? await target(cluster) else { return }
         for member in cluster.plannedMembers where member.phase == .running {
-            guard let client = try? finder.client(for: member.endpoint, of: target) else { continue }
+            guard let client = try? finder.client(for: cluster.status.address(of: member), of: target) else { continue }
             // Without an answer, the next pass tries again.
             if (try? await client.proposeNothing(timeout: Self.patience)) != nil { return }
         }

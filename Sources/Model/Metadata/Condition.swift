@@ -9,6 +9,8 @@ public struct ConditionType: OpenName {
     public static let ready: ConditionType = "Ready"
     /// A quorum serves reads and writes.
     public static let available: ConditionType = "Available"
+    /// The etcd of a standby can read a snapshot of its source; the condition exists only while it cannot.
+    public static let refillable: ConditionType = "Refillable"
     /// The controller is applying the spec.
     public static let progressing: ConditionType = "Progressing"
     /// The newest backup is as recent as the spec asks.

@@ -6,7 +6,7 @@ public enum ClusterPhase: String, Choice {
     case creating = "Creating"
     /// Members are being restored from a backup; none serves before all are verified.
     case restoring = "Restoring"
-    /// The members follow the source of a migration; reports and tables show this phase instead of Restoring.
+    /// Every voting member follows the source of a migration, and serves no clients.
     case standby = "Standby"
     /// Every voting member serves.
     case running = "Running"
@@ -22,6 +22,9 @@ public enum ClusterPhase: String, Choice {
     case failed = "Failed"
     /// The record is being deleted.
     case deleting = "Deleting"
+
+    /// Whether every voting member does its work: it serves clients, or follows a source.
+    public var isWhole: Bool { self == .running || self == .standby }
 }
 
 /// The observed state of a cluster.
@@ -292,5 +295,13 @@ public struct ClusterBackupStatus: Structure {
 
 extension EtcdClusterStatus {
     /// The phase for people: a complete copy that follows the source of a migration is a standby.
-    public var shownPhase: ClusterPhase { phase == .restoring && restore?.phase == .following ? .standby : phase }
+    public var shownPhase: ClusterPhase { phase == .restoring && isFollowing ? .standby : phase }
+
+    /// Whether the cluster is a complete copy whose members receive the changes of a migration at private addresses.
+    public var isFollowing: Bool { restore?.phase == .following }
+
+    /// The client URL at which a member listens now.
+    public func address(of member: MemberStatus) -> String {
+        (isFollowing ? restore?.fence[member.name] : nil) ?? member.endpoint
+    }
 }

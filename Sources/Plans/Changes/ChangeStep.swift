@@ -118,8 +118,9 @@ struct ChangeStep {
                 }
         }
         var situation = ClusterSituation(
-            spec: cluster.spec, generation: cluster.metadata.generation, status: cluster.status,
-            health: observed.health, installed: facts.installed, now: now)
+            spec: cluster.status.isFollowing ? cluster.standbySpec : cluster.spec,
+            generation: cluster.metadata.generation, status: cluster.status, health: observed.health,
+            installed: facts.installed, now: now)
         (situation.processes, situation.accused) = (observed.processes, Set(accused.map(\.name)))
         situation.learnerProcesses = observed.learnerProcesses
         situation.isUndecided = situation.voters.count > 1 && situation.voters.allSatisfy(suspicion.accuses)
@@ -144,6 +145,11 @@ struct ChangeStep {
     mutating func carryOut(_ decision: ClusterPlan.Decision, _ facts: ChangeFacts) {
         wait = .zero
         switch decision {
+        case .done where cluster.status.isFollowing && cluster.standbySpec.tls != cluster.spec.tls:
+            cluster.status.action = nil
+            pause("Following", "spec.tls applies when the cluster serves clients", for: nil)
+        case .requireTLS(let reason) where cluster.status.isFollowing:
+            pause("Following", "a standby gets no TLS, which a member on another machine needs: \(reason)", for: nil)
         case .done:
             finish()
             wait = nil

@@ -14,6 +14,9 @@ extension ClusterOperation {
         if type == .restart, spec.provider == .imported {
             return "Lodestone does not run the members of an Imported cluster; restart them where they run"
         }
+        if type == .compact, cluster.status.isFollowing {
+            return "a standby is compacted together with its source; compact the source"
+        }
         let names = (cluster.status.members + cluster.status.learners).map(\.name)
         let takesMembers = [.restart, .moveLeader, .defragment, .removeMember].contains(type)
         if !takesMembers, !members.isEmpty { return "\(type.rawValue) applies to the cluster; remove members" }

@@ -23,7 +23,7 @@ struct SpacePlan {
     /// A member that stays away is left out, because the cluster rejects writes until the others have room. If its own
     /// database is full when it serves again, the alarm returns, and its space is freed then.
     private var fullness: (samples: [(name: String, sample: StatusSample)], quota: Int64, room: Int64)? {
-        guard situation.spec.provider == .local || situation.spec.maintenance != nil,
+        guard situation.spec.provider == .local || situation.spec.maintenance != nil, !situation.status.isFollowing,
             !situation.members(with: .noSpace).isEmpty, let health = situation.health
         else { return nil }
         let silent = health.members.filter { $0.status.answer == nil }

@@ -71,7 +71,8 @@ struct UpgradePlan {
             rollout.completionTime == nil, rollout.next == version
         else { return .rollout(.begin(version)) }
         guard rollout.readMicroseconds != nil else { return comparison }
-        return rollout.backup.isEmpty ? backup : nil
+        // The source of a standby has its data, and refills it.
+        return rollout.backup.isEmpty && !situation.status.isFollowing ? backup : nil
     }
 
     /// What must happen to one member before it gets a version; nil if it can get it now.

@@ -111,7 +111,7 @@ package enum ClusterEvidence: Equatable {
     package static func longestAge(for cluster: EtcdCluster, at now: Timestamp) -> Duration {
         // Each step of a change waits for the result of the one before.
         guard cluster.status.conditions[.progressing]?.status != .true else { return .seconds(1) }
-        return cluster.status.phase == .running
+        return cluster.status.phase.isWhole
             ? min(cluster.lookInterval * 2, longestAge)
             : min(cluster.lookInterval, ReportStep.retryDelay(cluster, now) / 2)
     }

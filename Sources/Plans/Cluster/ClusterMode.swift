@@ -79,6 +79,9 @@ package enum ClusterMode: Equatable, Sendable {
     case recovering
     /// The members are not planned yet.
     case creating
+    /// The members have a complete copy, and a migration keeps it equal to its source. They serve no client, but are
+    /// observed, repaired and upgraded.
+    case following
     /// The members get their data and serve no client. The cluster of a trial restore never leaves this mode.
     case restoring
     /// The members are stopped on request.
@@ -101,6 +104,8 @@ package enum ClusterMode: Equatable, Sendable {
                 || status.members.isEmpty
             {
                 .creating
+            } else if status.isFollowing {
+                .following
             } else if spec.restore != nil && status.restore?.phase != .succeeded || cluster.isDrill {
                 .restoring
             } else if HibernationPlan(cluster: cluster).early != .none {
@@ -116,6 +121,9 @@ package enum ClusterMode: Equatable, Sendable {
         case .deleting: [.deletion, .disposal, .release]
         case .recovering: [.connections, .recovery]
         case .creating: [.connections, .recovery, .creation]
+        case .following:
+            Self.preparation + [.restore, .run, .inspections, .evidence, .status, .placement]
+                + Self.changes.filter { $0 != .autopilot } + [.report]
         case .restoring: Self.preparation + [.restore]
         case .hibernated: Self.preparation + [.reservation, .rest, .inspections, .stop]
         case .serving where provider == .local:

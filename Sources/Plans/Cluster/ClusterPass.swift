@@ -67,8 +67,10 @@ package struct ClusterPass {
     /// Ends the pass, however far it came.
     package func end(_ cluster: inout EtcdCluster) {
         cluster.spec.tls = declaredTLS
-        // Only a serving cluster has planned work.
-        if cluster.status.disruption != nil, ClusterMode(of: cluster) != .serving { cluster.status.disruption = nil }
+        // Only these modes have planned work.
+        if cluster.status.disruption != nil, ![.serving, .following].contains(ClusterMode(of: cluster)) {
+            cluster.status.disruption = nil
+        }
         if appliedSizes.quota != nil { cluster.spec.storage.quota = declaredSizes.quota }
         if appliedSizes.memory != nil { cluster.spec.resources?.memory = declaredSizes.memory }
         if appliedSizes.cpu != nil { cluster.spec.resources?.cpu = declaredSizes.cpu }

@@ -26,7 +26,9 @@ package enum ClusterStep {
         case (_, .evidence(let evidence, let processes)): evidence.judge(with: processes, &step, &pass)
         case (.status, _):
             pass.observed.update(&step.record)
-            step.record.replaceRejectedFlags(pass.observed.processes)
+            let processes = pass.observed.processes
+            step.record.replaceRejectedFlags(processes)
+            step.record.noteLossOfCopy(where: { processes[$0]?.trouble?.isLossOfData ?? false }, at: now)
         case (_, .placement(let placement, let migrations)):
             note(placement, &step.record, at: now)
             let processes = pass.observed.processes.merging(pass.observed.learnerProcesses) { own, _ in own }

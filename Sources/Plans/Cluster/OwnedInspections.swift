@@ -13,7 +13,8 @@ enum OwnedInspections {
             let isOwned = existing?.metadata.ownerReferences.contains { $0.uid == cluster.metadata.uid } ?? true
             // A record of this name that another client created is left unchanged.
             guard isOwned else { continue }
-            guard settings.enabled else {
+            // A checkup would judge the flags and the backups that a standby has only until it serves.
+            guard settings.enabled, type != .checkup || !cluster.status.isFollowing else {
                 if let existing { step.effects.append(.delete(existing)) }
                 continue
             }

@@ -1,6 +1,6 @@
 import Model
 
-/// The end of a pass over a serving cluster: what is new, and when the next pass is due.
+/// The end of a pass over a serving or following cluster: what is new, and when the next pass is due.
 enum ReportStep {
     /// The shortest wait before the next pass while work is in progress.
     private static let pollInterval: Duration = .seconds(1)
@@ -36,7 +36,7 @@ enum ReportStep {
     /// Whether a phase is no problem: it is good, or only the member that the controller works on is missing.
     static func isExpected(_ status: EtcdClusterStatus, during work: PlannedWork?) -> Bool {
         guard status.phase == .degraded, let work else {
-            return [.running, .creating, .pending].contains(status.phase)
+            return [.running, .standby, .creating, .restoring, .pending].contains(status.phase)
         }
         let missing = status.members.filter { $0.isVoter && $0.phase != .running }.map(\.name)
         return missing == [work.member] || missing.isEmpty && status.conditions[.ready]?.message == work.message
@@ -58,7 +58,7 @@ enum ReportStep {
     }
 
     private static func outcome(_ cluster: EtcdCluster, _ nextBackup: Timestamp?, _ now: Timestamp) -> Outcome {
-        guard cluster.status.phase == .running else {
+        guard cluster.status.phase.isWhole else {
             return .again(
                 after: retryDelay(cluster, now), because: "the cluster is \(cluster.status.phase.rawValue)")
         }

@@ -84,7 +84,7 @@ extension EtcdCluster {
     /// Whether the members have their data and their final addresses, even if none of them answers now.
     var takesClients: Bool {
         let isFilling = [.pending, .creating, .restoring].contains(status.phase) && status.restore?.isOpen != true
-        return !status.clusterID.isEmpty && !gatewayMembers.isEmpty && !isFilling
+        return !status.clusterID.isEmpty && !gatewayMembers.isEmpty && !isFilling && !status.isFollowing
     }
 
     /// Identifies the data, which a restore or a recovery replaces.

@@ -30,33 +30,39 @@ package struct MemberLaunch: Sendable {
         // After the cluster has formed, an empty directory means lost data. A restored cluster never starts with one.
         mustHoldData = !member.isJoining && (!cluster.status.clusterID.isEmpty || cluster.spec.restore != nil)
         (clientURL, flags, medium) = (member.endpoint, settings.flags, settings.medium)
+        if cluster.status.isFollowing { fence(at: cluster.status.address(of: member), in: cluster) }
     }
 
     /// What ``MemberEffect/run(joining:)`` starts.
     package static func all(in cluster: EtcdCluster, joining peers: [MemberPeer]) -> [MemberLaunch] {
-        cluster.hostedMembers.filter { $0.mayRun && !cluster.isRetiring($0) }.map {
-            MemberLaunch(of: $0, in: cluster, joining: peers)
-        }
+        cluster.hostedMembers.filter { member in
+            // A new member of a standby waits for its private address.
+            let isExposed = cluster.status.isFollowing && cluster.status.restore?.fence[member.name] == nil
+            return member.mayRun && !cluster.isRetiring(member) && !isExposed
+        }.map { MemberLaunch(of: $0, in: cluster, joining: peers) }
     }
 
     /// What ``MemberEffect/runFenced(_:)`` starts.
     package static func all(in cluster: EtcdCluster, behind fence: [String: String]) -> [MemberLaunch] {
         cluster.plannedMembers.compactMap { member in
-            guard let url = fence[member.name] else { return nil }
+            guard let url = fence[member.name], member.mayRun else { return nil }
             var launch = MemberLaunch(of: member, in: cluster)
-            launch.clientURL = url
-            // No restore can continue with members that have lost their data.
-            launch.medium = nil
-            launch.flags = launch.flags.filter { !$0.key.hasPrefix("auto-compaction") }
-            if cluster.spec.restore?.migrationRef != nil {
-                // One processor and requests in order double the speed of a replay. A replayed revision contains
-                // conditions, so its request is larger than the original one.
-                launch.processors = 1
-                launch.flags["max-request-bytes"] = "\(fencedRequestSize)"
-                launch.flags["max-txn-ops"] = "100000"
-            }
+            launch.fence(at: url, in: cluster)
             return launch
         }
+    }
+
+    private mutating func fence(at url: String, in cluster: EtcdCluster) {
+        clientURL = url
+        // No restore can continue with members that have lost their data.
+        medium = nil
+        flags = flags.filter { !$0.key.hasPrefix("auto-compaction") }
+        guard cluster.spec.restore?.migrationRef != nil else { return }
+        // One processor and requests in order double the speed of a replay. A replayed revision contains conditions, so
+        // its request is larger than the original one.
+        processors = 1
+        flags["max-request-bytes"] = "\(Self.fencedRequestSize)"
+        flags["max-txn-ops"] = "100000"
     }
 }
 

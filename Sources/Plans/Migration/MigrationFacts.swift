@@ -15,6 +15,8 @@ package struct MigrationFacts: Sendable {
     /// The state of the destination's filling; nil if the destination has no record, or is not filled by this
     /// migration.
     var restore: ClusterRestoreStatus?
+    /// Why the destination cannot continue with its copy; nil if it can.
+    var lossOfCopy: String?
     /// The uid of the destination's record; nil if it does not exist, or was created again.
     var destinationUID: String?
     /// Whether the destination has its record.
@@ -114,6 +116,9 @@ package struct MigrationFacts: Sendable {
                 restore = record.status.restore ?? ClusterRestoreStatus()
                 // The members of an earlier filling are about to be quarantined.
                 if restore?.seeding != status.seeding { restore?.isOpen = false }
+                if record.needsRefill, restore?.seeding == status.seeding {
+                    lossOfCopy = record.status.conditions[.restored]?.message
+                }
             }
         }
         destinationEndpoints = destination?.status.members.map(\.endpoint).filter { !$0.isEmpty } ?? []

@@ -210,6 +210,7 @@ package enum MigrationPlan {
         guard spec.method != .snapshot else { return cutover(migration, facts, at: now) }
         if let step = lostDestination(spec, facts) { return step }
         if spec.goal == .failedOver { return failingOver(migration, facts) }
+        if let loss = facts.lossOfCopy { return .refill(loss) }
         if let step = engine(facts) { return step }
         guard let progress = facts.progress, progress.isFollowing else { return .wait("the replication is starting") }
         if spec.cutover.mode == .never, let step = stuck(status, progress) { return step }

@@ -167,7 +167,7 @@ package struct RecoveryEvidence: Equatable, Sendable {
         if backup.isFormer {
             (choice.loss, choice.seenRevision) = (.unknown, newestRevision)
             choice.message = "it is from before the last recovery of the cluster; later changes are not in it"
-            (choice.keys, choice.hashKV) = (backup.keys, backup.hashKV)
+            if backup.reach == backup.revision { (choice.keys, choice.hashKV) = (backup.keys, backup.hashKV) }
             return choice
         }
         stateLoss(of: &choice, at: backup.reach)
@@ -244,6 +244,17 @@ extension RecoveryEvidence {
             name: good.metadata.name, revision: revision, keys: good.status.keys, hashKV: good.status.hashKV,
             logged: cluster.loggedRevision(behind: good), time: good.status.completionTime,
             loggedTime: cluster.status.backup?.log?.time, isFormer: good.status.incarnation != incarnations.first)
+    }
+
+    /// The name of the backup among the choices.
+    package var backupName: String? { backup?.name }
+
+    /// Notes up to which revision the storage has the change log of that backup.
+    ///
+    /// The status of the cluster can be older, and knows only the log of the present incarnation.
+    package mutating func noteLog(reaching revision: Int64) {
+        guard let own = backup?.revision else { return }
+        backup?.logged = revision > own ? revision : nil
     }
 
     /// The result of the survey of these members.

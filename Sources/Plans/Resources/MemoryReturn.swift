@@ -31,7 +31,8 @@ struct MemoryReturn {
     /// Nil unless the loss of memory has cost a cluster its quorum, and it may be repaired without a request.
     init?(of cluster: EtcdCluster, _ processes: [String: ProcessView], _ placement: Placement, at now: Timestamp) {
         guard cluster.status.members.contains(where: { $0.settings?.medium == .memory }),
-            cluster.spec.repair == .automatic, !cluster.spec.hibernated, !cluster.status.clusterID.isEmpty
+            cluster.spec.repair == .automatic, !cluster.spec.hibernated, !cluster.status.clusterID.isEmpty,
+            !cluster.status.isFollowing
         else { return nil }
         let voters = cluster.plannedMembers.filter { !$0.isJoining }
         let lost = voters.filter { processes[$0.name]?.trouble?.isLossOfData ?? false || placement.host(of: $0) == nil }
@@ -128,7 +129,9 @@ struct MemoryReturn {
             return "\(start) from the data of \(choice.name). No acknowledged write is lost"
         }
         let known = choice.lostRevisions.flatMap { $0 > 0 ? ", at least \($0) revisions" : nil } ?? ""
-        return "\(start) from \(choice.isBackup ? "backup" : "the data of") \(choice.name). Any writes after revision "
+        let log = choice.isBackup && cluster.spec.backup?.log != nil ? " and its change log" : ""
+        return
+            "\(start) from \(choice.isBackup ? "backup" : "the data of") \(choice.name)\(log). Any writes after revision "
             + "\(choice.revision ?? 0) are lost\(known). \(end)"
     }
 }

@@ -23,6 +23,7 @@ enum FillingStep {
             let why = cluster.isRaised(draft.restore) ? "its revision is raised" : migration?.status.reseedReason ?? ""
             try facts.after(quarantine(why, isComplete: true))
             draft.restore.replacesData = false
+            draft.cluster.forgetCopy()
             return .again(after: .zero, because: "the data of the former copy is quarantined")
         }
         guard !cluster.isRaised(draft.restore) else { return try FailoverRaise.abandon(&draft) }
@@ -31,6 +32,13 @@ enum FillingStep {
             // Members that are stopped now could not start at private addresses until all hosts answer.
             try facts.after(.read(.processes))
             if facts.isHostSilent { order = .stayOpen }
+        }
+        // A cut-over needs all members, and only a standby or a serving cluster completes their change.
+        if order == .open, cluster.isChangingMembership, migration?.spec.goal != .failedOver { order = .follow }
+        if draft.restore.phase == .following, order != .follow {
+            try facts.after(.endUpkeep)
+            guard facts.isUpkeepOver else { return stopping("the standby") }
+            draft.cluster.forgetObservations()
         }
         switch order {
         case .proceed: return nil
@@ -47,6 +55,7 @@ enum FillingStep {
             draft.restore = ClusterRestoreStatus()
             draft.restore.seeding = former.seeding
             draft.cluster.status.clusterID = ""
+            draft.cluster.forgetCopy()
             draft.show("FilledAnew", why)
             return .again(after: .zero, because: "the cluster is refilled")
         case .rest:
@@ -56,7 +65,7 @@ enum FillingStep {
                 "waiting until the migration records the source's changes; the former copy is kept")
             return waitForMigration
         case .replace(let seeding): return try replace(with: seeding, &draft)
-        case .follow: return try runFenced(following: migration?.spec.sourceRef.name ?? "", &draft)
+        case .follow: return try keep(following: migration?.spec.sourceRef.name ?? "", &draft)
         case .open:
             (draft.restore.phase, draft.restore.message) = (.opening, "restarting the members at their final addresses")
             draft.show("Opening")
@@ -100,9 +109,10 @@ enum FillingStep {
         return phaseIsStored
     }
 
-    private static func runFenced(
+    /// Prepares the members of a standby; nil if the pass continues with the stages that run and observe them.
+    private static func keep(
         following source: String, _ draft: inout RestoreDraft
-    ) throws(Awaited<RestoreEffect>) -> Outcome {
+    ) throws(Awaited<RestoreEffect>) -> Outcome? {
         let facts = draft.facts
         // A refill that was abandoned for this copy may still be running.
         guard try draft.endJobs() else { return stopping("another filling") }
@@ -114,11 +124,22 @@ enum FillingStep {
                 return .again(after: .zero, because: "the new settings are stored before the members start")
             }
         }
-        try facts.after(.members(.runFenced(draft.restore.fence)), .read(.startedProcesses))
+        let former = draft.restore.fence
+        try fenceNewMembers(&draft)
         draft.restore.message = "following \(source) at private addresses"
-        draft.show("Following")
-        draft.cluster.status.readyMembers = facts.startedProcesses.count { $0.pid != nil && !$0.isUnknown }
-        return keepRunning
+        if draft.cluster.status.phase == .restoring { draft.show("Following") }
+        return draft.restore.fence == former
+            ? nil : .again(after: .zero, because: "private addresses are stored before members get them")
+    }
+
+    /// Gives each member that joins a private address on its host, and drops those of members that have left.
+    private static func fenceNewMembers(_ draft: inout RestoreDraft) throws(Awaited<RestoreEffect>) {
+        let members = draft.cluster.plannedMembers
+        draft.restore.fence = draft.restore.fence.filter { name, _ in members.contains { $0.name == name } }
+        let missing = members.map(\.name).filter { draft.restore.fence[$0] == nil }
+        guard !missing.isEmpty else { return }
+        try draft.facts.after(.extendFence(missing))
+        draft.restore.fence.merge(draft.facts.fence) { known, _ in known }
     }
 
     /// Stops the members.
@@ -156,7 +177,9 @@ enum FillingStep {
         case .succeeded(let result):
             next.replacesData = true
             (draft.restore, draft.cluster.status.clusterID) = (next, "")
-            if next.fence.isEmpty { try draft.planFence() }
+            if next.fence.isEmpty || Set(next.fence.keys) != Set(draft.cluster.plannedMembers.map(\.name)) {
+                try draft.planFence()
+            }
             return try draft.enter(.restoring, with: result)
         }
         draft.show("FilledAnew")

@@ -6,6 +6,10 @@ package enum RestoreEffect: Equatable, Sendable {
     case members(MemberEffect)
     /// Plans private client URLs (`fence`).
     case planFence
+    /// Plans private client URLs for these members (`fence`); a member whose host does not answer gets none.
+    case extendFence([String])
+    /// Cancels the changes of a standby's members, and deletes its inspections (`isUpkeepOver`).
+    case endUpkeep
     /// Plans another incarnation with other members (`incarnation`, `members`).
     case planAgain
     /// Plans other ports if another process listens on them and no member has held data (`members`).
@@ -24,9 +28,7 @@ package enum RestoreEffect: Equatable, Sendable {
 package enum RestoreQuestion: Equatable, Sendable {
     case migration(String)
     case receivedBytes
-    /// The processes before the pass starts any.
     case processes
-    case startedProcesses
     /// The state of a job; one that has ended is reported once.
     case job(String)
 }
@@ -41,11 +43,12 @@ package struct RestoreFacts: RoundFacts {
     /// How much of its snapshot the client has sent.
     package var receivedBytes: Int64 = 0
     package var processes: [ProcessView] = []
-    package var startedProcesses: [ProcessView] = []
     /// The state of the job; its error is a ``RestoreFailure``.
     package var job: JobState<RestoreProgress, RestoreResult> = .absent
     /// False while a job is still stopping.
     package var areJobsGone: Bool = false
+    /// False while a change of a member is still stopping.
+    package var isUpkeepOver: Bool = false
     package var backup: ChosenBackup?
     /// Why the source of the data could not be chosen.
     package var failure: RestoreFailure?

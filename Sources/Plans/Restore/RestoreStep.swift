@@ -13,7 +13,7 @@ package import Model
 package enum RestoreStep {
     private static let pollInterval: Duration = .milliseconds(500)
 
-    /// The next round; the pass continues if the cluster has no restore, or if it is complete.
+    /// The next round; the pass continues if the cluster has no restore, if that is complete, or if the members follow a source.
     package static func step(
         _ cluster: EtcdCluster, _ facts: RestoreFacts, now: Timestamp
     ) -> Step<EtcdCluster, RestoreEffect> {
@@ -30,6 +30,7 @@ package enum RestoreStep {
             try facts.after(.members(.reserve))
             if let outcome = try FillingStep.follow(&draft) { return draft.finished(outcome) }
             if draft.step.failure != nil { return draft.step }
+            if draft.restore.phase == .following { return draft.finished(nil) }
             if cluster.spec.paused, draft.restore.phase != .failed {
                 draft.show("Paused", "the restore continues when spec.paused is false")
                 draft.step.next = .again(after: .seconds(30), because: "the cluster is paused")

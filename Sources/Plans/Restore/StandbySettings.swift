@@ -1,8 +1,9 @@
 package import Model
 
-/// Decides which settings reach the members of a cluster while it follows the source of a migration.
+/// Decides which settings reach all members of a standby at once.
 ///
-/// Such a cluster has no rollouts. It has no clients either, so all its members can restart together.
+/// A standby has no clients, so its members can restart together, also without a quorum. Its version and its flags change
+/// one member after the other, as in any cluster.
 ///
 /// They restart when their own authorities, their quota or their limits change. Later changes of the source's users, authority and
 /// TLS reach a standby when it begins to serve. A new password of the controller's user refills it, because etcd does

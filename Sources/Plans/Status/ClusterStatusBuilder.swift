@@ -42,7 +42,8 @@ package struct ClusterStatusBuilder {
         if cluster.isStarting(at: now) { judgement = judgement?.whileStarting }
         updateInspections(&cluster.status)
         let quorum = voters(cluster) / 2 + 1
-        cluster.status.phase = phase(cluster)
+        let phase = self.phase(cluster)
+        if cluster.status.isFollowing { cluster.showStandby(as: phase) } else { cluster.status.phase = phase }
         cluster.status.conditions.set(ready(cluster), at: now, generation: generation)
         cluster.status.conditions.set(available(cluster, quorum: quorum), at: now, generation: generation)
         cluster.status.conditions.set(consistent(cluster), at: now, generation: generation)
@@ -73,7 +74,10 @@ package struct ClusterStatusBuilder {
                 planned.first { $0.name == member.name } ?? planned.first { $0.endpoint == member.endpoint }
                 ?? MemberStatus()
             if member.isPromotion(of: entry) { entry.joiningFor = nil }
+            let endpoint = entry.endpoint
             entry.update(from: member)
+            // The observation may have the private address, which clients must not get.
+            if status.restore != nil, !entry.peerURL.isEmpty { entry.endpoint = endpoint }
             if health.isForeign(member), let id = member.status.answer?.answer.clusterID {
                 entry.phase = .unhealthy
                 entry.role = .unknown
@@ -197,14 +201,16 @@ package struct ClusterStatusBuilder {
     private func ready(_ cluster: EtcdCluster) -> Condition {
         if let obstacle { return Condition(.ready, .false, reason: obstacle.reason, message: obstacle.message) }
         let message = processTrouble(cluster) ?? judgement?.message ?? unseen
-        switch cluster.status.phase {
+        switch cluster.status.shownPhase {
+        case .standby:
+            return Condition(.ready, .false, reason: "Restoring", message: cluster.status.restore?.message ?? "")
         case .running:
             // The process of a member that has left the cluster does not matter.
             return Condition(.ready, .true, reason: "AllMembersServe", message: judgement?.message ?? message)
         case .pending where cluster.spec.paused, .creating where cluster.spec.paused:
             return Condition(
                 .ready, .false, reason: "Paused", message: "members are not started while spec.paused is true")
-        case .pending, .creating, .restoring, .standby:
+        case .pending, .creating, .restoring:
             return Condition(
                 .ready, .false, reason: "Creating", message: processTrouble(cluster) ?? Judgement.startingMessage)
         case .unknown: return Condition(.ready, .unknown, reason: unknownReason, message: message)

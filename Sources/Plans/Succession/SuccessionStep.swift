@@ -8,6 +8,8 @@ package enum SuccessionEffect: Equatable, Sendable {
     case readHeritage(CopySource)
     /// Stores a completed record, unless a user could not have written it; a manifest can contain anything.
     case store(EtcdCluster, replacing: EtcdCluster, source: String)
+    /// Checks whether the members can get an etcd version (`upgradeRefusal`).
+    case reviewUpgrade(to: String)
     /// Makes the copy sign with the authority of the source and trust the same clients (`needsNewAuthority`).
     case passAuthority(of: EtcdCluster?, SourceSettings)
     /// Notes which users the data has, so that those with certificates are not created again while clients use them.
@@ -26,6 +28,8 @@ package struct SuccessionFacts: RoundFacts {
     /// Whether a setting that cannot be inherited is noted in `failure`, and does not end the pass.
     package let toleratesFailure: Bool
     package var failure: RestoreFailure?
+    /// Why the members cannot get the version of the source; nil if they can.
+    package var upgradeRefusal: String?
 
     package init(toleratesFailure: Bool = false) { self.toleratesFailure = toleratesFailure }
 }
@@ -68,7 +72,15 @@ package enum SuccessionStep {
             try facts.after(.findSource)
             guard let source = facts.source else { return step }
             try inherit(from: source, &step, facts, isLate: false)
-            if step.next == nil, cluster.spec.restore != nil { note(source, &step, facts) }
+            guard step.next == nil else { return step }
+            if cluster.spec.restore != nil {
+                note(source, &step, facts)
+            } else if let endpoint = source.networkEndpoint {
+                // The destination of a copy of keys is compared with nothing, but it needs machines that clients reach.
+                var protection = SourceProtection()
+                (protection.name, protection.networkEndpoint) = (source.name, endpoint)
+                step.record.status.source = protection
+            }
             return step
         } catch {
             return error.step(cluster)
@@ -78,7 +90,7 @@ package enum SuccessionStep {
     /// Keeps the destination of a migration informed of its source, and takes the source's changes when it begins to serve.
     ///
     /// A standby can follow for months, while its source gets TLS, another authority or other users.
-    package static func follow(_ cluster: EtcdCluster, _ facts: SuccessionFacts) -> Round {
+    package static func follow(_ cluster: EtcdCluster, _ facts: SuccessionFacts, now: Timestamp) -> Round {
         var step = Round(cluster)
         guard cluster.spec.restore?.migrationRef != nil, cluster.status.restore?.phase != .failed else { return step }
         let serves = cluster.status.restore?.phase == .succeeded
@@ -87,9 +99,12 @@ package enum SuccessionStep {
             try facts.after(.findSource)
             guard let source = facts.source else {
                 if serves { step.record.status.source?.isFollowed = false }
+                step.record.status.conditions.removeAll { $0.type == .refillable }
                 return step
             }
-            if let failure = facts.failure {
+            try StandbyVersion.follow(source, &step, facts, at: now)
+            guard step.next == nil else { return step }
+            if serves, let failure = facts.failure {
                 // The cluster has clients now; the finding shows what it lacks.
                 warnOfNewAuthority(source, &step, facts)
                 step.warning("SettingsNotInherited", failure.description)
@@ -167,6 +182,7 @@ package enum SuccessionStep {
         let cluster = step.record
         let known = cluster.status.source?.shortfalls(of: cluster) ?? []
         var protection = SourceProtection(source.settings, named: source.name)
+        protection.networkEndpoint = source.networkEndpoint ?? ""
         protection.isFollowed = cluster.spec.restore?.migrationRef != nil && cluster.status.restore?.phase != .succeeded
         step.record.status.source = protection
         for shortfall in protection.shortfalls(of: step.record) where !known.contains(shortfall) {

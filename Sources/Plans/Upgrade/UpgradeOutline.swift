@@ -70,7 +70,10 @@ package struct UpgradeOutline {
                 + "other: \(order.joined(separator: ", "))"
         ]
         guard !cluster.memberVersions.contains(last) else { return lines + [state] }
-        lines.append("plan: first compare all members and make a backup; continue only if both are good")
+        lines.append(
+            cluster.status.isFollowing
+                ? "plan: first compare all members; a standby gets no backup, because its source can refill it"
+                : "plan: first compare all members and make a backup; continue only if both are good")
         if zip([present] + path.steps, path.steps).contains(where: { $0.needsRaftSnapshot(before: $1) }) {
             lines.append("plan: before etcd 3.6, restart each member once more, so that it writes a raft snapshot")
         }

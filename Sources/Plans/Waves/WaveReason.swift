@@ -27,13 +27,15 @@ struct WaveReason: Equatable {
 
     /// Why a cluster would not apply a change for an unknown time; nil if it serves or is meant to.
     init?(restOf cluster: EtcdCluster) {
-        if cluster.spec.hibernated {
-            self.init("Hibernated", "a hibernated cluster cannot be observed")
-        } else if cluster.status.shownPhase == .standby {
-            self.init("Standby", "it follows the source of a migration")
-        } else {
-            return nil
-        }
+        guard cluster.spec.hibernated else { return nil }
+        self.init("Hibernated", "a hibernated cluster cannot be observed")
+    }
+
+    /// Why a standby cannot apply a change before it serves clients; nil if it can, or if the cluster is no standby.
+    init?(standby cluster: EtcdCluster, lacking change: FleetChange) {
+        guard cluster.status.isFollowing, let field = ["tls", "auth"].first(where: { change.specPatch[$0] != nil })
+        else { return nil }
+        self.init("Standby", "a standby gets spec.\(field) of its source when it serves clients")
     }
 
     /// Why the members of a cluster have stopped to follow its present spec; nil if they have not.

@@ -103,6 +103,8 @@ package struct WaveSelection {
             entry.end(as: .skipped, WaveReason("Forbidden", message))
         } else if let rest = WaveReason(restOf: cluster) {
             entry.end(as: .skipped, rest)
+        } else if let standby = WaveReason(standby: cluster, lacking: rollout.spec.change) {
+            entry.end(as: .skipped, standby)
         } else {
             let former = change.undoing(for: cluster.spec)
             if !formerValues.contains(former) { formerValues.append(former) }

@@ -19,7 +19,7 @@ enum RestoreObstacle {
             case .deleting: "is being deleted"
             case .recovering: "is being recovered; wait until the recovery ends"
             case .creating: "is being created; wait until it is Ready"
-            case .restoring: "is being restored, or follows another cluster; wait until it serves clients"
+            case .restoring, .following: "is being restored, or follows another cluster; wait until it serves clients"
             case .hibernated: "is hibernated; set spec.hibernated to false"
             }
         return state.map { "\(name(cluster)) \($0)" }

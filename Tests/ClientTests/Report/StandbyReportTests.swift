@@ -7,11 +7,12 @@ struct StandbyReportTests {
     private static let now = Timestamp(secondsSinceEpoch: 1_000_000)
 
     @Test(
-        "A standby is OK while it is in step with its source and all its members run",
+        "A standby is OK while it is in step with its source and probes show that all its members work",
         arguments: [
-            (.true, 1, .ok), (.true, 0, .attention), (.false, 1, .attention), (.unknown, 1, .unknown),
-        ] as [(ConditionStatus, Int, ReportState)])
-    func state(synced: ConditionStatus, running: Int, state: ReportState) {
+            (.true, .standby, 0, .ok), (.true, .degraded, 0, .attention), (.true, .restoring, 0, .attention),
+            (.true, .standby, 600, .unknown), (.false, .standby, 0, .attention), (.unknown, .standby, 0, .unknown),
+        ] as [(ConditionStatus, ClusterPhase, Int, ReportState)])
+    func state(synced: ConditionStatus, phase: ClusterPhase, age: Int, state: ReportState) {
         var migration = EtcdMigration()
         migration.metadata = ObjectMeta(name: "a-to-b", namespace: "default")
         migration.status.phase = .ready
@@ -23,12 +24,18 @@ struct StandbyReportTests {
         cluster.metadata = ObjectMeta(name: "b", namespace: "default")
         cluster.spec.restore = ClusterRestore()
         cluster.spec.restore?.migrationRef = LocalReference(name: "a-to-b")
-        (cluster.status.phase, cluster.status.restore) = (.restoring, ClusterRestoreStatus())
+        (cluster.status.phase, cluster.status.restore) = (phase, ClusterRestoreStatus())
         cluster.status.restore?.phase = .following
-        (cluster.status.members, cluster.status.readyMembers) = ([MemberStatus()], running)
+        (cluster.status.members, cluster.status.observedTime) = ([MemberStatus()], Self.now - .seconds(age))
+        (cluster.spec.inspections.health.enabled, cluster.spec.inspections.consistency.enabled) = (false, false)
+        cluster.spec.backup = BackupPolicy()
+        migration.spec.sourceRef = LocalReference(name: "a")
         let report = ReportBuilder(at: Self.now).report(
             [cluster], inspections: [], backups: [], migrations: [migration])
-        #expect(report.clusters.map(\.state) == [state] && report.clusters.map(\.phase) == [.standby])
+        #expect(report.clusters.map(\.state) == [state])
+        #expect(report.clusters.map(\.phase) == [age > 0 ? .unknown : phase == .degraded ? .degraded : .standby])
+        #expect(report.clusters.map(\.backup.standbyOf) == ["a"])
+        #expect(!report.clusters.flatMap(\.findings).contains { $0.finding.code.rawValue.contains("Backup") })
         #expect(report.hasFindings(from: .warning) == (state != .ok))
     }
 }

@@ -148,7 +148,8 @@ final class ControllerModel {
         if isGone { deleted = cluster }
         if life.isNarrated, Self.summary(of: cluster) != Self.summary(of: base) { life.note(Self.summary(of: cluster)) }
         // A status that is kept while an observation runs, or while the controller starts, claims nothing new.
-        let (served, limit) = (world.clients.servedTime, EtcdCluster.evidenceLimit)
+        let served = cluster.status.isFollowing ? (one: world.clients.answerTime, all: nil) : world.clients.servedTime
+        let limit = EtcdCluster.evidenceLimit
         guard life.now - startTime > limit || cluster.status.observedTime != base.status.observedTime else { return }
         for (type, time) in [(ConditionType.ready, served.all), (.available, served.one)]
         where cluster.status.conditions[type]?.status == .true && !isObserved {

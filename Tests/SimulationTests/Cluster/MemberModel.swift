@@ -96,7 +96,8 @@ struct MemberModel {
             host.claim(member.name, of: cluster.status.incarnation),
             Home.Launch(
                 settings: launch.settings, clientURL: launch.clientURL, peerURL: member.peerURL, peers: launch.peers,
-                isJoining: member.isJoining, mustHoldData: launch.mustHoldData, isFenced: isFenced))
+                isJoining: member.isJoining, mustHoldData: launch.mustHoldData,
+                isFenced: isFenced || cluster.status.isFollowing))
     }
 
     private func restart(_ member: MemberStatus, of cluster: EtcdCluster) throws {
@@ -172,7 +173,7 @@ struct MemberModel {
                     // At its private address, a member that a migration fills has flags for larger requests.
                     let isFilled =
                         cluster.spec.restore?.migrationRef != nil && launch.isFenced
-                        && launch.clientURL != member.endpoint
+                        && launch.clientURL != cluster.status.address(of: member)
                     view.isOutdated = launch.settings != member.settings || isFilled
                 }
                 (view.newRestarts, view.lastExit) = (home.newExits, home.newExits > 0 ? "it ended" : "")

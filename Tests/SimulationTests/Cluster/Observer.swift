@@ -27,7 +27,11 @@ final class Observer {
 
     /// The members that any member of the record lists.
     func listing(of cluster: EtcdCluster) -> Listing {
-        let recorded = cluster.status.members.filter(\.mayRun)
+        let recorded = cluster.status.members.filter(\.mayRun).map { member in
+            var member = member
+            member.endpoint = cluster.status.address(of: member)
+            return member
+        }
         let target = (recorded + cluster.status.learners).map(\.endpoint) + [cluster.status.clusterID]
         var problem: EvidenceFailure?
         if known?.target != target { known = nil }

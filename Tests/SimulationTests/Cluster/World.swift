@@ -318,6 +318,8 @@ final class Clients {
     var acceptsLowerRevisions = false
     /// The last time at which a member served, and at which all voting members of its cluster did.
     private(set) var servedTime: (one: Timestamp?, all: Timestamp?)
+    /// The last time at which a member served, also at a private address.
+    private(set) var answerTime: Timestamp?
     private let life: Life
     private var lastWrite = 0
 
@@ -325,6 +327,7 @@ final class Clients {
 
     /// Reads at every address that serves, and may write at one.
     func work(in world: World) {
+        if world.homes.contains(where: \.serves) { answerTime = life.now }
         let serving = world.homes.filter { $0.serves && $0.process?.launch.isFenced == false }
         guard let raft = life.pick(serving)?.data?.raft else { return }
         servedTime.one = life.now

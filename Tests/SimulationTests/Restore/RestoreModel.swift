@@ -94,7 +94,6 @@ final class RestoreModel {
             received += Int64(life.draw(0...60))
             facts.receivedBytes = received
         case .read(.processes): facts.processes = views()
-        case .read(.startedProcesses): facts.startedProcesses = views()
         case .read(.job(let name)): facts.job = controller.restores.collect(name)
         case .members(.run): try controller.perform(Self.opening(cluster), for: cluster)
         case .members(let effect):
@@ -104,6 +103,13 @@ final class RestoreModel {
             }
             try controller.perform(effect, for: cluster)
         case .planFence: facts.fence = try fence(for: cluster)
+        case .extendFence(let names):
+            var joining = cluster
+            joining.status.members.removeAll { !names.contains($0.name) }
+            facts.fence = (try? fence(for: joining)) ?? [:]
+        case .endUpkeep:
+            controller.changes.cancelAll()
+            facts.isUpkeepOver = true
         case .choose(let plansFence):
             do {
                 if cluster.spec.restore?.snapshot == nil { facts.backup = try backup(of: cluster) }
