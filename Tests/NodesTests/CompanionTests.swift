@@ -31,6 +31,9 @@ struct CompanionTests {
     @Test(.enabled(if: RealEtcd.isAvailable(.v3_6), "put the programs of a release into .build-companions/etcd-3.6"))
     func etcd36() async throws { try await expectInstalled(.v3_6) }
 
+    @Test(.enabled(if: RealEtcd.isAvailable(.v3_7), "put the programs of a release into .build-companions/etcd-3.7"))
+    func etcd37() async throws { try await expectInstalled(.v3_7) }
+
     @Test(.enabled(if: Companions.kubectl.count >= 3, fetch))
     func kubectl() async throws {
         for (version, path) in Companions.versions(of: "kubectl") {

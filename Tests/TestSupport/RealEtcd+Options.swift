@@ -15,6 +15,8 @@ extension RealEtcd {
         /// A release of 3.6, which no package repository has: `etcd`, `etcdctl` and `etcdutl` of any release page, in
         /// `.build-companions/etcd-3.6`, or in the directory that `LODESTONE_ETCD_36` names.
         case v3_6 = "3.6"
+        /// A release of 3.7, likewise: in `.build-companions/etcd-3.7`, or in `LODESTONE_ETCD_37`.
+        case v3_7 = "3.7"
 
         /// The release as a person says it.
         public var description: String { "etcd \(rawValue)" }
@@ -26,6 +28,7 @@ extension RealEtcd {
             case .v3_5: "3.5.1"
             case .v3_5_16, .v3_5_30: rawValue
             case .v3_6: Self.number36
+            case .v3_7: Self.number37
             }
         }
 
@@ -37,6 +40,7 @@ extension RealEtcd {
             case .v3_5_16: Self.directory3516
             case .v3_5_30: Self.directory3530
             case .v3_6: Self.directory36
+            case .v3_7: Self.directory37
             }
         }
 
@@ -53,20 +57,19 @@ extension RealEtcd {
         }()
         private static let directory3516 = companion("3.5.16")
         private static let directory3530 = companion("3.5.30")
-        private static let directory36: String? = {
-            guard let given = getenv("LODESTONE_ETCD_36") else { return companion("3.6") }
-            return String(cString: given)
-        }()
-        private static let number36: String = {
-            guard let directory = directory36, let pipe = popen("'\(directory)/etcd' --version", "r") else {
-                return "3.6"
-            }
+        private static let directory36 = getenv("LODESTONE_ETCD_36").map { String(cString: $0) } ?? companion("3.6")
+        private static let directory37 = getenv("LODESTONE_ETCD_37").map { String(cString: $0) } ?? companion("3.7")
+        private static let number36: String = printedVersion(in: directory36) ?? "3.6"
+        private static let number37: String = printedVersion(in: directory37) ?? "3.7"
+
+        private static func printedVersion(in directory: String?) -> String? {
+            guard let directory, let pipe = popen("'\(directory)/etcd' --version", "r") else { return nil }
             defer { pclose(pipe) }
             var line = [UInt8](repeating: 0, count: 80)
             let length = fread(&line, 1, line.count, pipe)
             let first = String(decoding: line.prefix(length), as: UTF8.self).split(separator: "\n").first ?? ""
-            return first.split(separator: " ").last.map { String($0) } ?? "3.6"
-        }()
+            return first.split(separator: " ").last.map { String($0) }
+        }
 
         private static func companion(_ version: String) -> String? {
             let directory = "\(companions)/etcd-\(version)"
@@ -79,13 +82,13 @@ extension RealEtcd {
 
     /// The oldest release of each line that can be started here, for `arguments:`.
     public static var availableVersions: [Version] {
-        [.v3_4, .v3_5, .v3_6].filter { $0.directory != nil }
+        [.v3_4, .v3_5, .v3_6, .v3_7].filter { $0.directory != nil }
     }
 
     /// The releases that people run, as far as they can be started here, for `arguments:` of tests that depend on how
     /// patch releases differ.
     public static var availableReleases: [Version] {
-        [.v3_4, .v3_5_16, .v3_5_30].filter(isAvailable) + [.v3_6].filter { $0.directory != nil }
+        [.v3_4, .v3_5_16, .v3_5_30, .v3_6, .v3_7].filter(isAvailable)
     }
 
     /// Files for a cluster that speaks TLS to clients and between members.

@@ -35,7 +35,13 @@ struct FeatureCase: Hashable, Sendable, CustomTestStringConvertible {
     var hasUsers: Bool { [.users, .both].contains(protection) }
 
     /// The version that an upgrade leads to.
-    var newer: RealEtcd.Version? { etcd == .v3_4 || etcd == .v3_5_16 ? .v3_5_30 : nil }
+    var newer: RealEtcd.Version? {
+        switch etcd {
+        case .v3_4, .v3_5_16: .v3_5_30
+        case .v3_6: RealEtcd.isAvailable(.v3_7) ? .v3_7 : nil
+        default: nil
+        }
+    }
 
     /// The number of members at the start: one, unless a quorum is the subject.
     var size: Int {
@@ -130,12 +136,33 @@ struct FeatureCase: Hashable, Sendable, CustomTestStringConvertible {
         return chosen
     }
 
+    /// One fixed case for each operation, with each of these versions instead of its own.
+    static func eachOperation(with versions: [RealEtcd.Version]) -> [FeatureCase] {
+        Operation.allCases.compactMap { operation in fixed.first { $0.operation == operation } }.flatMap { one in
+            versions.map {
+                FeatureCase(one.operation, $0, one.provider, one.beside, one.protection, through: one.route)
+            }
+        }.filter(\.isPossible)
+    }
+
     /// The cases of this run.
     ///
-    /// `LODESTONE_FEATURES=recover,hosts` keeps those that have all these values.
+    /// `LODESTONE_FEATURES=recover,hosts` keeps those that have all these values. `LODESTONE_FEATURES_ETCD=3.6,3.7`
+    /// runs each operation once with each of these versions, and fails if one is missing.
     static let chosen: [FeatureCase] = {
-        let wanted = getenv("LODESTONE_FEATURES").map { String(cString: $0).split(separator: ",") } ?? []
-        let cases = Soak.isLong ? allPairs(of: all(RealEtcd.availableReleases)) : fixed
+        func list(_ name: String) -> [Substring] {
+            getenv(name).map { String(cString: $0).split(separator: ",") } ?? []
+        }
+        let versions = list("LODESTONE_FEATURES_ETCD").map { name in
+            guard let version = RealEtcd.Version(rawValue: String(name)), RealEtcd.isAvailable(version) else {
+                fatalError("LODESTONE_FEATURES_ETCD: etcd \(name) is not installed")
+            }
+            return version
+        }
+        let cases =
+            !versions.isEmpty
+            ? eachOperation(with: versions) : Soak.isLong ? allPairs(of: all(RealEtcd.availableReleases)) : fixed
+        let wanted = list("LODESTONE_FEATURES")
         return cases.filter { one in
             RealEtcd.isAvailable(one.etcd) && wanted.allSatisfy { one.testDescription.contains($0) }
         }

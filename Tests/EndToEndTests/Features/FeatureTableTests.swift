@@ -19,6 +19,12 @@ struct FeatureTableTests {
         #expect(cases.count < 90)
     }
 
+    @Test("A run on one version has each operation once")
+    func oneVersion() {
+        let cases = FeatureCase.eachOperation(with: [.v3_5_16])
+        #expect(cases.map(\.operation) == FeatureCase.Operation.allCases && cases.allSatisfy { $0.etcd == .v3_5_16 })
+    }
+
     @Test("A history that etcd must never show is a violation")
     func violations() {
         for (lines, violation) in [

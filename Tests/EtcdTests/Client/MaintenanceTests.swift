@@ -41,7 +41,7 @@ struct MaintenanceTests {
             // After a compaction of its whole history, a member can still hash the keyspace at that revision.
             try await client.compact(at: revision, isPhysical: true)
             // Since 3.5.5 the answer comes from a cache, with the compact revision of before.
-            let cached = version == .v3_6 ? revision - 5 : revision
+            let cached = [.v3_6, .v3_7].contains(version) ? revision - 5 : revision
             #expect(try await client.hashKV(revision: revision).compactRevision == cached)
         }
     }
