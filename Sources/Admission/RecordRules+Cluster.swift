@@ -80,8 +80,11 @@ extension RecordRules {
             // etcd converts its data only while the cluster serves.
             old.status.clusterID.isEmpty || VersionReturn.of(from: present, to: wanted) != .downgrade
         {
-            let nearest = ReleaseLine.of(wanted)?.leastForNext ?? wanted
-            let hasWay = wanted < nearest && VersionReturn.of(from: present, to: nearest).exists
+            // Each downgrade takes one minor version.
+            let first = VersionReturn.lineBelow(present)?.leastForNext
+            let way = first.flatMap { first in
+                wanted < first ? "a downgrade needs \(first) or a later release of \(first.line); " : nil
+            }
             let (name, line) = (old.metadata.name, "\(wanted.major)-\(wanted.minor)")
             // A cluster with users cannot be frozen.
             let freeze = old.spec.auth == nil ? [] : ["--freeze", "None"]
@@ -91,7 +94,7 @@ extension RecordRules {
                 FieldProblem(
                     "spec.version", .forbidden,
                     "etcd \(wanted) cannot read the data of etcd \(present); "
-                        + (hasWay ? "a downgrade needs \(nearest) or a later release of \(nearest.line); " : "")
+                        + (way ?? "")
                         + "to copy the data to a new cluster, run \(command)"))
         }
         var next = new

@@ -53,6 +53,32 @@ struct DowngradePlanTests {
         #expect(Self.decision("ooo", isNoted: false) == "done")
     }
 
+    @Test("The downgrade from 3.7 to 3.6 takes the same steps")
+    func fromNewest() {
+        func decision(_ members: String, wanted: String = "3.6.14") -> String {
+            func next(_ version: String) -> String { version.hasPrefix("3.5") ? "3.6.14" : "3.7.1" }
+            return Self.decision(members) { situation in
+                (situation.spec.version, situation.status.downgradingTo) = (wanted, "3.6")
+                situation.installed.byHost["local"] = ["3.5.30", "3.6.14", "3.7.1"]
+                situation.status.rollout?.next = "3.6.14"
+                for index in 0..<3 {
+                    guard var sample = situation.health?.members[index].status.answer?.answer else { continue }
+                    sample.storageVersion = next(sample.storageVersion ?? sample.version)
+                    (sample.version, sample.downgradeTarget) = (next(sample.version), sample.downgradeTarget.map(next))
+                    situation.health?.members[index].status = .answered(Timed(sample, .zero))
+                    situation.status.members[index].settings?.version = sample.version
+                }
+            }
+        }
+        #expect(decision("nnn") == "EnableDowngrade ")
+        #expect(decision("ecc") == "Converting")
+        #expect(decision("ccc") == "m-1 gets 3.6.14")
+        #expect(decision("coc") == "m-2 gets 3.6.14")
+        #expect(decision("ooo") == "CancelDowngrade ")
+        #expect(decision("ccc", wanted: "3.7.1") == "CancelDowngrade ")
+        #expect(decision("coc", wanted: "3.5.30") == "DowngradeRefused")
+    }
+
     @Test("A downgrade is cancelled before a member joins, and when the change stops or turns back")
     func cancellation() {
         #expect(Self.decision("coc") { $0.spec.version = "3.6.14" } == "CancelDowngrade ")
@@ -75,10 +101,11 @@ struct DowngradePlanTests {
     }
 
     @Test(
-        "A way back exists within a minor version, and from 3.6 to late releases of 3.5",
+        "A way back exists within a minor version, and from 3.6 and 3.7 to late releases of the one before",
         arguments: [
             ("3.5.30", "3.5.16", true), ("3.6.14", "3.5.26", true), ("3.6.14", "3.5.25", false),
-            ("3.5.30", "3.4.45", false), ("3.6.14", "3.4.45", false), ("3.7.1", "3.6.14", false),
+            ("3.5.30", "3.4.45", false), ("3.6.14", "3.4.45", false), ("3.7.1", "3.6.14", true),
+            ("3.7.1", "3.6.10", false), ("3.7.1", "3.5.30", false), ("3.8.0", "3.7.1", false),
         ])
     func wayBack(present: String, former: String, exists: Bool) throws {
         let (present, former) = (try #require(EtcdVersion(present)), try #require(EtcdVersion(former)))

@@ -125,7 +125,7 @@ struct UpgradePlanTests {
         #expect(inPod?.description.contains("spec.etcdImages of pool kubernetes") == true)
     }
 
-    @Test("Each member writes a raft snapshot before it gets etcd 3.6, and v2 keys stop the change before that")
+    @Test("Each member writes a raft snapshot before it gets etcd 3.6 or 3.7, and v2 keys stop the change before")
     func raftSnapshot() {
         func decision(_ change: (inout ClusterSituation) -> Void) -> ClusterPlan.Decision {
             Self.decision(upgraded: 3) {
@@ -144,6 +144,13 @@ struct UpgradePlanTests {
         #expect(
             decision { $0.status.members[1].settings?.forcesRaftSnapshot = true }
                 == .configure("m-1", settings, for: .version))
+        let newest = decision {
+            $0.spec.version = "3.7.1"
+            $0.installed.byHost["local"] = ["3.6.14", "3.7.1"]
+            $0.status.rollout?.next = "3.7.1"
+            for index in 0..<3 { $0.status.members[index].settings?.version = "3.6.14" }
+        }
+        #expect(newest == .rollout(.snapshot("m-1", before: "3.7.1")))
         let blocked = decision {
             $0.status.rollout?.readMicroseconds = nil
             Self.check()(&$0)

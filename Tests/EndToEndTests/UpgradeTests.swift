@@ -1,7 +1,9 @@
+import Etcd
 import Glibc
 import Model
 import TestSupport
 import Testing
+import Transport
 
 /// The etcd version of a running cluster changes while clients use it.
 @Suite(.timeLimit(.minutes(10)))
@@ -96,28 +98,50 @@ struct UpgradeTests {
     }
 
     @Test(
-        "A cluster under load is downgraded from 3.6 to 3.5, although the controller is killed on the way",
-        .enabled(if: RealEtcd.isAvailable(.v3_5_30) && RealEtcd.isAvailable(.v3_6), "an etcd is missing"))
-    func downgrade() async throws {
-        let directories = try [RealEtcd.Version.v3_5_30, .v3_6].flatMap { ["--etcd-dir", try #require($0.directory)] }
+        "An idle cluster, whose log still has the entries of 3.5, is upgraded through 3.6 to 3.7",
+        .enabled(if: [RealEtcd.Version.v3_5_30, .v3_6, .v3_7].allSatisfy(RealEtcd.isAvailable), "an etcd is missing"))
+    func idleThroughTwoReleases() async throws {
+        let newest = RealEtcd.Version.v3_7.number
+        try await ControllerFixture.run(extraArguments: FeatureCluster.etcdDirectories) { fixture, _ in
+            try await fixture.apply(ControllerFixture.manifest("orders", size: 1, version: "3.5.30"))
+            let endpoint = try await fixture.waitForCluster("orders").status.members[0].endpoint
+            let engine = HTTPEngine(name: "idle")
+            defer { engine.shutdown() }
+            let client = EtcdClient(engine: engine, endpoint: try Endpoint(url: endpoint))
+            try await client.put("k", "v")
+            let plan = try await fixture.succeed("upgrade", "orders", "--to", newest, "--dry-run")
+            #expect(plan.contains("before etcd 3.6, restart") && plan.contains("before etcd 3.7, restart"), "\(plan)")
+            try await fixture.succeed("upgrade", "orders", "--to", newest, "--wait", timeout: .seconds(400))
+            #expect(try await client.get("k")?.valueText == "v")
+            #expect(try await client.status().version == newest)
+        }
+    }
+
+    @Test(
+        "A cluster under load is downgraded by one minor version, although the controller is killed on the way",
+        .enabled(if: RealEtcd.isAvailable(.v3_5_30) && RealEtcd.isAvailable(.v3_6), "an etcd is missing"),
+        arguments: [RealEtcd.Version.v3_6, .v3_7].filter(RealEtcd.isAvailable))
+    func downgrade(from present: RealEtcd.Version) async throws {
+        let former: RealEtcd.Version = present == .v3_6 ? .v3_5_30 : .v3_6
+        let directories = try [former, present].flatMap { ["--etcd-dir", try #require($0.directory)] }
         try await ControllerFixture.run(extraArguments: directories + ["--upgrade-watch", "3s"]) {
             fixture, controller in
-            try await fixture.apply(ControllerFixture.manifest("orders", version: RealEtcd.Version.v3_6.number))
+            try await fixture.apply(ControllerFixture.manifest("orders", version: present.number))
             let before = try await fixture.waitForCluster("orders")
             let traffic = try ClientTraffic.start(at: before.status.members.map(\.endpoint), rate: 60)
-            let plan = try await fixture.succeed("upgrade", "orders", "--to", "3.5.30", "--dry-run")
+            let plan = try await fixture.succeed("upgrade", "orders", "--to", former.number, "--dry-run")
             #expect(plan.contains("enable etcd's downgrade"), "\(plan)")
-            try await fixture.succeed("upgrade", "orders", "--to", "3.5.30")
+            try await fixture.succeed("upgrade", "orders", "--to", former.number)
             _ = try await fixture.wait(for: EtcdCluster.self, "orders", until: "converts its data") {
-                $0.status.downgradingTo == "3.5"
+                $0.status.downgradingTo == (present == .v3_6 ? "3.5" : "3.6")
             }
             try await fixture.killAndStart(&controller)
-            try await fixture.succeed("upgrade", "orders", "--to", "3.5.30", "--wait", timeout: .seconds(400))
+            try await fixture.succeed("upgrade", "orders", "--to", former.number, "--wait", timeout: .seconds(400))
             let report = try await traffic.end()
             print("clients during the downgrade: \(report)")
             #expect(report.lost.isEmpty && report.stale == 0 && report.acknowledged > 100, "\(report)")
             let after = try #require(try await fixture.record(EtcdCluster.self, "orders")).status
-            #expect(after.members.allSatisfy { $0.version == "3.5.30" } && after.downgradingTo == nil)
+            #expect(after.members.allSatisfy { $0.version == former.number } && after.downgradingTo == nil)
             #expect(
                 after.clusterID == before.status.clusterID && after.members.map(\.id) == before.status.members.map(\.id)
             )

@@ -17,8 +17,9 @@ struct UpgradeCommand: Command {
         after the other with the new version, the leader last. If something is worse than before, it stops and reports
         what you can do. Over several minor versions, it takes the steps in between.
 
-        From 3.6 to 3.5, it uses etcd's downgrade: all members convert their data before the first one restarts. Other
-        minor versions have no way back once all members run the newer one.
+        From 3.7 to 3.6, and from 3.6 to 3.5, it uses etcd's downgrade: all members convert their data before the first
+        one restarts. Each downgrade takes one minor version. Older minor versions have no way back once all members
+        run the newer one.
 
         --retry continues a change of the version or of other settings that has stopped. If no member has the new
         version, the members are compared and backed up again.

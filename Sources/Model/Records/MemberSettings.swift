@@ -31,7 +31,7 @@ public struct MemberSettings: Structure {
     public var tls = MemberTLS.off
     /// The fingerprint of the authorities that the member trusts; empty without TLS.
     public var trust = ""
-    /// Whether the member writes a raft snapshot at once, as it must before it gets etcd 3.6.
+    /// Whether the member writes a raft snapshot at once, as it must before it gets etcd 3.6 or 3.7.
     public var forcesRaftSnapshot: Bool?
 
     /// The additional flags with which the member starts.
@@ -58,6 +58,6 @@ public struct MemberSettings: Structure {
         Field("trust", \.trust, "The fingerprint of the authorities that the member trusts."),
         Field(
             "forcesRaftSnapshot", \.forcesRaftSnapshot,
-            "Whether the member writes a raft snapshot at once, as it must before it gets etcd 3.6."),
+            "Whether the member writes a raft snapshot at once, as it must before it gets etcd 3.6 or 3.7."),
     ]
 }

@@ -1,10 +1,11 @@
 import Inspectors
 import Model
 
-/// Adds etcd's own procedure for a downgrade from 3.6 to 3.5 to the change of the version.
+/// Adds etcd's own procedure for a downgrade, from 3.7 to 3.6 or from 3.6 to 3.5, to the change of the version.
 ///
 /// After the comparison and the backup, the downgrade is enabled. All members then convert their data, and only after
-/// that the first one restarts with 3.5. From then on, that member keeps the cluster at 3.5, as during an upgrade.
+/// that the first one restarts with the former version. From then on, that member keeps the cluster there, as during an
+/// upgrade.
 ///
 /// While a downgrade is enabled, no new member can join (`allowedVersionRange` in etcd). So it is cancelled before a
 /// member joins, and when the change ends, stops or turns back. etcd 3.5 does not report it, so `status.downgradingTo` is
@@ -37,7 +38,7 @@ struct DowngradePlan {
         }
     }
 
-    /// What must happen before a member that runs 3.6 gets 3.5; nil if it can.
+    /// What must happen before a member gets the former minor version; nil if it can.
     private func conversion(before name: String, gets version: String) -> Decision? {
         guard let next = EtcdVersion(version), next.line == wanted?.line,
             let member = situation.voters.first(where: { $0.name == name }), member.isServing,
@@ -68,7 +69,9 @@ struct DowngradePlan {
 
     /// Cancels a downgrade that the spec does not ask for any more.
     private var withdrawal: Decision? {
-        guard let wanted, wanted >= EtcdVersion(3, 6, 0) else { return nil }
+        let noted = situation.status.downgradingTo.map { ["\($0).0"] } ?? []
+        let targets = (noted + samples.compactMap(\.downgradeTarget)).compactMap { EtcdVersion($0) }
+        guard let wanted, targets.contains(where: { $0.line != wanted.line }) else { return nil }
         return cancellation(because: "spec.version is \(wanted)")
     }
 

@@ -38,8 +38,8 @@ package enum RolloutStep: Equatable {
 /// The members are compared and backed up before the first one gets another version. The first one is watched for a
 /// while. After each member, the data and the time of reads are compared with those before the change.
 ///
-/// Before a member gets 3.6, it restarts once more with 3.5 and writes a raft snapshot. Otherwise 3.6 would end at old
-/// writes of the API v2 in the log, or take the vote from former learners.
+/// Before a member gets 3.6 or 3.7, it restarts once more with its present version and writes a raft snapshot, so that
+/// the new version does not apply the old log again (`EtcdVersion.needsRaftSnapshot`).
 struct UpgradePlan {
     typealias Decision = ClusterPlan.Decision
 

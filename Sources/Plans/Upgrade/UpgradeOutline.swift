@@ -74,8 +74,9 @@ package struct UpgradeOutline {
             cluster.status.isFollowing
                 ? "plan: first compare all members; a standby gets no backup, because its source can refill it"
                 : "plan: first compare all members and make a backup; continue only if both are good")
-        if zip([present] + path.steps, path.steps).contains(where: { $0.needsRaftSnapshot(before: $1) }) {
-            lines.append("plan: before etcd 3.6, restart each member once more, so that it writes a raft snapshot")
+        for (former, next) in zip([present] + path.steps, path.steps) where former.needsRaftSnapshot(before: next) {
+            lines.append(
+                "plan: before etcd \(next.line), restart each member once more, so that it writes a raft snapshot")
         }
         let isDowngrade = VersionReturn.of(from: present, to: last) == .downgrade
         if isDowngrade {

@@ -28,6 +28,12 @@ package struct UpgradePath: Equatable {
         if case .none(let why) = VersionReturn.of(from: present, to: target) {
             throw ChangeRefusal(reason: "DowngradeRefused", description: why)
         }
+        if let latest = members.max(), latest.major == target.major, latest.minor > target.minor + 1 {
+            throw ChangeRefusal(
+                reason: "DowngradeRefused",
+                description: "etcd \(target) cannot run beside etcd \(latest), which a member runs; first give all "
+                    + "members etcd \(present)")
+        }
         guard present.major == target.major else {
             throw ChangeRefusal(
                 reason: "VersionUnknown", description: "no way from etcd \(present) to etcd \(target) is known")
@@ -65,7 +71,9 @@ extension EtcdVersion {
     /// Whether the next version would misread the raft log that this one has written since its last raft snapshot.
     ///
     /// etcd 3.6 applies that log again: it ends at a write of the API v2, and makes former learners learners again.
+    /// etcd 3.7 panics at the requests of the API v2 with which 3.5 announces its members. They stay in the log until
+    /// 3.6 has applied `--snapshot-count` entries, which an idle cluster never does.
     package func needsRaftSnapshot(before next: EtcdVersion) -> Bool {
-        (major, minor, next.major, next.minor) == (3, 5, 3, 6)
+        major == 3 && next.major == 3 && [5, 6].contains(minor) && next.minor == minor + 1
     }
 }

@@ -1,4 +1,4 @@
-import Inspectors
+package import Inspectors
 package import Model
 
 /// How a cluster whose members all run one etcd version gets a former version again.
@@ -15,7 +15,7 @@ package enum VersionReturn: Equatable, Sendable {
     /// The way from the version of all members to a former one.
     package static func of(from present: EtcdVersion, to former: EtcdVersion) -> VersionReturn {
         guard (former.major, former.minor) < (present.major, present.minor) else { return .restart }
-        guard present.line == "3.6", former.line == "3.5", let line = ReleaseLine.of(former) else {
+        guard let line = lineBelow(present), line.newest.line == former.line else {
             return .none("etcd \(former) cannot read the data of etcd \(present), which all members run")
         }
         // During the downgrade both versions run together, as during an upgrade.
@@ -25,6 +25,12 @@ package enum VersionReturn: Equatable, Sendable {
                     + "\(line.leastForNext) or a later release of \(former.line)")
         }
         return .downgrade
+    }
+
+    /// The minor version to which etcd converts the data of a version; nil before 3.6, and for an unknown version.
+    package static func lineBelow(_ version: EtcdVersion) -> ReleaseLine? {
+        guard version >= EtcdVersion(3, 6, 0), ReleaseLine.of(version) != nil else { return nil }
+        return ReleaseLine.of(EtcdVersion(version.major, version.minor - 1, 0))
     }
 
     /// Whether setting `spec.version` leads back.
