@@ -202,7 +202,7 @@ let package = Package(
         tests(of: "KeyRestore", ["Model", "Etcd", "Kubernetes", "TestSupport"]),
         tests(of: "Pods", ["Model", "Transport", "Crypto", "TestSupport"]),
         tests(of: "Inspectors", ["Model"]),
-        tests(of: "Traffic", ["Model", "Etcd", "Telemetry", "TestSupport"]),
+        tests(of: "Traffic", ["Model", "Etcd", "Telemetry", "Inspectors", "TestSupport"]),
         tests(of: "Gateway", ["Model", "Telemetry", "Crypto", "HTTP2", "Transport", "Etcd", "Traffic", "TestSupport"]),
         tests(of: "LogAnalysis", ["Model", "TestSupport"]),
         tests(of: "Observers", ["TestSupport", "Model", "Inspectors", "Transport", "Etcd", "Crypto"]),

@@ -2,6 +2,7 @@ import Etcd
 import Model
 import Testing
 
+@testable import Inspectors
 @testable import Traffic
 
 /// What a meter reports about calls, with a set clock.
@@ -46,6 +47,21 @@ struct TrafficMeterTests {
 
     private static let alice: TrafficClient = TrafficClient(user: "alice", address: TrafficAddress(ipv4: 0x0A00_0001))
     private static let bob: TrafficClient = TrafficClient(address: TrafficAddress(ipv4: 0x0A00_0002))
+
+    @Test(
+        "Gateways and checks count the same methods as reads, also those that stream", arguments: TrafficMethod.allCases
+    )
+    func reads(method: TrafficMethod) {
+        let desk = Desk()
+        desk.call(
+            SampleRequest(method: method, message: method.verb == .range ? SampleRequest.list("/a/").message : []))
+        let name = String(method.path.split(separator: "/").last ?? "")
+        let isRead = ReadJudge.ranges.labels["grpc_method"]?.contains(name) == true
+        #expect(isRead == [.range, .rangeStream].contains(method) && isRead == (method.verb == .range))
+        #expect(desk.meter.reads(adding: nil, time: desk.time).ranges == (isRead ? 1 : 0))
+        let type = method.shape == .unary ? "unary" : method.shape == .serverStream ? "server_stream" : "bidi_stream"
+        #expect(SkewCheck.requests.labels["grpc_type"]?.contains(type) == (method.shape != .bidirectional))
+    }
 
     @Test("Few large lists outrank many small requests, and all tables agree")
     func tables() throws {

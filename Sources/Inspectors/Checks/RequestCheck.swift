@@ -11,7 +11,7 @@ extension FindingCode {
 
 /// Finds members that cannot answer many requests, and keys that are written very often.
 ///
-/// Only calls with one answer count: a watch or a lease keep-alive ends with an error whenever its client leaves. Errors
+/// Only calls with one request count: a watch or a lease keep-alive ends with an error whenever its client leaves. Errors
 /// that the client causes, such as a missing permission, do not count either.
 public struct RequestCheck: Check {
     /// The name.

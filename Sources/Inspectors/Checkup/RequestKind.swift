@@ -1,19 +1,22 @@
 import Model
 
 /// A kind of request, as members count it in `/metrics`.
+///
+/// The checks take etcd's methods from here. `TrafficMethod` has them for the gateway, and a test compares both.
 struct RequestKind: Sendable {
     /// The name in messages.
     let name: String
     /// The messages that clients sent: one for each call, and one for each watch or renewal in a stream.
     let received: MetricSeries
-    /// The calls with one answer that the member failed to answer.
+    /// The calls with one request that the member failed to answer.
     let failed: MetricSeries
 
-    /// The labels of calls with one answer that failed, but not because of the client.
-    static let failures: [String: Set<String>] = [
-        "grpc_type": ["unary"],
-        "grpc_code": ["Unavailable", "Internal", "DataLoss", "DeadlineExceeded", "ResourceExhausted"],
-    ]
+    /// The labels of calls with one request; the answer of `RangeStream` is a stream.
+    static let calls: [String: Set<String>] = ["grpc_type": ["unary", "server_stream"]]
+    /// The labels of these calls if they failed, but not because of the client.
+    static let failures: [String: Set<String>] = calls.merging([
+        "grpc_code": ["Unavailable", "Internal", "DataLoss", "DeadlineExceeded", "ResourceExhausted"]
+    ]) { $1 }
 
     private init(_ name: String, _ labels: [String: Set<String>]) {
         self.name = name
@@ -21,9 +24,12 @@ struct RequestKind: Sendable {
         failed = MetricSeries("grpc_server_handled_total", labels.merging(Self.failures) { $1 })
     }
 
+    /// Reads of keys; Kubernetes lists with `RangeStream` from etcd 3.7 on.
+    static let range: RequestKind = RequestKind("range", ["grpc_method": ["Range", "RangeStream"]])
+
     /// All kinds, in the order of messages.
     static let all = [
-        RequestKind("range", ["grpc_method": ["Range"]]),
+        range,
         RequestKind("put", ["grpc_method": ["Put"]]),
         RequestKind("delete", ["grpc_method": ["DeleteRange"]]),
         RequestKind("txn", ["grpc_method": ["Txn"]]),

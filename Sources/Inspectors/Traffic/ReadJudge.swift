@@ -17,7 +17,7 @@ public struct ReadJudge: Sendable {
         }
     }
 
-    static let ranges: MetricSeries = MetricSeries("grpc_server_msg_received_total", ["grpc_method": ["Range"]])
+    static let ranges: MetricSeries = RequestKind.range.received
     static let watches: MetricSeries = MetricSeries("etcd_debugging_mvcc_watcher_total")
     /// A longer time without a comparison is a gap.
     private static let longestBreak: Duration = .seconds(3600)

@@ -163,7 +163,7 @@ public final class TrafficMeter {
             largeRequests.add(request(), from: client(), counts, code: code, member: member, now: now)
         }
         guard !member.isEmpty else { return }
-        if ticket.method == .range { state.pointee.ranges += 1 }
+        if ticket.method.verb == .range { state.pointee.ranges += 1 }
         (counts.requests, counts.requestBytes) = (1, Int64(ticket.bytes))
         add(counts, to: member)
     }
