@@ -1,6 +1,6 @@
 package import Model
 
-/// Reads etcd's logs in one pass and in constant memory, and reports slow and large requests, elections and slow disks.
+/// Reads etcd's logs in one pass and in constant memory, and reports slow and large requests, and events.
 ///
 /// Call `begin`, `add` and `end` for each file, and then `report`. One task at a time may use it.
 package final class LogAnalyzer {

@@ -150,7 +150,7 @@ package struct SingleRequest: Sendable, Equatable {
     package var bytes: Int64?
 }
 
-/// An election, a delay or a start; the same message within a minute continues the event.
+/// An election, a delay, a start or a crash; the same message within a minute continues the event.
 package struct LogEvent: Sendable, Equatable {
     /// What happened.
     package enum Kind: String, Sendable, CaseIterable {
@@ -170,6 +170,8 @@ package struct LogEvent: Sendable, Equatable {
         case defragmented = "Defragmented"
         /// A member started.
         case memberStarted = "MemberStarted"
+        /// A member ended with a panic or a fatal error.
+        case memberCrashed = "MemberCrashed"
     }
 
     /// What happened.
@@ -190,4 +192,6 @@ package struct LogEvent: Sendable, Equatable {
     package var leaderSource: String?
     /// The term of raft.
     package var term: Int64?
+    /// The message of a crash.
+    package var cause: String?
 }

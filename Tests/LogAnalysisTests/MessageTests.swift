@@ -62,6 +62,50 @@ struct MessageTests {
         #expect(report.combined.texts == ["\(expected) ? 1 200ms 20"])
     }
 
+    private static let stacks = ["", "goroutine 1 [running]:", "main.main()", "\t/etcd/main.go:31 +0x1a"]
+    private static let logged = SampleLog.zap(2000, "failed to open", #""error":"bad \"db\"","stacktrace":"main.main""#)
+
+    private static let failedJob = [
+        #"{"level":"panic","ts":"2027-01-15T07:00:02.0Z","msg":"execute job failed","job":"apply","panic":"bad entry"}"#,
+        "panic: bad entry [recovered]", "\tpanic: execute job failed",
+    ]
+
+    @Test(
+        "A crash is one event with its cause, in each format",
+        arguments: [
+            (["panic: bad entry"] + stacks, "bad entry"), (["fatal error: out of memory"] + stacks, "out of memory"),
+            (["panic: bad entry [recovered]", "\tpanic: bad entry"] + stacks, "bad entry"),
+            (
+                [logged.replacing("warn", with: "panic"), "panic: failed to open"] + stacks,
+                #"failed to open: bad "db""#
+            ),
+            ([String(logged.replacing("warn", with: "fatal").dropLast(5))], #"failed to open: bad "db""#),
+            (["2027-01-15T07:00:02.000Z\tfatal\tetcdmain/etcd.go:204\tdiscovery failed"], "discovery failed"),
+            (["2027-01-15 07:00:02.000000 C | mvcc: cannot open", "panic: cannot open"] + stacks, "cannot open"),
+            (failedJob + stacks, "execute job failed: bad entry"),
+            (["Jan 15 07:00:02 cp-1 k3s[8]: panic: bad entry"], "bad entry"),
+            (["[pod/etcd-0/etcd] panic: bad entry"], "bad entry"), (["etcd-1  | panic: bad entry"], "bad entry"),
+            (["2027-01-15T07:00:02.1Z stderr F panic: bad entry"], "bad entry"),
+            (["2027-01-15T07:00:02.1Z panic: bad entry"], "bad entry"),
+        ] as [([String], String)])
+    func crash(lines: [String], cause: String) {
+        let report = SampleLog.report([SampleLog.zap(1000, "starting an etcd server")] + lines)
+        #expect(report.eventCounts == [.memberStarted: 1, .memberCrashed: 1] && report.unreadable.isEmpty)
+        #expect(report.events.last?.cause == cause && report.events.last?.time != nil)
+    }
+
+    @Test("Each crash of a loop counts, and a panic of another program does not")
+    func crashLoop() {
+        let round = [Self.logged.replacing("warn", with: "panic"), "panic: failed to open"]
+        #expect(SampleLog.report(round + round + round).events.map(\.count) == [3])
+        #expect(SampleLog.report(["panic: a", "panic: a", "panic: b"]).events.map(\.count) == [2, 1])
+        let others = [
+            "Jan 15 07:00:02 cp-1 kubelet[9]: panic: x", "E0115 07:00:02.1 1 runtime.go:79] Observed a panic: x",
+            SampleLog.zap(0, "panic: x"),
+        ]
+        #expect(SampleLog.report(others).events.isEmpty)
+    }
+
     @Test("The token of a login is not in the report")
     func login() {
         let report = SampleLog.report([

@@ -82,7 +82,8 @@ struct LogReportText {
             let isTrouble = ![.leaderElected, .defragmented, .memberStarted].contains(event.kind)
             table.add([
                 Self.cell(event.time?.description), Self.cell(event.source),
-                .init(event.kind.rawValue, isTrouble ? .yellow : nil), .init(event.message),
+                .init(event.kind.rawValue, event.kind == .memberCrashed ? .red : isTrouble ? .yellow : nil),
+                .init(event.message),
             ])
         }
         let older = report.omittedEvents > 0 ? [paint(.dim, "\(report.omittedEvents) older; see --events")] : []
@@ -123,6 +124,7 @@ extension LogEvent {
             case .slowQuorum: "reads waited for the quorum; a member or the network is slow"
             case .defragmented: "defragmentation blocked the member" + (time.map { " for \($0)" } ?? "")
             case .memberStarted: "the member started"
+            case .memberCrashed: "the member crashed: \((cause ?? "").inert)"
             }
         return count > 1 ? "\(text) (\(count) times\(until.map { " until \($0)" } ?? ""))" : text
     }

@@ -3,7 +3,7 @@ import LogAnalysis
 public import Model
 import Threads
 
-/// `lodestone logs analyze`: shows slow and large requests, elections and slow disks from etcd's logs.
+/// `lodestone logs analyze`: shows slow and large requests, elections, slow disks and crashes from etcd's logs.
 struct LogsAnalyzeCommand: Command {
     /// The format of the result.
     enum Format: String, OptionValue, CaseIterable {
@@ -23,7 +23,7 @@ struct LogsAnalyzeCommand: Command {
     var connection: ConnectionOptions = ConnectionOptions()
 
     static let name: String = "logs analyze"
-    static let summary: String = "Find slow and large requests, elections and slow disks in etcd's logs"
+    static let summary: String = "Find slow and large requests, elections, slow disks and crashes in etcd's logs"
     static let discussion: String = """
         The command reads the logs of etcd 3.4 to 3.7, as text or JSON, also compressed with gzip. Lines can have the
         prefixes of journald, syslog, Docker, containerd, CRI-O or "kubectl logs". Files need no controller. Of a Local

@@ -16,6 +16,10 @@ struct LineCounter {
     private var unreadable: Int64 = 0
     private var first: Int64 = .max
     private var last: Int64 = .min
+    /// The time of the last line of the file that has one.
+    private var latest: Int64?
+    /// Whether the last line of etcd began the stacks of a crash, whose lines have no format.
+    private var isInStacks: Bool = false
     private var counted: LogReport
 
     init(_ options: LogAnalyzer.Options) {
@@ -23,10 +27,16 @@ struct LineCounter {
         counted = LogReport(slow: options.slow, large: options.large)
     }
 
-    mutating func begin(_ name: String) { (file, fileSource, lineNumber, readable, unreadable) = (name, nil, 0, 0, 0) }
+    mutating func begin(_ name: String) {
+        (file, fileSource, lineNumber, readable, unreadable) = (name, nil, 0, 0, 0)
+        (latest, isInStacks) = (nil, false)
+    }
 
     mutating func add(_ line: LineReader.Line) {
+        let wasInStacks = isInStacks
+        isInStacks = false
         switch line.entry {
+        case .unreadable(.unknownFormat) where wasInStacks: isInStacks = true
         case .unreadable(let problem):
             unreadable += 1
             counted.unreadable[problem, default: 0] += 1
@@ -36,10 +46,14 @@ struct LineCounter {
             let (source, client) = (source(of: line), tables.clients.number(of: request.client))
             merger.add(request, at: line.time, source: source, client: client) { tables.add($0) }
         case .event(let event):
-            if options.covers(line.time) { timeline.add(event, at: line.time, source: source(of: line)) }
+            isInStacks = event.crash != nil
+            // The runtime of Go writes no time.
+            let time = line.time ?? (isInStacks ? latest : nil)
+            if options.covers(time) { timeline.add(event, at: time, source: source(of: line)) }
         case .other: break
         }
         readable += 1
+        latest = line.time ?? latest
         if let time = line.time, options.covers(time) { (first, last) = (min(first, time), max(last, time)) }
     }
 

@@ -8,6 +8,7 @@ struct Timeline {
         var source: Int?
         var leader: UInt64?
         var term: Int64?
+        var cause: String?
     }
 
     private struct Entry {
@@ -30,15 +31,23 @@ struct Timeline {
     private var counts: [LogEvent.Kind: Int64] = [:]
     /// The member whose log each source is; nil for a source with the lines of several members.
     private var members: [Int: UInt64?] = [:]
+    /// The sources whose last crash the runtime of Go can still repeat.
+    private var crashing: Set<Int> = []
 
     mutating func add(_ line: EventLine, at time: Int64?, source: Int) {
+        if line.kind == .memberStarted || line.crash != nil {
+            let isKnown = crashing.remove(source) != nil && line.crash?.isOfRuntime == true
+            if line.crash?.isRepeated == true { crashing.insert(source) }
+            if isKnown { return }
+        }
         if let member = line.member {
             members.updateValue(members[source, default: member] == member ? member : nil, forKey: source)
         }
         // Every member logs the result of an election, and again when it starts.
         let isElection = line.kind == .leaderElected
         let subject = Subject(
-            kind: line.kind, source: isElection ? nil : source, leader: line.leader, term: isElection ? line.term : nil)
+            kind: line.kind, source: isElection ? nil : source, leader: line.leader, term: isElection ? line.term : nil,
+            cause: line.crash?.cause)
         if let index = newest[subject], isElection {
             guard let time, time < entries[index].first ?? .max else { return }
             (entries[index].first, entries[index].last, entries[index].source) = (time, time, source)
@@ -80,7 +89,7 @@ struct Timeline {
                 until: entry.last.map { Timestamp(nanosecondsSinceEpoch: $0) }, count: entry.count,
                 source: name(entry.source), longest: entry.line.duration.map { .nanoseconds($0) },
                 leader: entry.line.leader.map { String($0, radix: 16) }, leaderSource: logs.min().flatMap(name),
-                term: entry.line.term)
+                term: entry.line.term, cause: entry.subject.cause)
         }
     }
 }

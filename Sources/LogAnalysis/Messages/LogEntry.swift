@@ -53,6 +53,7 @@ struct EventLine {
     var member: UInt64?
     var leader: UInt64?
     var term: Int64?
+    var crash: CrashLine?
 
     /// Reads a message that is the same in all formats; nil for other messages.
     static func common(_ message: Bytes) -> EventLine? {

@@ -2,7 +2,7 @@
 struct ZapFields {
     /// The messages that have fields of interest.
     private enum Topic {
-        case apply, trace, stats
+        case apply, trace, stats, crash
         case event(EventLine)
         case other
     }
@@ -16,6 +16,9 @@ struct ZapFields {
     private(set) var isComplete: Bool = false
 
     private var topic: Topic = .other
+    private var level: Bytes?
+    /// The cause of a crash; etcd's scheduler logs that of a job as `panic`.
+    private var error: Bytes?
     private var duration: Bytes?
     private var start: Bytes?
     /// The request, or the detail of a trace.
@@ -31,7 +34,8 @@ struct ZapFields {
     init(_ object: Bytes) { read(object) }
 
     /// Reads the console format after time and level: the logger's name, the caller, the message and the fields.
-    init(console text: Bytes) {
+    init(console text: Bytes, level: Bytes?) {
+        self.level = level
         var rest = text
         if var caller = rest.prefix(120).after(".go:") {
             caller.take { $0.isDigit }
@@ -66,6 +70,8 @@ struct ZapFields {
             17 where name.equals("exceeded-duration"):
             duration = value
         case 5 where name.equals("start"), 10 where name.equals("start time"): start = value
+        case 5 where name.equals("level"): level = value
+        case 5 where name.equals("error") || name.equals("panic"): error = value
         case 5 where name.equals("steps"): steps = value
         case 6 where name.equals("stream"): stream = value
         case 6 where name.equals("remote"): remote = value
@@ -86,7 +92,9 @@ struct ZapFields {
 
     private mutating func take(message text: Bytes) {
         message = text
-        if text.equals("apply request took too long") {
+        if let level, level.equals("panic") || level.equals("fatal") {
+            topic = .crash
+        } else if text.equals("apply request took too long") {
             topic = .apply
         } else if text.equals("request stats") {
             topic = .stats
@@ -110,11 +118,15 @@ struct ZapFields {
 
     /// What the line means.
     func entry(_ requests: RequestText) -> LogEntry {
+        // A crash counts also if the stack at the end of its line is cut.
+        if case .crash = topic, let message {
+            return CrashLine(logged: message, error: error, isPanic: level?.equals("panic") ?? false).entry
+        }
         guard isComplete else { return .unreadable(.cut) }
         guard message != nil else { return .unreadable(.unknownFormat) }
         let duration = duration.flatMap { LogTime.duration($0) }
         switch topic {
-        case .other: return .other
+        case .other, .crash: return .other
         case .event(var event):
             event.duration = duration
             return .event(event)

@@ -13,6 +13,8 @@ struct LineLayout {
         case console
         /// capnslog's `TIME W | PACKAGE: MESSAGE`, or raft's `raftTIME INFO: MESSAGE`.
         case text
+        /// `panic: MESSAGE` or `fatal error: MESSAGE` of the runtime of Go.
+        case runtime(CrashLine)
         /// Only a message, as capnslog sends it to journald; also any text of another program.
         case bare(isOfEtcd: Bool)
     }
@@ -23,23 +25,33 @@ struct LineLayout {
     private(set) var content: Bytes
     /// The time that etcd wrote before the content.
     private(set) var time: Int64?
+    /// The level that etcd wrote before the content.
+    private(set) var level: Bytes?
 
     private static let longestPrefix: Int = 600
 
     init(_ line: Bytes) {
         (prefix, content) = (line.prefix(0), line)
         var head = line.prefix(Self.longestPrefix)
+        var isAtMessage = true
         while !head.isEmpty {
-            if recognise(Bytes(head.start, line.end)) {
+            let text = Bytes(head.start, line.end)
+            if recognise(text) || (isAtMessage && recogniseCrash(text)) {
                 prefix.end = head.start
                 return
             }
             let word = head.take { !$0.isBlank && $0 != .colon }
+            // Other programs mention a panic in the middle of a sentence; only these words end a prefix.
+            isAtMessage =
+                word.hasPrefix("[pod/") || word.equals("|") || (word[0].isDigit && word.last != UInt8(ascii: "]"))
+                || (head[0] == .colon && !head[1].isBlank)
             let isProgram = head.hasPrefix(": ") && (word.last.isAscii("]") || word.equals("etcd"))
             head.take { $0.isBlank || $0 == .colon }
             guard isProgram else { continue }
             prefix.end = head.start
             let rest = Bytes(head.start, line.end)
+            // k3s runs etcd in its own process.
+            if word.hasPrefix("etcd") || word.hasPrefix("k3s["), recogniseCrash(rest) { return }
             if !recognise(rest) { (format, content) = (.bare(isOfEtcd: word.hasPrefix("etcd")), rest) }
             return
         }
@@ -63,7 +75,13 @@ struct LineLayout {
         } else {
             return false
         }
-        (content, time) = (rest, written)
+        (content, time, self.level) = (rest, written, level)
+        return true
+    }
+
+    private mutating func recogniseCrash(_ text: Bytes) -> Bool {
+        guard let crash = CrashLine(ofRuntime: text) else { return false }
+        (format, content) = (.runtime(crash), text)
         return true
     }
 

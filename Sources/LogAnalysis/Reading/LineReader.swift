@@ -75,7 +75,11 @@ struct LineReader {
         var entry: LogEntry
         switch layout.format {
         case .json: return line(layout, ZapFields(layout.content), requests, now)
-        case .console: entry = ZapFields(console: layout.content).entry(requests)
+        case .console: entry = ZapFields(console: layout.content, level: layout.level).entry(requests)
+        case .runtime(let crash): entry = crash.entry
+        // capnslog has one level for panics and fatal errors.
+        case .text where layout.level?.equals("C") == true:
+            entry = CrashLine(logged: layout.content, isPanic: true).entry
         case .text: entry = TextMessage.entry(layout.content, requests)
         case .bare(let isOfEtcd):
             entry = TextMessage.entry(layout.content, requests)
