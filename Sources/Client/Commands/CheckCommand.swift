@@ -104,6 +104,10 @@ struct CheckCommand: Command {
             report.add(.checkup, CheckupInspector(catalogue: checks).inspect(evidence, since: first))
             if only?.check != nil { report.add(evidence.keyspace.answer, evidence.writes.answer) }
         }
+        if report.isReached {
+            try await TokenCheck(server: members.installed?.server, target: target).run(
+                in: session, makesBackups: false)
+        }
         try Task.checkCancellation()
         if output.isDocument {
             try session.console.write(output.text(of: report.encoded))

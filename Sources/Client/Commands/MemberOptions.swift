@@ -96,6 +96,11 @@ public struct MemberOptions: Sendable {
     func resolved(in session: Session, command: String) throws -> MemberOptions {
         var options = self
         if let etcd = try distribution.read(in: session) {
+            if let server = etcd.server, let data = etcd.dataDirectory, endpoints.isEmpty,
+                InputFile.exists("\(data)/\(RancherServer.tombstone)")
+            {
+                try session.warnOnce(server.removal)
+            }
             try options.complete(from: etcd)
             return options
         }

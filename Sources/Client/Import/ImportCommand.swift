@@ -25,6 +25,9 @@ struct ImportCommand: Command {
 
         \(MemberOptions.discussion)
 
+        k3s and RKE2 cannot use a backup without their server token, which is not in etcd. The command compares the
+        token with the data and names its file. Keep a copy of that file on another machine.
+
         \(KubernetesOptions.discussion)
 
         The record gets the addresses that the members advertise, so the controller can run on another machine. Import
@@ -76,6 +79,7 @@ struct ImportCommand: Command {
         if isDryRun { return try await printManifests(members, target, in: session) }
         let connection = try await connection.connect(in: session)
         let health = try await check(target, in: session)
+        try await TokenCheck(server: members.installed?.server, target: target).run(in: session, makesBackups: true)
         let isOnNode = (try? Endpoint(url: connection.client.server).isOnLoopback) ?? false
         let plan = plan(members, target, health, namespace: connection.namespace, isOnNode: isOnNode)
         var writer = ImportWriter(plan: plan, connection: connection) { [output] in
@@ -192,6 +196,7 @@ struct ImportCommand: Command {
         } catch let failure as CommandFailure {
             for line in failure.description.split(separator: "\n") { try session.warnOnce(String(line)) }
         }
+        try await TokenCheck(server: members.installed?.server, target: target).run(in: session, makesBackups: true)
         let plan = plan(members, target, health, namespace: connection.namespace ?? "default", isOnNode: true)
         var record = EtcdCluster()
         record.metadata = plan.metadata

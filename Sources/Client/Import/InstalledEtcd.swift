@@ -26,6 +26,8 @@ struct InstalledEtcd: Sendable, Equatable {
     var client: KeyPair?
     /// Whether the member accepts only clients with a certificate.
     var needsClient: Bool = false
+    /// The server of k3s or RKE2 that uses this etcd.
+    var server: RancherServer?
 }
 
 extension InstalledEtcd {

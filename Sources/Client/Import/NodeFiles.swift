@@ -1,6 +1,7 @@
 import Glibc
 import Manifests
 import Model
+import System
 
 /// Reads the files of a Kubernetes node, which may be mounted below another directory.
 struct NodeFiles: Sendable {
@@ -9,6 +10,10 @@ struct NodeFiles: Sendable {
     /// Reads a file by its path on this machine.
     var read: @Sendable (String) throws(FileError) -> [UInt8] = { (path) throws(FileError) in
         try InputFile.read(path, limit: 1 << 20)
+    }
+    /// Lists the files of a directory on this machine, sorted; none if it does not exist.
+    var list: @Sendable (String) throws(FileError) -> [String] = { (path) throws(FileError) in
+        (try Files<FileError>.names(in: path) ?? []).filter { !File.isDirectory("\(path)/\($0)") }
     }
 
     /// The path on this machine of a path of the node.
@@ -22,9 +27,22 @@ struct NodeFiles: Sendable {
             return try read(file)
         } catch {
             if [ENOENT, ENOTDIR].contains(where: { error == FileError(file, errno: $0) }) { return nil }
-            let remedy = error == FileError(file, errno: EACCES) ? "; run the command as root, with sudo" : ""
-            throw CommandFailure("cannot read \(file.inert): \(error.reason)\(remedy)")
+            throw Self.failure(error, of: file)
         }
+    }
+
+    /// The names of the files in a directory, sorted; none if it does not exist.
+    func names(in directory: String) throws(CommandFailure) -> [String] {
+        do {
+            return try list(directory)
+        } catch {
+            throw Self.failure(error, of: directory)
+        }
+    }
+
+    private static func failure(_ error: FileError, of path: String) -> CommandFailure {
+        let remedy = error == FileError(path, errno: EACCES) ? "; run the command as root, with sudo" : ""
+        return CommandFailure("cannot read \(path.inert): \(error.reason)\(remedy)")
     }
 
     /// The first document of a YAML or JSON file; nil if the file does not exist.

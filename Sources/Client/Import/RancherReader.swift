@@ -12,18 +12,31 @@ struct RancherReader: Sendable {
     /// - Returns: The etcd.
     /// - Throws: `CommandFailure` if the node has no etcd, or if a file cannot be read.
     func read(manifest: String?) throws(CommandFailure) -> InstalledEtcd {
+        var etcd: InstalledEtcd
+        let settings: RancherSettings?
         if let manifest {
-            guard let etcd = try member(manifest) else {
+            guard let named = try member(manifest) else {
                 throw CommandFailure("\"--manifest\": \(manifest.inert) does not exist")
             }
-            return etcd
+            // Here the settings only name the token, whose absence is reported later.
+            (etcd, settings) = (named, try? RancherSettings(of: program, files))
+        } else {
+            let own = try RancherSettings(of: program, files)
+            (etcd, settings) = (try find(by: own), own)
         }
-        let file = files.path("/etc/rancher/\(program)/config.yaml")
-        let settings = try files.document(file) ?? [:]
-        let database = files.path("\(settings["data-dir"]?.string ?? "/var/lib/rancher/\(program)")/server/db")
+        let suffix = RancherServer.etcdDirectory
+        let above = etcd.dataDirectory.flatMap { $0.hasSuffix(suffix) ? String($0.dropLast(suffix.count)) : nil }
+        etcd.server = (above ?? settings.map { files.path($0.serverDirectory) }).map {
+            RancherServer(program: program, directory: $0, settings: settings, files: files)
+        }
+        return etcd
+    }
+
+    private func find(by settings: RancherSettings) throws(CommandFailure) -> InstalledEtcd {
+        let database = files.path("\(settings.serverDirectory)/db")
         if let etcd = try member("\(database)/etcd/config") { return etcd }
-        if let endpoint = settings["datastore-endpoint"]?.string, !endpoint.isEmpty {
-            return try external(endpoint, settings, in: file)
+        if let endpoint = settings["datastore-endpoint"] {
+            return try external(endpoint.text, settings, in: endpoint.file)
         }
         guard !hasFile("\(database)/state.db") else {
             throw CommandFailure(
@@ -70,14 +83,14 @@ struct RancherReader: Sendable {
         return etcd
     }
 
-    private func external(_ endpoint: String, _ settings: Value, in file: String) throws(CommandFailure)
+    private func external(_ endpoint: String, _ settings: RancherSettings, in file: String) throws(CommandFailure)
         -> InstalledEtcd
     {
         // The address of an SQL database contains its password, so no message shows it.
         guard endpoint.hasPrefix("https://") || endpoint.hasPrefix("http://") else {
             throw CommandFailure("\(file.inert): datastore-endpoint names another database than etcd")
         }
-        func path(_ name: String) -> String? { settings["datastore-\(name)file"]?.string.map(files.path) }
+        func path(_ name: String) -> String? { settings["datastore-\(name)file"].map { files.path($0.text) } }
         var etcd = InstalledEtcd(file: file, endpoints: InstalledEtcd.list(endpoint))
         etcd.authority = path("ca")
         if let certificate = path("cert"), let key = path("key") {

@@ -9,6 +9,8 @@ import System
 final class DataDirectory: Sendable {
     /// The absolute path.
     let path: String
+    /// The server of k3s or RKE2 that runs this etcd.
+    let server: RancherServer?
     private let owner: FileOwner?
     /// Keeps a second restore out.
     private let lock: FileLock
@@ -17,13 +19,14 @@ final class DataDirectory: Sendable {
     var draft: String { "\(path)/member.restoring" }
     private var member: String { "\(path)/member" }
     private var database: String { "\(member)/snap/db" }
+    private var tombstone: String { "\(path)/\(RancherServer.tombstone)" }
 
     /// Creates the directory if it is missing, and an empty draft in it.
     ///
     /// Without `wanted`, the new files get the owner of the former ones, or of the directory.
     ///
     /// - Throws: `CommandFailure` if etcd or another restore uses the directory; `FileError`.
-    init(_ path: String, owner wanted: FileOwner?) throws {
+    init(_ path: String, owner wanted: FileOwner?, server: RancherServer? = nil) throws {
         guard !InputFile.exists("\(path)/snap/db") else {
             throw CommandFailure("\(path) is the subdirectory \"member\" of a data directory; use \(File.parent(path))")
         }
@@ -41,7 +44,7 @@ final class DataDirectory: Sendable {
             guard error.code == EWOULDBLOCK else { throw FileError(path, errno: error.code) }
             throw CommandFailure("another restore is writing to \(path); wait until it has ended")
         }
-        self.path = path
+        (self.path, self.server) = (path, server)
         owner = geteuid() == 0 ? found : nil
         _ = try lockDatabase()
         // The draft of a killed restore contains only data of a backup.
@@ -63,7 +66,10 @@ final class DataDirectory: Sendable {
     /// Whether the present data has no write-ahead log here, as with etcd's `--wal-dir`.
     var lacksLog: Bool { InputFile.exists(database) && !File.isDirectory("\(member)/wal") }
 
-    /// Makes the draft the member's data.
+    /// Whether k3s or RKE2 has marked the member as removed; it would then discard the whole directory at its start.
+    var hasTombstone: Bool { InputFile.exists(tombstone) }
+
+    /// Makes the draft the member's data, and renames a tombstone.
     ///
     /// - Returns: The new path of the former data; nil if there was none.
     /// - Throws: `CommandFailure` if etcd was started meanwhile; `FileError`.
@@ -72,14 +78,9 @@ final class DataDirectory: Sendable {
         try owner?.give(draft)
         let held = try lockDatabase()
         defer { withExtendedLifetime(held) {} }
-        var kept: String?
-        var status = stat()
-        if lstat(member, &status) == 0 {
-            let name = "\(member).before-\(now.wholeSeconds.description.filter(\.isNumber))"
-            let free = (1...).lazy.map { $0 == 1 ? name : "\(name)-\($0)" }.first { !InputFile.exists($0) } ?? name
-            try Files<FileError>.move(member, to: free)
-            kept = free
-        }
+        // The tombstone goes first, so that it never stands beside the restored data.
+        _ = try setAside(tombstone, at: now)
+        let kept = try setAside(member, at: now)
         do {
             try Files<FileError>.rename(draft, to: member)
         } catch {
@@ -89,9 +90,20 @@ final class DataDirectory: Sendable {
         return kept
     }
 
+    /// Gives a file a name with the time, and returns it; nil if the file does not exist.
+    private func setAside(_ file: String, at now: Timestamp) throws(FileError) -> String? {
+        var status = stat()
+        guard lstat(file, &status) == 0 else { return nil }
+        let name = "\(file).before-\(now.wholeSeconds.description.filter(\.isNumber))"
+        let free = (1...).lazy.map { $0 == 1 ? name : "\(name)-\($0)" }.first { !InputFile.exists($0) } ?? name
+        try Files<FileError>.move(file, to: free)
+        return free
+    }
+
     /// Takes the lock that etcd holds on its database while it runs, also in a container; nil if there is no database.
     private func lockDatabase() throws -> FileLock? {
-        let remedy = "stop it first; with kubeadm, move etcd.yaml from /etc/kubernetes/manifests to /etc/kubernetes"
+        let kubeadm = "with kubeadm, move etcd.yaml from /etc/kubernetes/manifests to /etc/kubernetes"
+        let remedy = "stop it first; \(server?.stopping ?? kubeadm)"
         if let pid = processWithFormerDatabase() {
             throw CommandFailure("etcd (process \(pid)) still runs on the deleted or moved data of \(path); \(remedy)")
         }

@@ -10,6 +10,12 @@ struct MemberRestoreReport {
     let outcome: MemberRestore.Outcome
     /// The record, if the data came through the controller.
     let record: EtcdCluster?
+    /// The server of k3s or RKE2 that runs the member.
+    let server: RancherServer?
+    /// Why that server cannot use the data.
+    let tokenProblem: String?
+    /// Whether the directory had the tombstone of a removed member.
+    let hadTombstone: Bool
 
     func show(directory: String, kept: String?, _ session: Session) throws {
         let (console, id) = (session.console, String(outcome.cluster.id, radix: 16))
@@ -23,14 +29,16 @@ struct MemberRestoreReport {
             ("Member", restore.name), ("Members", MemberChoice.list(restore.members)), ("Cluster ID", id),
             ("Backup", plan.backup.name), ("Revision", "\(plan.revision)\(raised)"),
             ("Keys", "\(restore.summary.liveKeys)"), ("Written", "\(directory)/member"), ("Former data", kept ?? ""),
+            ("Tombstone", hadTombstone ? "renamed, so that the server keeps the restored data" : ""),
         ]
         for (name, text) in rows where !text.isEmpty {
             try console.print(console.paint(.dim, name + String(repeating: " ", count: 13 - name.count)) + text)
         }
         if let warning = plan.warning { try session.warnOnce(warning) }
+        if let tokenProblem { try session.warnOnce(tokenProblem) }
         let others = restore.members.map(\.name).filter { $0 != restore.name }.sorted()
         if let record, record.status.incarnation == id, !others.isEmpty {
-            return try console.print("\nOther members were restored in the same way. Start etcd with its usual flags.")
+            return try console.print("\nOther members were restored in the same way. \(start(isAlone: true))")
         }
         if let record, !others.isEmpty, record.status.readyMembers > 0 {
             try session.warnOnce(
@@ -38,14 +46,20 @@ struct MemberRestoreReport {
             )
         }
         if !others.isEmpty {
-            try console.print("\nStop etcd on the other members, and restore the same state on their machines:")
+            let how = server.map { " (\($0.stopping))" } ?? ""
+            try console.print("\nStop etcd on the other members\(how), and restore the same state on their machines:")
             for name in others { try console.print("  " + same(for: name, in: directory, session).line) }
         }
-        try console.print("\nStart etcd with its usual flags\(others.isEmpty ? "" : " on all members").")
+        try console.print("\n\(start(isAlone: others.isEmpty))")
         let owner = plan.backup.cluster
         guard !owner.name.isEmpty, record?.spec.provider != .local else { return }
         let confirmation = ObjectMeta(name: "", namespace: owner.namespace).command("recover \(owner.name)")
         try console.print("Then run \(confirmation), so that the record accepts the restored cluster.")
+    }
+
+    private func start(isAlone: Bool) -> String {
+        server?.startSteps(tokenProblem: tokenProblem, isAlone: isAlone).joined(separator: "\n")
+            ?? "Start etcd with its usual flags\(isAlone ? "" : " on all members")."
     }
 
     /// The command that gives another member the same data and cluster ID at any later time.

@@ -20,6 +20,8 @@ struct RestoreMemberCommand: Command {
     var source: StateOptions = StateOptions()
     /// The peer URLs in the files of the distribution.
     private var peerURLs: [String] = []
+    /// The server of k3s or RKE2 that runs the member.
+    private var server: RancherServer?
 
     static let name: String = "restore member"
     static let summary: String = "Write the data directory of a member on this machine from a point in time"
@@ -27,7 +29,8 @@ struct RestoreMemberCommand: Command {
         Use this command for a cluster that Lodestone does not run, such as that of kubeadm. Stop etcd on all members,
         run the command on each member's machine, and start etcd with its usual flags. No tool of etcd is needed.
         To stop the etcd of kubeadm, move etcd.yaml from /etc/kubernetes/manifests to /etc/kubernetes, where --kubeadm
-        also finds it.
+        also finds it. With k3s, stop its service; with RKE2, run rke2-killall.sh. Both need the server token from the
+        time of the backup. The command compares it with the data, and renames the file "tombstone" of a removed member.
 
         The command verifies the backup, replays the change log, and replaces the subdirectory "member" of the data
         directory. The former one stays as "member.before-TIME". The command refuses while an etcd uses the directory.
@@ -108,11 +111,15 @@ struct RestoreMemberCommand: Command {
                 member ?? installed.name, dataDirectory ?? installed.dataDirectory
             )
             command.peerURLs = installed.peerURLs
+            // The server does not run an external etcd.
+            command.server = installed.dataDirectory == nil ? nil : installed.server
             guard command.dataDirectory != nil else {
                 throw CommandFailure(
                     "\(installed.file) names no data directory; use --data-dir, or --manifest with that of etcd")
             }
         }
+        // The printed commands for other members name only the directory.
+        command.server = command.server ?? RancherServer.owning(session.path(command.dataDirectory ?? ""))
         do {
             try await command.restore(engine, session.forSeveralChanges)
             return .success
@@ -141,7 +148,7 @@ struct RestoreMemberCommand: Command {
             _ = try MemberChoice.own(member, among: known, host: Self.hostName)
         }
         guard !isDryRun else { return try await preview(feed, listed, session) }
-        let directory = try DataDirectory(session.path(dataDirectory ?? ""), owner: owner)
+        let directory = try DataDirectory(session.path(dataDirectory ?? ""), owner: owner, server: server)
         let (plan, summary) = try await fetch(feed, to: "\(directory.draft)/snap/db", session)
         let members =
             listed.isEmpty
@@ -170,11 +177,29 @@ struct RestoreMemberCommand: Command {
                 "the former data has no member/wal; if etcd runs with --wal-dir, replace that directory with "
                     + "\(directory.path)/member/wal before you start etcd")
         }
+        let tokenProblem = try await BlockingTask.run { try Self.tokenProblem(in: directory) }
         try Task.checkCancellation()
-        let now = session.now()
+        let (now, hadTombstone) = (session.now(), directory.hasTombstone)
         let kept = try await BlockingTask.run { try directory.replace(at: now) }
-        let report = MemberRestoreReport(command: self, plan: plan, restore: restore, outcome: outcome, record: record)
+        let report = MemberRestoreReport(
+            command: self, plan: plan, restore: restore, outcome: outcome, record: record, server: server,
+            tokenProblem: tokenProblem, hadTombstone: hadTombstone)
         try report.show(directory: directory.path, kept: kept, session)
+    }
+
+    /// Why k3s or RKE2 cannot use the data of the draft.
+    ///
+    /// This stops no restore, because a flag or a variable of the service can give it another token.
+    private static func tokenProblem(in directory: DataDirectory) throws -> String? {
+        guard let server = directory.server else { return nil }
+        var keys: Set<String> = []
+        let prefix = Array(RancherServer.keyPrefix.utf8)
+        try DatabaseFile(path: "\(directory.draft)/snap/db").forEachRecord { (record) throws(DatabaseError) in
+            guard record.content.key.starts(with: prefix) else { return }
+            let key = String(decoding: record.content.key, as: UTF8.self)
+            if record.isTombstone { keys.remove(key) } else { keys.insert(key) }
+        }
+        return server.tokenProblem(with: Array(keys))
     }
 
     /// The parts of the state, nil for a snapshot file, and the record if they come through the controller.

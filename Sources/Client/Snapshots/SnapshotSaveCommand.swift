@@ -63,6 +63,7 @@ struct SnapshotSaveCommand: Command {
         try session.console.print(
             "\(file) is saved and verified: revision \(figures.content.revision), \(figures.content.liveKeys) keys, "
                 + "HashKV \(figures.content.hashKV), \(ByteCount(figures.size).rounded)")
+        try await TokenCheck(server: members.installed?.server, target: target).run(in: session, makesBackups: true)
         return .success
     }
 }

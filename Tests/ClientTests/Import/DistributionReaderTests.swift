@@ -143,6 +143,25 @@ struct DistributionReaderTests {
         }
     }
 
+    @Test("The files of config.yaml.d replace the settings of config.yaml, in the order of their names")
+    func dropIns() throws {
+        let place = "/host/etc/rancher/k3s/config.yaml"
+        let texts = [
+            place: "data-dir: /first\ntoken: old", "\(place).d/10.yaml": "data-dir: /second",
+            "\(place).d/50.YML": "data-dir+: [/srv/]\ntoken: example", "\(place).d/90.yaml.bak": "data-dir: /third",
+            "/host/srv/server/db/etcd/config": Self.configuration("/srv"),
+        ]
+        for texts in [texts, texts.filter { $0.key != place }] {
+            var files = node(texts)
+            let names = ["10.yaml", "50.YML", "90.yaml.bak"]
+            files.list = { (path) throws(FileError) in path == "\(place).d" ? names : [] }
+            let server = try #require(try RancherReader(program: "k3s", files: files).read(manifest: nil).server)
+            #expect(server.directory == "/host/srv/server")
+            #expect(server.tokenProblem(with: [RancherServerTests.key]) == nil)
+            #expect(server.tokenProblem(with: ["/bootstrap/0"])?.hasSuffix("50.YML") == true)
+        }
+    }
+
     @Test("k3s without its own etcd names the database that it has, but no password")
     func otherDatabases() throws {
         func read(_ files: NodeFiles) throws -> InstalledEtcd {

@@ -1,0 +1,117 @@
+import Crypto
+import Model
+
+/// What a server of k3s or RKE2 needs besides the data of etcd, and how it is stopped and started.
+///
+/// The server keeps its certificate authorities and keys in etcd, encrypted with its token. The name of that key
+/// contains a hash of the token (`pkg/cluster/storage.go` of k3s, which RKE2 uses too).
+struct RancherServer: Sendable, Equatable {
+    /// `k3s` or `rke2`.
+    let program: String
+    /// The directory `server` on this machine.
+    let directory: String
+    /// The file from which the server takes its token.
+    private let tokenFile: String
+    /// The key that belongs to this token; nil if the file is missing, or cannot be read.
+    private let tokenKey: String?
+
+    /// The prefix of the key with the encrypted data.
+    static let keyPrefix: String = "/bootstrap/"
+    /// The file in etcd's directory that marks a removed member.
+    static let tombstone: String = "tombstone"
+    /// The place of etcd's directory below that of the server.
+    static let etcdDirectory: String = "/db/etcd"
+
+    /// Finds the token; that of the settings has priority over the file which the server writes.
+    init(program: String, directory: String, settings: RancherSettings?, files: NodeFiles) {
+        (self.program, self.directory) = (program, directory)
+        let token: String?
+        if settings?["token-file"] == nil, let given = settings?["token"] {
+            (tokenFile, token) = (given.file, given.text)
+        } else {
+            let file = settings?["token-file"].map { files.path($0.text) } ?? "\(directory)/token"
+            // A token that cannot be read is reported as such, and stops no command.
+            (tokenFile, token) = (file, (try? files.bytes(file)).map { String(decoding: $0, as: UTF8.self).trimmed })
+        }
+        tokenKey = token.flatMap { $0.isEmpty ? nil : Self.key(of: $0) }
+    }
+
+    /// The server whose etcd has this data directory, also on a mounted node; nil if there is none.
+    static func owning(_ dataDirectory: String, files own: NodeFiles = NodeFiles()) -> RancherServer? {
+        let path = dataDirectory.split(separator: "/").map { "/\($0)" }.joined()
+        guard path.hasSuffix("/server\(etcdDirectory)") else { return nil }
+        let directory = String(path.dropLast(etcdDirectory.count))
+        for program in ["k3s", "rke2"] {
+            var files = own
+            let usual = "/var/lib/rancher/\(program)/server"
+            let isUsual = directory.hasSuffix(usual)
+            if isUsual { files.root = String(directory.dropLast(usual.count)) }
+            // Without readable settings, only the usual directory is recognized.
+            let settings = try? RancherSettings(of: program, files)
+            guard isUsual || settings?.serverDirectory == directory else { continue }
+            return RancherServer(program: program, directory: directory, settings: settings, files: files)
+        }
+        return nil
+    }
+
+    /// A token is a password, or `K10HASH::USER:PASSWORD`; only the password is hashed.
+    private static func key(of token: String) -> String {
+        var password = token[...]
+        if token.hasPrefix("K10") {
+            let credentials = token.firstRange(of: "::").map { token[$0.upperBound...] } ?? password
+            password = credentials.drop { $0 != ":" }.dropFirst()
+        }
+        return keyPrefix + Hex.encode(SHA256.hash(String(password)).prefix(6))
+    }
+
+    private var name: String { program == "k3s" ? "k3s" : "RKE2" }
+    private var service: String { program == "k3s" ? "k3s" : "rke2-server" }
+
+    /// Why the server cannot use data that has these keys below the prefix; nil if it can.
+    func tokenProblem(with keys: [String]) -> String? {
+        guard !keys.isEmpty else { return nil }
+        guard let tokenKey else {
+            return "the server token is missing: \(tokenFile.inert) does not exist, is empty or cannot be read"
+        }
+        // The server encrypts data of old releases, which used no token, again.
+        guard !keys.contains(tokenKey), !keys.contains(Self.key(of: "")) else { return nil }
+        return "the data is encrypted with another server token than that in \(tokenFile.inert)"
+    }
+
+    /// What to do about a problem of the token while etcd runs.
+    var tokenRemedy: String {
+        "\(name) needs the right token to start, and to use a backup; take it from a server that has it"
+    }
+
+    /// What users must keep besides a backup.
+    var reminder: String {
+        "backups do not contain the server token, and \(name) cannot use them without it; keep a copy of "
+            + "\(directory.inert)/token on another machine, and keep the former token when you rotate it"
+    }
+
+    /// What a tombstone means for a command that connects to this node.
+    var removal: String {
+        "\(name) has removed this node from the etcd cluster (\(directory.inert)\(Self.etcdDirectory)/\(Self.tombstone)"
+            + " exists); run the command on another server"
+    }
+
+    /// How to stop etcd; RKE2's etcd is a Pod, which outlives the service.
+    var stopping: String {
+        program == "k3s" ? "run systemctl stop k3s" : "run rke2-killall.sh, because etcd outlives the service"
+    }
+
+    /// The steps after a restore of the data directory.
+    func startSteps(tokenProblem: String?, isAlone: Bool) -> [String] {
+        let token = tokenProblem.map { _ in
+            "Give \(name) the server token from the time of the backup: set \"token\" in /etc/rancher/\(program)/"
+                + "config.yaml, and remove other tokens from its settings, flags and variables."
+        }
+        // The start waits for a quorum.
+        let start = isAlone ? ": systemctl start" : " on all servers: systemctl start --no-block"
+        return [token].compactMap(\.self) + [
+            "Start \(name) without --cluster-reset\(start) \(service)",
+            "If \(name) stops because files are \"newer than datastore\", move these files out of \(directory.inert) "
+                + "and start it again; it writes them from the backup.",
+        ]
+    }
+}

@@ -1,0 +1,41 @@
+import Model
+
+/// The configuration of k3s or RKE2: `config.yaml`, and then the files of `config.yaml.d` in the order of their names.
+struct RancherSettings: Sendable {
+    /// The value of a setting, and the file that has it.
+    struct Setting: Sendable {
+        let text: String
+        let file: String
+    }
+
+    private let program: String
+    private var settings: [String: Setting] = [:]
+
+    /// Reads the files; a later value replaces an earlier one (`pkg/configfilearg` of k3s).
+    ///
+    /// - Throws: `CommandFailure` if a file cannot be read.
+    init(of program: String, _ files: NodeFiles) throws(CommandFailure) {
+        self.program = program
+        let main = files.path("/etc/rancher/\(program)/config.yaml")
+        let others = try files.names(in: "\(main).d").filter { name in
+            [".yaml", ".yml"].contains { name.lowercased().hasSuffix($0) }
+        }
+        for file in [main] + others.map({ "\(main).d/\($0)" }) {
+            for (name, value) in try files.document(file)?.members ?? [:] {
+                // `NAME+` and lists repeat a flag, and of a flag with one value the last one counts.
+                let last = value.array?.last ?? value
+                let text = last.string ?? last.integer.map { "\($0)" } ?? ""
+                settings[name.hasSuffix("+") ? String(name.dropLast()) : name] = Setting(text: text, file: file)
+            }
+        }
+    }
+
+    /// A setting; nil if it is missing or empty.
+    subscript(name: String) -> Setting? { settings[name].flatMap { $0.text.isEmpty ? nil : $0 } }
+
+    /// The directory of the server, as a path of the node.
+    var serverDirectory: String {
+        let data = self["data-dir"]?.text ?? "/var/lib/rancher/\(program)"
+        return (data.split(separator: "/") + ["server"]).map { "/\($0)" }.joined()
+    }
+}
