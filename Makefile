@@ -1,12 +1,13 @@
 # `make quickstart` and `make test` also install and build what they need.
-.PHONY: setup build release test check soak reference lint format quickstart quickstart-stop bench clean install \
-	uninstall package test-package image
+.PHONY: setup build release quick-build test check soak reference lint format quickstart quickstart-stop bench clean install \
+	uninstall dist package test-package image
 SHELL := /bin/bash
 SWIFT := swift
 PREFIX ?= /usr/local
 DESTDIR ?=
 BUILT ?= .build/release/lodestone
 PACKAGES ?= .build/packages
+DIST ?= .build/dist
 IMAGE ?= localhost/lodestone
 ENGINE ?= $(if $(shell command -v podman),podman,docker)
 ROOT = $(DESTDIR)$(PREFIX)
@@ -27,9 +28,11 @@ setup:
 build: setup
 	$(SWIFT) build $(STRICT)
 
-release:
+# Both write .build/release/lodestone. The quick build optimises only what touches every byte of a backup.
+release quick-build:
 	@scripts/setup --run
-	LODESTONE_COMMIT=$$(scripts/source-commit) $(SWIFT) build $(STRICT) -c release --static-swift-stdlib --product lodestone
+	LODESTONE_BUILD=$(if $(filter release,$@),full,quick) LODESTONE_COMMIT=$$(scripts/source-commit) \
+		$(SWIFT) build $(STRICT) -c release --static-swift-stdlib --product lodestone
 
 test: setup
 	@scripts/test
@@ -64,10 +67,11 @@ bench:
 	@scripts/bench snapshot restore --keys 3600000
 
 # PREFIX is the place, DESTDIR a directory in front of it for packages, BUILT an existing executable to install. Without
-# BUILT the program is built, unless it already is from this commit: root may have no compiler on its PATH.
+# BUILT the program is built, unless it already is a full build of this commit: root may have no compiler on its PATH.
 install:
 ifeq ($(origin BUILT),file)
-	@$(BUILT) version --client -o json 2>/dev/null | grep -qF "\"$$(scripts/source-commit)\"" || $(MAKE) release
+	@built=$$($(BUILT) version --client -o json 2>/dev/null); \
+		[[ $$built == *"\"$$(scripts/source-commit)\""* && $$built != *clientBuild* ]] || $(MAKE) release
 endif
 	install -D -m 755 $(BUILT) $(ROOT)/bin/lodestone
 	! command -v strip >/dev/null || strip $(ROOT)/bin/lodestone
@@ -92,6 +96,10 @@ uninstall:
 	rm -f $(INSTALLED)
 	@for file in controller.env host.env; do ! cmp -s manifests/systemd/$$file $(DESTDIR)$(SETTINGS)/$$file || \
 		rm -f $(DESTDIR)$(SETTINGS)/$$file; done
+
+# The portable archive, the Debian package, the chart and SHA256SUMS, in DIST.
+dist:
+	@scripts/dist $(DIST)
 
 # lodestone_VERSION_ARCH.deb and its symbols, in PACKAGES.
 package:

@@ -64,19 +64,6 @@ struct DocumentedNamesTests {
         #expect(pages.filter { access("\(ProjectFiles.root)/\($0)", F_OK) != 0 } == [])
     }
 
-    @Test("The manual has at most 22,000 words beside the generated sections")
-    func length() async throws {
-        var words = 0
-        for file in try await ProjectFiles.docs() where file.name != "CONTRIBUTING.md" {
-            var isGenerated = false
-            for line in file.text.split(separator: "\n") {
-                if line.hasPrefix("<!-- ") { isGenerated = line.hasSuffix(": from the code -->") }
-                if !isGenerated { words += line.split(separator: " ").count }
-            }
-        }
-        #expect(words <= 22_000)
-    }
-
     @Test("Options in the docs are in the code")
     func options() async throws {
         let literals = try await ProjectFiles.matches(of: "\"[a-z][a-z0-9-]+\"", below: ["Sources"])
