@@ -16,7 +16,7 @@ public actor EtcdBinaries {
     }
 
     private let directories: [String]
-    /// The directories with thousands of programs, whose subdirectories are not searched.
+    /// The directories of programs, whose subdirectories are not searched.
     private let programDirectories: Set<String>
     /// The directory of the releases from the controller, which users do not fill.
     private let fetched: String?
@@ -26,17 +26,17 @@ public actor EtcdBinaries {
     /// The actor runs on its own thread, because starting a program blocks.
     public nonisolated var unownedExecutor: UnownedSerialExecutor { executor.asUnownedSerialExecutor() }
 
-    /// Creates a search through `directories`, then through `path` (in the format of `PATH`), then through `/usr/bin`.
+    /// Creates a search through `directories`, then `/usr/local/bin` and `/usr/bin`, then `path` (a `PATH`).
     ///
     /// `fetched` comes last, so that a version which is installed on the machine is preferred.
-    public init(directories: [String] = [], path: String = "/usr/local/bin:/usr/bin", fetched: String? = nil) {
+    public init(directories: [String] = [], path: String = "", fetched: String? = nil) {
         self.fetched = fetched
         var seen: Set<String> = []
-        let onPath = path.split(separator: ":").map(String.init) + ["/usr/bin"]
+        let onPath = ["/usr/local/bin", "/usr/bin"] + path.split(separator: ":").map(String.init)
         // A directory that the user named is searched, whatever its name.
         let named = directories.map { $0.count > 1 && $0.hasSuffix("/") ? String($0.dropLast()) : $0 }
         self.directories = (named + onPath).filter { $0.hasPrefix("/") && seen.insert($0).inserted }
-        programDirectories = Set(onPath.filter { $0.hasSuffix("/bin") || $0.hasSuffix("/sbin") }).subtracting(named)
+        programDirectories = Set(onPath).subtracting(named)
     }
 
     /// Finds the binary of a version such as `3.4.23`.

@@ -37,6 +37,14 @@ struct EtcdBinariesTests {
         #expect(runs == 3)
     }
 
+    @Test("The directories of the PATH are searched, but not their subdirectories")
+    func path() async throws {
+        try install("tools/etcd", version: "3.5.9")
+        try install("tools/old/etcd", version: "3.5.8")
+        let found = await EtcdBinaries(path: "relative:\(root.file("tools"))").all().map(\.version)
+        #expect(found.contains("3.5.9") && !found.contains("3.5.8"))
+    }
+
     @Test("A directory that the user names is searched, even if its name ends in bin")
     func programDirectory() async throws {
         mkdir(root.file("bin"), 0o755)

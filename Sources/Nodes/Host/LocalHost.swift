@@ -83,7 +83,9 @@ public final class LocalHost: MemberHost {
             range: options.ports, address: ListeningAddress.of(host: options.address),
             file: "\(root.path)/.retired-ports")
         fetched = FetchedReleases(below: root)
-        binaries = EtcdBinaries(directories: options.binaries, fetched: fetched.directory)
+        binaries = EtcdBinaries(
+            directories: options.binaries, path: getenv("PATH").map { String(cString: $0) } ?? "",
+            fetched: fetched.directory)
         self.engine = engine
     }
 
@@ -98,7 +100,10 @@ public final class LocalHost: MemberHost {
     // MARK: The machine
 
     /// The installed etcd versions, as the binaries report them.
-    public func installedVersions() async -> [String] { await binaries.all().map(\.version) }
+    public func installedVersions() async -> [String] {
+        var seen: Set<String> = []
+        return await binaries.all().map(\.version).filter { seen.insert($0).inserted }
+    }
 
     /// The installed version that `wanted` names.
     public func installedVersion(for wanted: String) async throws -> String { try await binaries.find(wanted).version }
