@@ -6,6 +6,8 @@ public struct ClusterReport: Structure {
     public var namespace = ""
     /// The name.
     public var name = ""
+    /// The labels of the record.
+    public var labels: [String: String] = [:]
     /// The overall state: the worst of the phase, the verdicts and the findings.
     public var state = ReportState.unknown
     /// The phase from the cluster's status; `Unknown` if the status is stale.
@@ -59,6 +61,7 @@ public struct ClusterReport: Structure {
     public static let fields: [Field<ClusterReport>] = [
         Field("namespace", \.namespace, "The cluster's namespace."),
         Field("name", \.name, "The cluster's name."),
+        Field("labels", \.labels, "The cluster's labels."),
         Field("state", \.state, "The overall state: Critical, Unknown, Attention or OK."),
         Field("phase", \.phase, "The phase from the cluster's status; Unknown if the status is stale."),
         Field("message", \.message, "The message of the condition Ready."),

@@ -56,6 +56,7 @@ public struct ReportBuilder: Sendable {
         report.namespace = cluster.metadata.namespace
         report.name = cluster.metadata.name
         report.provider = cluster.spec.provider
+        report.labels = cluster.metadata.labels
         report.paused = cluster.spec.paused
         report.version = status.version
         report.leader = status.leader

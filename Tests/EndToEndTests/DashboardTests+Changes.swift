@@ -32,6 +32,21 @@ extension DashboardTests {
         try await press("Back up", browser)
         try await browser.wait(for: "is stored and verified")
 
+        try await press("More changes", browser)
+        try await press("Schedule backups", browser)
+        try await browser.run(
+            """
+            const field = document.querySelector("dialog[open] input");
+            field.value = "2h";
+            for (const name of ["input", "change"]) field.dispatchEvent(new Event(name));
+            """)
+        try await browser.wait(for: "a backup every 2h")
+        try await press("Change", browser)
+        try await eventually("the record has the new interval", timeout: .seconds(20)) {
+            try await fixture.record(EtcdCluster.self, "orders")?.spec.backup?.interval == .seconds(7200)
+        }
+        #expect(try await fixture.record(EtcdCluster.self, "orders")?.spec.backup?.log != nil)
+
         let before = try #require(try await fixture.record(EtcdCluster.self, "orders")).status
         let next = try #require(before.members.first { $0.name != before.leader }?.name)
         try await press("More changes", browser)

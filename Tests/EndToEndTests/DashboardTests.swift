@@ -33,6 +33,7 @@ struct DashboardTests {
                 try await browser.open(address)
                 try await browser.wait(for: "3 of 3 voting members serve")
                 #expect(try await browser.run("return location.hash") == "#/")
+                try await Self.checkLabels(browser, fixture)
                 try await Self.checkCluster(browser)
                 try await Self.checkChanges(browser, fixture)
                 try await Self.checkMachines(browser, fixture)
@@ -55,6 +56,16 @@ struct DashboardTests {
     private static func checkLog(_ browser: Browser) async throws {
         let log = try await browser.log()
         #expect(log.isEmpty, "\(log)")
+    }
+
+    /// The filter finds a cluster by a label, as soon as it has the label.
+    private static func checkLabels(_ browser: Browser, _ fixture: ControllerFixture) async throws {
+        try await browser.run("location.hash = '#/?q=team=shop'")
+        try await browser.wait(for: "No cluster matches the filter.")
+        _ = try await fixture.succeed("patch", "ec", "orders", "-p", #"{"metadata": {"labels": {"team": "shop"}}}"#)
+        try await eventually("the cluster is listed") {
+            try await browser.run("return Boolean(document.querySelector('.c-name a'))") == true
+        }
     }
 
     /// The page of a cluster shows its records, and text in them stays text.

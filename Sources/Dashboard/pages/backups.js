@@ -4,7 +4,7 @@ import { age, stamp } from "./time.js";
 import { badge, bytes, count, num, size } from "./parts.js";
 import { isWanted } from "./fleet.js";
 import { list, nameOf } from "./list.js";
-import { isAtRisk, lossOf, lossRank } from "./recovery.js";
+import { isAtRisk, lossHelp, lossOf, lossRank } from "./recovery.js";
 
 /** All clusters by what would be lost, most first. */
 export function backups(query) {
@@ -47,7 +47,7 @@ function drill({ drill: result }) {
 }
 
 const columns = [
-  ["loss", "Would lose", lossOf, "What is lost if all members fail now: the changes since the latest point in time that can be restored."],
+  ["loss", "Would lose", lossOf, lossHelp],
   ["name", "Cluster", nameOf],
   ["wrong", "Problem", reason],
   ["from", "Any point since", (cluster) => (cluster.backup?.logged && cluster.backup.loggedFrom ? h("span", { title: stamp(cluster.backup.loggedFrom) }, stamp(cluster.backup.loggedFrom).slice(5, 16)) : h("span.aside", cluster.backup?.recoverableTo ? "backups only" : "none")), "Since when every change is stored, in UTC."],

@@ -4,7 +4,8 @@ import { age, now } from "./time.js";
 import { badge, count, gauge, mark, num, pips, size, stateOf, states } from "./parts.js";
 import { list, nameOf } from "./list.js";
 import { causes, causesOf, fleetMap, work } from "./rail.js";
-import { lossOf } from "./recovery.js";
+import { lossHelp, lossOf } from "./recovery.js";
+import { visibleRollouts } from "./rollouts.js";
 import { figures, sparklines } from "./sparklines.js";
 
 /** The fleet, worst first: the page that answers "What needs me now?". */
@@ -18,7 +19,7 @@ export function fleet(query) {
     label: "Clusters, worst first", columns: columnsWith(figure, sparks.cell), rank, isTall: (cluster) => stateOf(cluster) !== "OK" && cluster.state !== "Hibernated",
     tone: (cluster) => stateOf(cluster).toLowerCase(),
   });
-  const search = h("input", { type: "search", placeholder: "Filter by name, version or finding", "aria-label": "Filter clusters", value: view.text, oninput: () => { view.text = search.value; change(); } });
+  const search = h("input", { type: "search", placeholder: "Filter by name, label, version or finding", "aria-label": "Filter clusters", value: view.text, oninput: () => { view.text = search.value; change(); } });
   const summary = part("div.summary", (counts, serving) => [
     h("h1", count(counts.total, "cluster")),
     h("div.counts", { role: "group", "aria-label": "Show only clusters in these states" }, states.filter((name) => name !== "Hibernated" || counts[name]).map((name) =>
@@ -29,6 +30,7 @@ export function fleet(query) {
   const own = part("section.own", (findings) => findings?.length > 0 && [h("h2", "Controller"), h("ul", findings.map((finding) => h("li", { title: finding.remedy }, mark(finding.severity === "Critical" ? "Critical" : "Attention"), finding.message)))]);
   const why = causes((code) => { view.cause = view.cause === code ? "" : code; change(); });
   const [busy, map] = [work(), fleetMap()];
+  const rollouts = visibleRollouts(() => node.isConnected && update());
   const node = h("div.page.fleet", h("div.head", summary, rows.again, h("div.acts", h("a.button", { href: "#/import" }, "Import…"), h("a.button", { href: "#/create" }, "Create…")), search), h("div.split", rows, h("aside.rail", { "aria-label": "Causes and work in progress" }, own, why, busy, map)));
 
   function change() {
@@ -47,7 +49,8 @@ export function fleet(query) {
     own.show(feed.report?.findings);
     if (!feed.isWhole) return;
     why.show(clusters, view.cause);
-    busy.show(clusters, feed.report?.migrations ?? []);
+    rollouts.load();
+    busy.show(clusters, feed.report?.migrations ?? [], rollouts.all() ?? []);
     map.show(clusters.map((cluster) => [cluster.namespace, cluster.name, stateOf(cluster)]));
   }
   return { title: "Fleet", node, update, follows: { detail: "brief" } };
@@ -61,7 +64,11 @@ export function isWanted(cluster, { states: wanted = new Set(), cause = "", text
   const findings = cluster.findings ?? [];
   if (cause && !findings.some((finding) => finding.code === cause)) return false;
   if (!text) return true;
-  const all = [`${cluster.namespace}/${cluster.name}`, cluster.version, cluster.phase, cluster.provider, stateOf(cluster), ...findings.flatMap((finding) => [finding.code, finding.message])].join(" ").toLowerCase();
+  const all = [
+    `${cluster.namespace}/${cluster.name}`, cluster.version, cluster.phase, cluster.provider, stateOf(cluster),
+    ...Object.entries(cluster.labels ?? {}).map((pair) => pair.join("=")),
+    ...findings.flatMap((finding) => [finding.code, finding.message]),
+  ].join(" ").toLowerCase();
   return text.toLowerCase().split(/\s+/).every((word) => all.includes(word));
 }
 
@@ -89,7 +96,7 @@ const columnsWith = (figure, trend) => [
   ["version", "etcd", (cluster) => cluster.version],
   ["size", "Database", (cluster) => (cluster.phase === "Unknown" ? h("span.unknown", "unknown") : gauge(size(cluster.dbSize), size(cluster.quota)))],
   ["trend", figure, trend, "The chosen figure in the last 24 hours, on a scale from 0 to its highest value."],
-  ["loss", "Would lose", lossOf, "What is lost if all members fail now: the changes since the latest point in time that can be restored."],
+  ["loss", "Would lose", lossOf, lossHelp],
   ["seen", "Checked", (cluster) => (cluster.state === "Hibernated" ? h("span.aside", "stopped") : age(cluster.observedTime, { limit: cluster.stale ? 1 : 120e3 })), "When the members last answered."],
 ];
 

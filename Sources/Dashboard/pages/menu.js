@@ -3,7 +3,12 @@ import { h, part } from "./h.js";
 import { act } from "./propose.js";
 
 const frequent = ["Back up", "Inspect", "Resume", "Wake"];
-const groups = [["Trial restore", "Restart", "Move the leader", "Defragment", "Compact", "Disarm alarms"], ["Scale", "Upgrade", "Change the quota", "Migrate"], ["Silence", "End the silence", "Pause", "Hibernate"], ["Delete"]];
+const groups = [
+  ["Trial restore", "Restart", "Move the leader", "Defragment", "Compact", "Disarm alarms"],
+  ["Scale", "Upgrade", "Change the quota", "Schedule backups", "Change the endpoints", "Migrate"],
+  ["Silence", "End the silence", "Pause", "Hibernate"],
+  ["Delete"],
+];
 
 /** Creates the buttons; `start` gets the label of the chosen change. */
 export function changeButtons(start) {

@@ -5,7 +5,7 @@ import { age, clock, now, stamp } from "./time.js";
 import { setSpec } from "./actions.js";
 import { act, propose } from "./propose.js";
 import { loadRights, missingRight } from "./rights.js";
-import { badge, command, drawing, mark, meaning, num, oldRecords, words } from "./parts.js";
+import { badge, command, drawing, mark, meaning, num, oldRecords, prose, words } from "./parts.js";
 
 const ended = ["Completed", "Failed", "Cancelled", "RolledBack"];
 
@@ -15,7 +15,7 @@ export function migrationList() {
     if (problem) return h("p.empty", problem);
     if (!migrations.length) return [h("p", "No migration is in progress or needs attention. To list all migrations, run:"), command("lodestone get em -A")];
     const row = (one) => h("tr", h("td", badge(one.state)), h("th", { scope: "row" }, h("a", { href: address(one) }, `${one.namespace}/${one.name}`)), h("td", `${one.source} → ${one.destination}`),
-      h("td", one.method), h("td", words(one.phase)), h("td.n", one.lagRevisions == null ? "–" : num(one.lagRevisions)), h("td.long", one.message ?? ""));
+      h("td", one.method), h("td", words(one.phase)), h("td.n", one.lagRevisions == null ? "–" : num(one.lagRevisions)), h("td.long", prose(one.message)));
     return h("div.scroll", { tabindex: 0, role: "region", "aria-label": "Migrations" }, h("table",
       h("thead", h("tr", ["State", "Migration", "Clusters", "Method", "Phase", "Revisions behind", "Message"].map((title) => h("th", { scope: "col", class: title === "Revisions behind" ? "n" : "" }, title)))), h("tbody", migrations.map(row))));
   });
@@ -43,7 +43,7 @@ export function migrationPage(namespace, name) {
     const list = all.map(([one, text], i) => h("li", { class: i < at || phase === "Completed" ? "done" : i === at ? "now" : "", "aria-current": i === at ? "step" : null }, h("b", words(one)), h("span", text), times[one] && h("small", { title: stamp(times[one]) }, clock(times[one]))));
     return at < 0 ? [h("li.now", { "aria-current": "step" }, h("b", words(phase)), h("span", "the source serves as before"))] : list;
   });
-  const message = part("section", (status) => [h("h2", "Progress"), h("p", status.message || words(status.phase)), h("div.figures", [
+  const message = part("section", (status) => [h("h2", "Progress"), h("p", status.message ? prose(status.message) : words(status.phase)), h("div.figures", [
     ["Copied", status.progress != null && `${status.progress} %`], ["Revisions behind", status.lagRevisions != null && num(status.lagRevisions)], ["Oldest missing change", status.lag],
     ["Per second", status.rate != null && num(Math.round(status.rate))], ["Applied revision", status.applied != null && num(status.applied)], ["Source revision", status.sourceRevision != null && num(status.sourceRevision)],
     ["Pause of writes", status.pause], ["Refills", status.seeding > 1 && num(status.seeding - 1)],
@@ -74,7 +74,7 @@ export function migrationPage(namespace, name) {
     }[verb];
     propose({ title: `${action}: ${source} → ${destination}`, action, name: typed, facts: () => facts, steps: () => [setSpec("etcdmigrations", record, fields)], text: () => `lodestone migrate ${verb} ${name}${["rollback", "failover"].includes(verb) ? " --yes" : ""}${scope}`, done: load });
   }
-  const old = oldRecords(), events = part("section", (all) => all.length > 0 && [h("h2", "Events"), h("ol.events", all.map((event) => h("li", age(event.lastTimestamp), h("b", words(event.reason)), h("span.text", event.message))))]);
+  const old = oldRecords(), events = part("section", (all) => all.length > 0 && [h("h2", "Events"), h("ol.events", all.map((event) => h("li", age(event.lastTimestamp), h("b", words(event.reason)), h("span.text", prose(event.message)))))]);
   const body = h("div.split", h("div.column", old, message, lag, proof), h("aside.rail", { "aria-label": "Next step and events" }, next, events));
   const empty = h("p.empty", "Loading"), node = h("div.page.one", head, empty, steps, body);
   let record = null, problem = "", readAt = 0, isLoading = false, turn = 0;

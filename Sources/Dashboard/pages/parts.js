@@ -98,6 +98,9 @@ export function command(text) {
   return h("span.command", code, button);
 }
 
+/** A message of the controller, whose parts between backticks are code. */
+export const prose = (text = "") => text.split("`").map((piece, index) => (index % 2 ? h("code", piece) : piece));
+
 /** The steps of a remedy. Only their commands can be copied, and `more` adds to each; no text becomes a command. */
 export const remedy = (steps = [], more = () => null) => steps.map(({ text = "", command, line }) => {
   if (!command) return text;

@@ -2,6 +2,7 @@
 import { h, s, part } from "./h.js";
 import { age } from "./time.js";
 import { link } from "./list.js";
+import { address as rolloutAddress } from "./rollouts.js";
 import { mark, meaning, num, states, stateOf, words } from "./parts.js";
 
 /** The findings of a cluster that need attention and that no other finding explains. */
@@ -33,13 +34,17 @@ export function causes(choose) {
   return box;
 }
 
-/** What the controller works on: new clusters, backups, trial restores and migrations. */
+/** What the controller works on: new clusters, backups, trial restores, migrations and rollouts. */
 export function work() {
   const box = part("section.work", (jobs) => jobs.length > 0 && [h("h2", "In progress"), h("ul", jobs.map(([name, address, text]) => h("li", h("a", { href: address }, name), h("span", text))))]);
   const show = box.show;
-  box.show = (clusters, migrations) => {
+  box.show = (clusters, migrations, rollouts) => {
     const jobs = migrations.filter((migration) => !["Completed", "Failed", "Cancelled", "RolledBack"].includes(migration.phase))
       .map((migration) => [`${migration.source} → ${migration.destination}`, `#/migrations/${migration.namespace}/${migration.name}`, `Migration: ${words(migration.phase)}`]);
+    for (const { metadata, status: { phase = "Pending" } = {} } of rollouts) {
+      if (["Completed", "Aborted", "Reverted"].includes(phase)) continue;
+      jobs.push([metadata.name, rolloutAddress(metadata), `Rollout: ${words(phase)}`]);
+    }
     for (const cluster of clusters) {
       if (["Creating", "Restoring", "Deleting"].includes(cluster.phase)) jobs.push([cluster.name, link(cluster), cluster.phase]);
       if (cluster.backup?.running) jobs.push([cluster.name, link(cluster), "Backup"]);

@@ -9,6 +9,9 @@ import { act } from "./propose.js";
 import { missingRight } from "./rights.js";
 import { bytes, command, count, drawing, mark, num, size, ticks } from "./parts.js";
 
+export const lossHelp = "The most that is lost if all members fail now. A change log is stored more often than " +
+  "it is reported, so the real loss is usually smaller.";
+
 const isLogBehind = ({ findings = [] }) => findings.some((finding) => finding.code === "LogBehind");
 
 /** Whether a cluster has no backup, or no new ones as often as it should; a hibernated cluster and a standby need no new ones. */

@@ -16,7 +16,7 @@ const order = ["Failed", "Changing", "Reverting", "Edited", "Skipped", "Changed"
 /** The rows of a wave that the page shows. */
 const shown = 30;
 
-const address = ({ namespace, name }) => `#/rollouts/${encodeURIComponent(namespace)}/${encodeURIComponent(name)}`;
+export const address = ({ namespace, name }) => `#/rollouts/${encodeURIComponent(namespace)}/${encodeURIComponent(name)}`;
 const clusterLink = (key) => h("a", { href: link({ namespace: key.split("/")[0], name: key.split("/")[1] }) }, key.replace(/^default\//, ""));
 const gist = ({ version, patch = {} }) => [version && `etcd ${version}`, ...Object.keys(patch).map((field) => `spec.${field}`)].filter(Boolean).join(", ");
 const pairs = (labels = {}) => Object.entries(labels).map((pair) => pair.join("=")).join(", ");
@@ -39,10 +39,33 @@ function progress(clusters) {
     h("small", all.map(([state, number]) => `${num(number)} ${state.toLowerCase()}`).join(", ") || "no clusters"));
 }
 
-/** All rollouts that the user may see, the newest first. */
-export function rolloutList() {
+/** The rollouts that the user may see, the newest first. `load` reads them at most every five seconds. */
+export function visibleRollouts(loaded) {
   const last = { found: null, problem: "" };
   let due = 0;
+  async function load() {
+    if (Date.now() < due || feed.isSilent || !feed.report) return;
+    due = Date.now() + 5000;
+    await loadRights("");
+    // A user of some namespaces may not list the rollouts of all.
+    let namespaces = [""];
+    if (missingRight("", "list", "etcdrollouts")) {
+      namespaces = [...new Set([...feed.clusters.values()].map((one) => one.namespace))];
+      await Promise.all(namespaces.map((one) => loadRights(one)));
+      namespaces = namespaces.filter((one) => !missingRight(one, "list", "etcdrollouts"));
+    }
+    const paths = Object.fromEntries(namespaces.map((one) => [one, recordPath("etcdrollouts", one)]));
+    Object.assign(last, await askAll(paths, last.found ?? {}));
+    loaded();
+  }
+  const newestFirst = (a, b) => (a.metadata.creationTimestamp < b.metadata.creationTimestamp ? 1 : -1);
+  const all = () => last.found && Object.values(last.found).flatMap((items) => items ?? []).sort(newestFirst);
+  return { load, all, problem: () => last.problem };
+}
+
+/** The page with these rollouts. */
+export function rolloutList() {
+  const rollouts = visibleRollouts(() => content.isConnected && show());
   const content = part("section", (all, trouble, isSilent) => {
     if (!all) return h("p.empty", trouble || "Loading");
     return [trouble && h("p.problem", trouble), all.length ? table("Rollouts", [["Rollout"], ["Phase"], ["Change"], ["Wave"], ["Clusters"], ["Started"], ["Message", "long"]], all.map(({ metadata, spec, status = {} }) => [
@@ -51,17 +74,9 @@ export function rolloutList() {
       : h("p", "There is no rollout that you may see."), h("p.more", "A rollout changes many clusters in waves, and stops when they get worse. To start one:"), command("lodestone rollout start --help")];
   });
 
-  async function load() {
-    if (Date.now() < due || feed.isSilent || !feed.report) return;
-    due = Date.now() + 5000;
-    await loadRights("");
-    // A user of some namespaces may not list the rollouts of all.
-    const namespaces = missingRight("", "list", "etcdrollouts") ? [...new Set([...feed.clusters.values()].map((one) => one.namespace))] : [""];
-    Object.assign(last, await askAll(Object.fromEntries(namespaces.map((one) => [one, recordPath("etcdrollouts", one)])), last.found ?? {}));
-    if (content.isConnected) show();
-  }
-  const show = () => content.show(last.found && Object.values(last.found).flatMap((items) => items ?? []).sort((a, b) => (a.metadata.creationTimestamp < b.metadata.creationTimestamp ? 1 : -1)), last.problem || feed.problem, feed.isSilent);
-  return { title: "Rollouts", node: h("div.page.one", h("h1", "Rollouts"), h("div.column", content)), follows: { detail: "brief" }, update: () => { load(); show(); } };
+  const show = () => content.show(rollouts.all(), rollouts.problem() || feed.problem, feed.isSilent);
+  const node = h("div.page.one", h("h1", "Rollouts"), h("div.column", content));
+  return { title: "Rollouts", node, follows: { detail: "brief" }, update: () => { rollouts.load(); show(); } };
 }
 
 /** What a user can do with a rollout now: {verb, label, fields, facts, typed}. */
