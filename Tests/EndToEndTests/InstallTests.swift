@@ -16,6 +16,14 @@ struct InstallTests {
             ])
     }
 
+    @Test("The chart has the version of the program")
+    func version() async throws {
+        let output = try await ChildProcess.run(ControllerFixture.executable, ["version", "--client"]).output
+        let version = try #require(output.firstMatch(of: /lodestone (\S+)/)?.1)
+        let chart = try #require(readTextFile("\(Self.root)/manifests/helm/lodestone/Chart.yaml"))
+        #expect(chart.contains("\nversion: \(version)\nappVersion: \"\(version)\"\n"))
+    }
+
     @Test("make install installs all files, and make uninstall removes them")
     func install() async throws {
         try await withTemporaryDirectory { directory in
