@@ -16,6 +16,9 @@ struct ManualTests {
     @Test("A reader can follow the task pages with a Local cluster")
     func local() async throws { try await follow("local") }
 
+    @Test("A reader can follow the tutorial")
+    func tutorial() async throws { try await follow("tutorial") }
+
     private func follow(_ part: String) async throws {
         try await withTemporaryDirectory { directory in
             let log = "\(directory)/log"

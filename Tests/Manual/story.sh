@@ -123,6 +123,22 @@ after_restore_restore_into_a_new_cluster() {
     lodestone delete ec copy --unprotect
 }
 
+after_tutorial_create_a_cluster() { shows 3/3 lodestone get ec shop; }
+
+after_tutorial_inspect_it() { shows shop-often lodestone get ei; }
+
+after_tutorial_back_it_up() { shows Succeeded lodestone get eb shop-first; }
+
+after_tutorial_get_a_key_back() { shows 3 etcdctl get /prices/tea --print-value-only; }
+
+after_tutorial_move_it() { shows Ready lodestone get em move-shop; }
+
+after_tutorial_cut_over() { shows 3 lodestone value shop2 /prices/tea && shows 4 lodestone value shop2 /prices/coffee; }
+
+after_tutorial_clean_up() { [ -z "$(lodestone get ec -o name)" ]; }
+
+after_inspections_add_an_inspection() { shows orders-strict lodestone get ei; }
+
 after_clusters_create_and_change_a_cluster() { eventually shows 100 lodestone value orders /app/limits; }
 
 after_clusters_change_the_size_or_the_settings() { eventually shows orders-2 etcdctl member list; }
