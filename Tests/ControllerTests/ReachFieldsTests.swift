@@ -77,7 +77,7 @@ struct ReachFieldsTests {
         "EtcdRollout": """
         spec: selector namespaces[] change.version change.patch approved[] skip[] acceptedStop paused aborted revert
         spec.waves[]: name selector percent atOnce soak approval windows[].schedule windows[].duration
-        spec.stopWhen: lasting ignoredFindings[] slowerPercent slowerBy
+        spec.stopWhen: lasting ignoredFindings[] slowerPercent slowerBy failedPercent fewerWritesPercent
         """,
         "Secret": """
         : data stringData type immutable

@@ -1,3 +1,4 @@
+import Inspectors
 import Model
 import Plans
 import Testing
@@ -14,6 +15,10 @@ import Testing
         var written: [String] = []
         var events: [String] = []
         var requested: Set<String> = []
+        /// The writes that the clients of `c0` get accepted and rejected between two passes.
+        var load: (good: Int64, bad: Int64) = (0, 0)
+        var hasCheckup: Bool = false
+        private var sent: (good: Int64, bad: Int64) = (0, 0)
 
         init(_ count: Int, patch: Value = ["args": ["snapshot-count": "5000"]], percents: [Int] = [1, 100]) {
             (rollout.metadata, rollout.spec.change.patch) = (ObjectMeta(name: "r"), patch)
@@ -47,6 +52,26 @@ import Testing
             self[name].cluster = cluster
         }
 
+        /// Probes `c0`, and runs its checkup every five minutes and on request.
+        mutating func serveClients() {
+            sent = (sent.good + load.good, sent.bad + load.bad)
+            let (revision, now) = (1 + sent.good, now)
+            self["c0"].clients.note(revision: revision, at: now)
+            guard hasCheckup, requested.remove("checkup") != nil || now.secondsSinceEpoch % 300 == 0 else { return }
+            let count = RequestOutcomes.Count(all: Double(sent.good + sent.bad), failed: Double(sent.bad))
+            self["c0"].clients.note(RequestOutcomes(["m": .init(start: 1, counts: [.writes: count])], at: now))
+            self["c0"].runs = [.init(name: "checkup", type: .checkup, time: now, verdict: .healthy, isRequested: false)]
+        }
+
+        /// Lets the clients work before the rollout begins.
+        mutating func warm(_ passes: Int, good: Int64, bad: Int64 = 0) {
+            load = (good, bad)
+            for _ in 0..<passes {
+                now = now + .seconds(10)
+                serveClients()
+            }
+        }
+
         /// Takes a pass every ten seconds.
         mutating func run(_ passes: Int, until isDone: (Bench) -> Bool = { _ in false }) throws {
             for _ in 0..<passes where !isDone(self) {
@@ -54,6 +79,7 @@ import Testing
                 for name in facts.subjects.keys {
                     facts.subjects[name]?.reads.note(reads[String(name.dropFirst(8))] ?? .milliseconds(5), at: now)
                 }
+                serveClients()
                 var asked = facts
                 var step = WaveStep(rollout, asked, now: now)
                 while !step.questions.isEmpty {
@@ -63,6 +89,10 @@ import Testing
                 rollout = step.result.record
                 events += step.result.events.map(\.reason)
                 for case .inspect(let name, _) in step.result.effects { requested.insert(name) }
+                for case .backUp(var backup) in step.result.effects {
+                    backup.metadata.creationTimestamp = now
+                    self[backup.spec.clusterRef.name].backups.append(backup)
+                }
                 for case .write(let write) in step.result.effects {
                     written.append(write.name)
                     try patch(write.name, write.patch)
@@ -106,6 +136,114 @@ import Testing
         try bench.run(40) { $0.status.phase == .stopped || $0.written.count > 1 }
         #expect(bench.status.stop?.reason == (everywhere ? nil : "Slower"), "\(bench.status.message)")
         #expect(bench.written.count == (everywhere ? 2 : 1))
+    }
+
+    @Test(
+        "Clients that are served worse than before stop the first wave, also one with a short soak",
+        arguments: [
+            // Whether there is a checkup, the accepted and rejected writes before and after the change, and the stop.
+            (true, [100, 0, 0, 100], "RequestsFail"), (true, [100, 0, 70, 30], "RequestsFail"),
+            (true, [100, 0, 0, 0], "FewerWrites"), (false, [100, 0, 0, 100], "FewerWrites"),
+            (false, [100, 0, 2, 0], "FewerWrites"), (false, [1, 0, 0, 0], "FewerWrites"), (true, [0, 0, 0, 0], nil),
+            (true, [100, 0, 100, 0], nil), (true, [100, 0, 20, 0], nil), (true, [50, 50, 40, 60], nil),
+            (true, [100, 0, 100, 5], nil), (true, [0, 100, 0, 100], nil),
+        ] as [(Bool, [Int64], String?)])
+    func clients(hasCheckup: Bool, load: [Int64], stop: String?) throws {
+        var bench = Bench(2)
+        (bench.hasCheckup, bench.rollout.spec.waves[0].soak) = (hasCheckup, .seconds(1))
+        bench.warm(40, good: load[0], bad: load[1])
+        try bench.run(20) { !$0.written.isEmpty }
+        bench.load = (load[2], load[3])
+        try bench.runUntil(stop == nil ? .completed : .stopped)
+        #expect(bench.status.stop?.reason == stop && bench.written.count == (stop == nil ? 2 : 1))
+        bench.rollout.spec.acceptedStop = 1
+        try bench.runUntil(.completed)
+        #expect(bench.status.stop?.number ?? 1 == 1 && bench.status.clusters.allSatisfy { $0.clients == nil })
+    }
+
+    @Test(
+        "Writes that were not regular before the change are not expected after it",
+        arguments: [
+            // The passes and the writes in each, one period after the other.
+            [(80, 0), (6, 500)], [(10, 500), (20, 0)], [(2, 500)], [(1, 1), (9, 0), (1, 1), (9, 0), (1, 1)],
+        ] as [[(Int, Int64)]])
+    func irregularWrites(periods: [(Int, Int64)]) throws {
+        var bench = Bench(2)
+        for (passes, writes) in periods { bench.warm(passes, good: writes) }
+        bench.load = (0, 0)
+        try bench.runUntil(.completed)
+    }
+
+    @Test("A burst before the change, a short series of errors, and a later pause of the clients stop nothing")
+    func changingLoad() throws {
+        var bench = Bench(2)
+        (bench.hasCheckup, bench.rollout.spec.waves[0].soak) = (true, .seconds(900))
+        for writes in [Int64(10), 100_000, 10] { bench.warm(20, good: writes) }
+        try bench.runUntil(.soaking)
+        bench.load = (10, 1000)
+        try bench.run(1)
+        bench.load = (10, 0)
+        try bench.run(40) { $0.status.reason == "RequestsFail" }
+        #expect(bench.status.phase == .waiting)
+        try bench.runUntil(.soaking)
+        bench.load = (0, 0)
+        try bench.runUntil(.completed)
+    }
+
+    @Test("Errors that began after the last checkup, but before the change, are not blamed on the change")
+    func earlierErrors() throws {
+        var bench = Bench(2)
+        bench.hasCheckup = true
+        bench.warm(30, good: 100)
+        bench.warm(2, good: 50, bad: 50)
+        try bench.runUntil(.completed)
+    }
+
+    @Test(
+        "After a change of the backups, a wave passes only with a new one", arguments: [BackupPhase.succeeded, .failed])
+    func backups(end: BackupPhase) throws {
+        var bench = Bench(2, patch: ["backup": ["interval": "24h", "storage": ["path": "/other"]]])
+        try bench.run(60)
+        #expect(bench.status.message.hasSuffix("no backup has succeeded since the change") && bench.written == ["c0"])
+        try #require(bench["c0"].backups.map(\.spec.storage?.path) == ["/other"])
+        bench["c0"].backups[0].status.phase = end
+        try bench.run(60)
+        #expect(bench.status.stop?.reason == (end == .failed ? "BackupFails" : nil))
+        #expect(bench.written.count == (end == .failed ? 1 : 2))
+        bench.rollout.spec.acceptedStop = 1
+        try bench.run(60)
+        #expect(bench.written.count == 2 && bench["c0"].backups.count == 1)
+    }
+
+    @Test(
+        "A newer cluster is downgraded only by a rollout that is no upgrade",
+        arguments: [
+            (["3.5.16", "3.6.5", "3.5.31"], ["c0"]), (["3.5.30", "3.6.5"], []), (["3.5.30", "3.5.31"], ["c1"]),
+            (["3.6.5", "3.6.6"], ["c0", "c1"]),
+        ] as [([String], [String])])
+    func newer(versions: [String], written: [String]) throws {
+        var bench = Bench(versions.count, patch: [:])
+        bench.rollout.spec.change.version = "3.5.30"
+        for (number, version) in versions.enumerated() { bench["c\(number)"].cluster.spec.version = version }
+        try bench.runUntil(.completed)
+        #expect(bench.written == written)
+        #expect(bench.status.clusters.allSatisfy { $0.state != .skipped || $0.reason == "Newer" })
+    }
+
+    @Test("A revert names each changed cluster that it leaves out, and no other")
+    func notReverted() throws {
+        var bench = Bench(6, percents: [100])
+        bench.rollout.spec.skip = ["c5"]
+        try bench.runUntil(.completed)
+        bench.rollout.spec.skip += ["c0"]
+        try bench.patch("c1", ["hibernated": true])
+        try bench.patch("c2", ["args": ["snapshot-count": "8"]])
+        try bench.patch("c3", ["args": nil])
+        bench.rollout.spec.revert = true
+        try bench.runUntil(.reverted)
+        let names = "default/c0 (Skipped), default/c1 (Hibernated), default/c2 (EditedByUser);"
+        #expect(bench.status.message.hasPrefix("3 clusters are not reverted: \(names)"), "\(bench.status.message)")
+        #expect(bench.status.reason == "PartlyReverted" && bench.entry("c4") == "Reverted ")
     }
 
     @Test("A new finding must last, an old one does not count, and a resume accepts only what is known")

@@ -8,8 +8,8 @@ struct FleetRolloutResumeCommand: Command {
     static let name: String = "rollout resume"
     static let summary: String = "Continue a rollout after a pause or a stop"
     static let discussion: String = """
-        After a stop, the present findings and read times of the clusters that got worse are accepted, and a cluster
-        whose change failed is left behind. Anything new stops the rollout again.
+        After a stop, the present findings, read times, errors and writes of the clusters that got worse are accepted,
+        and a cluster whose change failed is left behind. Anything new stops the rollout again.
 
         A rollout waits when the token or certificate of its author has expired or was revoked. With --take-over, you
         become the author: read the change first, because it is then made with your rights.

@@ -13,8 +13,9 @@ struct FleetRolloutRevertCommand: Command {
         The last wave comes first, with its limit of clusters at once, but without soak, approval or windows. This also
         works after the rollout has ended. A cluster in which a user has edited the same fields keeps that edit.
 
-        A cluster keeps its version if the former one cannot read its data, as after an upgrade from 3.4 to 3.5. With
-        --dry-run, the exit code is 3 if there is such a cluster.
+        A cluster keeps its version if the former one cannot read its data, as after an upgrade from 3.4 to 3.5. A
+        cluster that was skipped or hibernated after its change keeps the change too. If there is such a cluster, the
+        exit code is 3 with --dry-run, and 1 with --wait.
         """
     static let operands: [Operand<FleetRolloutRevertCommand>] = [FleetRolloutTarget.operand.within(\.target)]
     static let options: [CommandOption<FleetRolloutRevertCommand>] =
@@ -35,7 +36,13 @@ struct FleetRolloutRevertCommand: Command {
             (rollout.spec.revert, rollout.spec.paused) = (true, false)
             return "gives its clusters their former values"
         }
-        if waits { try await target.follow(record, connection, for: timeout, in: session) }
+        guard !waits else {
+            try await target.follow(record, connection, for: timeout, in: session)
+            return .success
+        }
+        let rollout = try EtcdRollout(answer: record)
+        let status = rollout.metadata.command("rollout status \(rollout.metadata.name) --wait")
+        try session.console.note("to see whether a cluster is not reverted, run \(status)")
         return .success
     }
 
@@ -46,7 +53,7 @@ struct FleetRolloutRevertCommand: Command {
         let client = connection.client.warning { _ in }
         var (table, code) = (TextTable(["CLUSTER", "FORMER VALUES", "NOTE"]), ExitCode.success)
         let changed = status.waves.reversed().flatMap(\.clusters).filter {
-            [.changing, .changed, .failed].contains($0.state)
+            [.changing, .changed, .failed].contains($0.state) || $0.isLeftChanged
         }
         for entry in changed {
             let parts = entry.name.split(separator: "/").map(String.init)
@@ -55,10 +62,15 @@ struct FleetRolloutRevertCommand: Command {
             do {
                 let query = RecordQuery(EtcdCluster.kind, namespace: parts.first, name: parts.last)
                 let again = try await client.patch(["spec": rollout.spec.change.specPatch], query, dryRun: true)
-                if try await client.get(query)["spec"] == again["spec"] {
-                    _ = try await client.patch(["spec": former], query, dryRun: true)
+                let spec = try await client.get(query)["spec"]
+                if entry.state == .edited || spec != again["spec"] {
+                    note = "not reverted: a user has changed the same fields, and that edit stays"
+                } else if entry.state == .skipped {
+                    (note, code) = ("not reverted: it was skipped after its change (\(entry.reason))", .findings)
+                } else if spec?["hibernated"] == true {
+                    (note, code) = ("not reverted: it is hibernated; wake it before the revert", .findings)
                 } else {
-                    note = "a user has changed the same fields, and that edit stays"
+                    _ = try await client.patch(["spec": former], query, dryRun: true)
                 }
             } catch APIError.refused(let refusal) {
                 (note, code) = ("no way back: \(refusal.message)", .findings)

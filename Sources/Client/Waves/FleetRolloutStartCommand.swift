@@ -17,8 +17,10 @@ struct FleetRolloutStartCommand: Command {
     static let discussion: String = """
         The command creates an EtcdRollout. The controller selects the clusters once, and changes them with your rights,
         wave by wave. After a wave, it observes the changed clusters for the soak time. It stops if a change fails, if a
-        member ends, or if a changed cluster gets a new finding or slower reads. If a user edits the same fields of a
-        cluster meanwhile, that edit stays.
+        member ends, or if a changed cluster gets a new finding, slower reads, failed requests, far fewer writes or a
+        failed backup. If a user edits the same fields of a cluster meanwhile, that edit stays.
+
+        A rollout that upgrades a cluster skips those with a newer version. To downgrade, select only newer clusters.
 
         A percentage includes the earlier waves, and counts the clusters that no wave by label takes. The least important
         clusters come first: by the number in the label lodestone.dev/importance, then by members and database size. For

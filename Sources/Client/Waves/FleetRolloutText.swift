@@ -56,7 +56,9 @@ struct FleetRolloutText {
         var listed = all
         if !listsAll, all.count > Self.shown {
             let notable = all.filter { !$0.entry.reason.isEmpty || [.changing, .reverting].contains($0.entry.state) }
-            let isUrgent = { (entry: WaveCluster) in entry.state == .failed || entry.worseTime != nil }
+            let isUrgent = { (entry: WaveCluster) in
+                entry.state == .failed || entry.worseTime != nil || entry.isLeftChanged
+            }
             listed = Array(
                 (notable.filter { isUrgent($0.entry) } + notable.filter { !isUrgent($0.entry) }).prefix(Self.shown))
         }
@@ -84,6 +86,9 @@ struct FleetRolloutText {
         case .stopped: return ["To accept this and continue, run \(command("resume")).", back]
         case .paused: return ["To continue, run \(command("resume"))."]
         case .aborted where status.counts.changed + status.counts.failed > 0: return [back]
+        case .reverted where status.reason == "PartlyReverted":
+            let show = rollout.metadata.command("get er \(rollout.metadata.name) -o yaml")
+            return ["To see the former values of such a cluster, run \(show) and read status.formerValues."]
         case .waiting where !["ApprovalNeeded", "WindowClosed", "AuthorUnknown"].contains(status.reason):
             return ["To leave a cluster out, run \(command("skip", "CLUSTER"))."]
         default: return []

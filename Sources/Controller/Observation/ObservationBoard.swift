@@ -28,6 +28,7 @@ final class ObservationBoard: Sendable {
         var health: Seen<HealthObservation>?
         var consistency: Seen<ConsistencyObservation>?
         var checkup: Seen<CheckupObservation>?
+        var clients: ClientHistory = ClientHistory()
         /// What each checkup remembers, by the uid of its record.
         var memories: [String: CheckupMemory] = [:]
         var lastReturn: Timestamp?
@@ -109,6 +110,7 @@ final class ObservationBoard: Sendable {
                 entry.noteVersions(in: health)
             }
             entry.health = Seen(observation: health, start: start)
+            entry.clients.note(health)
             state.entries[cluster] = entry
             return entry.versionChange != formerChange
         }
@@ -200,7 +202,13 @@ final class ObservationBoard: Sendable {
         state.withLock { state in
             guard let entry = state.entries[cluster], start.number >= entry.first else { return }
             state.entries[cluster]?.checkup = Seen(observation: checkup, start: start)
+            state.entries[cluster]?.clients.note(RequestOutcomes(checkup))
         }
+    }
+
+    /// What the clients of a cluster did lately.
+    func clients(of cluster: String) -> ClientHistory {
+        state.withLock { $0.entries[cluster]?.clients ?? ClientHistory() }
     }
 
     /// The newest evidence for a checkup, if the reader has not received it yet.

@@ -84,9 +84,10 @@ package final class WaveReader: Sendable {
             rollout.status.startTime == nil || names.contains($0.displayName)
         }
         let inspections = try await store.list(EtcdInspection.self, in: namespace).filter { !$0.spec.suspend }
+        let backups = try await store.list(EtcdBackup.self, in: namespace)
         let now = Timestamp.now
         let report = ReportBuilder(at: now).report(
-            clusters, inspections: inspections, backups: try await store.list(EtcdBackup.self, in: namespace),
+            clusters, inspections: inspections, backups: backups,
             gateways: try await store.list(EtcdGateway.self, in: namespace))
         let requested = Set(
             inspections.filter { $0.metadata.annotations[EtcdInspection.requestKey] != nil }.map(\.displayName))
@@ -94,7 +95,11 @@ package final class WaveReader: Sendable {
         for cluster in clusters {
             var subject = WaveSubject(cluster)
             subject.reads = noteReads(of: cluster, at: now)
+            subject.clients = observations.clients(of: cluster.displayName)
             facts.subjects[cluster.displayName] = subject
+        }
+        for backup in backups where backup.metadata.labels[EtcdBackup.scheduledLabel] == "true" {
+            facts.subjects["\(backup.metadata.namespace)/\(backup.spec.clusterRef.name)"]?.backups.append(backup)
         }
         reads.withLock { all in all = all.filter { now - $0.value.used < .seconds(600) } }
         for own in report.clusters {

@@ -35,6 +35,12 @@ struct WaveReconciler: Reconciler, EffectExecutor {
             inspection.metadata.annotations[EtcdInspection.requestKey] = "now"
             // After a conflict, the next pass asks again.
             _ = try? await store.update(inspection)
+        case .backUp(let backup):
+            do throws(StoreError) {
+                try await store.create(backup)
+            } catch {
+                guard case .alreadyExists = error else { throw error }
+            }
         }
     }
 }

@@ -24,7 +24,8 @@ public enum CheckCatalogue {
 
     /// The series of `/metrics` that the checks need.
     public static let selection = MetricSelection(
-        [.processStart] + all.flatMap(\.series) + [ReadJudge.ranges, ReadJudge.watches] + TrendSampler.series)
+        [.processStart] + all.flatMap(\.series) + [ReadJudge.ranges, ReadJudge.watches] + TrendSampler.series
+            + RequestOutcomes.series)
 
     /// The findings of all checks that declared work on a cluster can cause.
     public static let causedByWork = Set(all.flatMap(\.causedByWork))

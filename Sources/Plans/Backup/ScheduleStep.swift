@@ -97,7 +97,8 @@ package struct ScheduleStep {
                 ? nil : RetentionFacts(plan: current, retention: policy.retention, place: place, prunesLog: !wentBack))
     }
 
-    private static func backup(of cluster: EtcdCluster, _ policy: BackupPolicy, at now: Timestamp) -> EtcdBackup {
+    /// The record of a scheduled backup that is due at a time.
+    static func backup(of cluster: EtcdCluster, _ policy: BackupPolicy, at now: Timestamp) -> EtcdBackup {
         var backup = EtcdBackup()
         let stamp = now.description.filter { $0.isNumber }
         backup.metadata = ObjectMeta(name: "\(cluster.metadata.name)-\(stamp)", namespace: cluster.metadata.namespace)

@@ -68,6 +68,10 @@ package struct WaveSubject: Sendable {
     package var runs: [Run] = []
     /// The times of its last reads.
     package var reads: RecentReads = RecentReads()
+    /// What its clients did lately.
+    package var clients: ClientHistory = ClientHistory()
+    /// Its scheduled backups.
+    package var backups: [EtcdBackup] = []
 
     /// Creates a cluster without evidence.
     package init(_ cluster: EtcdCluster) { self.cluster = cluster }
@@ -79,4 +83,6 @@ package enum WaveEffect: Sendable, Equatable {
     case write(AuthoredWrite)
     /// Requests a run of an inspection.
     case inspect(String, namespace: String)
+    /// Creates the record of a backup, unless it exists.
+    case backUp(EtcdBackup)
 }

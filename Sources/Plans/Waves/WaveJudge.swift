@@ -14,6 +14,7 @@ struct WaveJudge {
     static let unmeasured: WaveReason = WaveReason("NoEvidence", "the time of its reads is not measured yet")
 
     let rules: WaveStopRules
+    let change: FleetChange
     let now: Timestamp
     /// By which factor the reads of unchanged clusters are slower than before the wave; at least 1.
     var drift: Double = 1
@@ -59,6 +60,20 @@ struct WaveJudge {
         if !subject.cluster.status.phase.isWhole {
             return .unknown(WaveReason("NotRunning", "it is \(subject.cluster.status.phase.rawValue)"))
         }
+        let opinions = [
+            clients(of: subject).opinion(of: entry), backups(of: subject, entry)?.opinion ?? .well,
+            speed(of: subject, entry),
+        ]
+        return opinions.first { if case .worse = $0 { true } else { false } } ?? opinions.first { $0 != .well } ?? .well
+    }
+
+    func clients(of subject: WaveSubject) -> ClientJudge { ClientJudge(subject: subject, rules: rules, now: now) }
+
+    func backups(of subject: WaveSubject, _ entry: WaveCluster) -> BackupJudge? {
+        BackupJudge(subject, entry, change: change, rules: rules)
+    }
+
+    private func speed(of subject: WaveSubject, _ entry: WaveCluster) -> Opinion {
         guard let before = entry.readMicroseconds else { return .well }
         guard let reads = subject.reads.median(after: entry.changedTime, at: now) else {
             return .unknown(Self.unmeasured)

@@ -51,8 +51,10 @@ package struct WaveSelection {
         }
         guard let last = waves.indices.last else { return status }
         var (shared, others): ([WaveCluster], [(wave: Int, entry: WaveCluster)]) = ([], [])
-        for cluster in clusters where facts.trials[cluster.displayName] != .hidden {
-            let entry = entry(of: cluster, formerValues: &status.formerValues)
+        let (visible, skips) = (clusters.filter { facts.trials[$0.displayName] != .hidden }, Set(rollout.skips))
+        let oldest = visible.filter { !skips.contains($0.displayName) }.compactMap(\.localVersion).min()
+        for cluster in visible {
+            let entry = entry(of: cluster, oldest: oldest, formerValues: &status.formerValues)
             let wave = waves.firstIndex { !$0.selector.isEmpty && cluster.has(labels: $0.selector) }
             switch (entry.state, wave) {
             case (.pending, let wave?): status.waves[wave].clusters.append(entry)
@@ -80,7 +82,7 @@ package struct WaveSelection {
     /// The status of a dry run, which also has the warnings and what each cluster would wait for now.
     package func preview(at now: Timestamp) -> EtcdRolloutStatus {
         var status = status(at: now)
-        let judge = WaveJudge(rules: rollout.spec.stopWhen, now: now)
+        let judge = WaveJudge(rules: rollout.spec.stopWhen, change: rollout.spec.change, now: now)
         status.update { entry in
             guard entry.state == .pending, let subject = facts.subject(of: entry) else { return }
             if case .accepted(let warnings)? = facts.trials[entry.name] { entry.warnings = warnings }
@@ -89,7 +91,20 @@ package struct WaveSelection {
         return status
     }
 
-    private func entry(of cluster: EtcdCluster, formerValues: inout [Value]) -> WaveCluster {
+    /// Why a cluster keeps its newer version; nil if it has none, or if the rollout is meant as a downgrade.
+    ///
+    /// An upgrade that is started again finds no older cluster. So a downgrade to another minor version also needs a
+    /// selection in which no cluster has the version yet.
+    private func objection(toDowngrading cluster: EtcdCluster, oldest: EtcdVersion?) -> WaveReason? {
+        guard let wanted = rollout.spec.change.version.flatMap({ EtcdVersion($0) }), let own = cluster.localVersion,
+            let oldest, own > wanted,
+            oldest < wanted || oldest == wanted && (own.major, own.minor) != (wanted.major, wanted.minor)
+        else { return nil }
+        return WaveReason(
+            "Newer", "it has the newer etcd \(own); to downgrade it, start a rollout that selects only newer clusters")
+    }
+
+    private func entry(of cluster: EtcdCluster, oldest: EtcdVersion?, formerValues: inout [Value]) -> WaveCluster {
         var entry = WaveCluster()
         (entry.name, entry.uid) = (cluster.displayName, String(cluster.metadata.uid.prefix(8)))
         let (change, answer) = (SpecChange(patch: rollout.spec.change.specPatch), facts.trials[entry.name])
@@ -97,6 +112,8 @@ package struct WaveSelection {
             entry.end(as: .skipped, .skippedByUser)
         } else if rollout.spec.change.version != nil, cluster.spec.provider == .imported {
             entry.end(as: .skipped, WaveReason("Imported", "Lodestone does not run its members"))
+        } else if let newer = objection(toDowngrading: cluster, oldest: oldest) {
+            entry.end(as: .skipped, newer)
         } else if change.isPart(of: cluster.spec) {
             entry.end(as: .unchanged, nil)
         } else if case .forbidden(let message)? = answer {
@@ -126,5 +143,10 @@ extension EtcdRollout {
 }
 
 extension EtcdCluster {
+    /// The etcd version that Lodestone gives the members; nil if it does not run them.
+    fileprivate var localVersion: EtcdVersion? {
+        spec.provider == .local ? EtcdVersion(spec.version ?? status.version) : nil
+    }
+
     fileprivate func has(labels: [String: String]) -> Bool { labels.allSatisfy { metadata.labels[$0.key] == $0.value } }
 }

@@ -10,6 +10,8 @@ package struct WaveStep {
     private static let controls: Int = 20
     /// How many clusters with an obstacle a pass tries beyond the free places.
     private static let spare: Int = 8
+    /// How many clusters the message at the end of a revert names.
+    private static let named: Int = 10
 
     /// The record with its next status, the effects and the events.
     package private(set) var result: Step<EtcdRollout, WaveEffect>
@@ -33,7 +35,7 @@ package struct WaveStep {
     package init(_ rollout: EtcdRollout, _ facts: WaveFacts, now: Timestamp) {
         (result, self.now, spec) = (Step(rollout), now, rollout.spec)
         turns = WaveTurns(rollout, facts, at: now)
-        judge = WaveJudge(rules: rollout.spec.stopWhen, now: now)
+        judge = WaveJudge(rules: rollout.spec.stopWhen, change: rollout.spec.change, now: now)
         if rollout.status.startTime == nil {
             select(facts)
         } else if !rollout.isOver {
@@ -139,6 +141,8 @@ package struct WaveStep {
             entry.findings += judge.codes(of: subject).filter { !entry.findings.contains($0) }
             (entry.restarts, entry.worseTime) = (subject.restarts, nil)
             if entry.reason == "Slower" { entry.readMicroseconds = subject.reads.median(at: judge.now) }
+            if entry.reason == BackupJudge.fails { entry.findings.append(.backupFailing) }
+            if entry.clients != nil { entry.clients = judge.clients(of: subject).errors }
         }
     }
 
@@ -163,17 +167,25 @@ package struct WaveStep {
                 case .well:
                     entry.note(nil)
                     entry.worseTime = nil
+                    // The clients have written again. A later pause, such as at night, is their own.
+                    entry.clients?.writes = nil
+                    entry.clients?.window = nil
                 case .unknown(let reason):
                     entry.note(reason)
                     entry.worseTime = nil
                     turns.effects += judge.inspections(of: subject, missing: entry.changedTime)
                         .filter { $0.type != .health && $0.time != nil && !$0.isRequested }
                         .map { .inspect($0.name, namespace: subject.cluster.metadata.namespace) }
+                    turns.effects += judge.backups(of: subject, entry)?.effects ?? []
                 case .worse(let reason, let isCertain):
                     entry.note(reason)
                     let since = entry.worseTime ?? now.wholeSeconds
                     entry.worseTime = since
                     if isCertain || now - since >= spec.stopWhen.lasting { stop(reason.word, entry, reason.message) }
+                    // Only new counters can show that the errors last.
+                    if reason.word == ClientJudge.requestsFail, !isStopped {
+                        turns.effects += judge.clients(of: subject).recount
+                    }
                 }
                 if !entry.reason.isEmpty { doubts.append(entry) }
                 status.waves[wave].clusters[index] = entry
@@ -271,7 +283,8 @@ package struct WaveStep {
             entry.note(nil)
             let asked = turns.questions.count
             turns.begin(&entry, judge)
-            if entry.state == .changing || turns.questions.count > asked && fresh.contains(index) { free -= 1 }
+            let isNext = entry.state == .changing || entry.reason == ClientJudge.unmeasured.word
+            if isNext || turns.questions.count > asked && fresh.contains(index) { free -= 1 }
             status.waves[wave].clusters[index] = entry
         }
     }
@@ -291,12 +304,29 @@ package struct WaveStep {
                 return show(
                     .soaking, "Soaking", "wave \(wave.name) is changed, and is observed for \(wave.soak.goText)")
             }
+            if var uncounted = recount(own.clusters) {
+                uncounted.note(ClientJudge.unmeasured)
+                return wait(for: uncounted, in: wave)
+            }
         }
         (status.waves[index].completionTime, status.waves[index].observedTime) = (now.wholeSeconds, nil)
-        status.update { $0.readMicroseconds = nil }
+        status.update { entry in (entry.readMicroseconds, entry.clients) = (nil, nil) }
         guard status.waves.indices.contains(index + 1) else { return finish() }
         status.wave = status.waves[index + 1].name
         show(.progressing, "WavePassed", "wave \(wave.name) has passed")
+    }
+
+    /// Requests the counters that a soak shorter than the interval of the checkup lacks; returns the first such cluster.
+    private mutating func recount(_ entries: [WaveCluster]) -> WaveCluster? {
+        var first: WaveCluster?
+        for entry in entries where entry.state == .changed {
+            guard let subject = turns.facts.subject(of: entry) else { continue }
+            let clients = judge.clients(of: subject)
+            guard clients.awaitsCounts(for: entry) else { continue }
+            turns.effects += clients.recount
+            first = first ?? entry
+        }
+        return first
     }
 
     private mutating func finish() {
@@ -317,11 +347,7 @@ package struct WaveStep {
         guard let wave = status.waves.lastIndex(where: { $0.clusters.contains(where: isOpen) }), wave < spec.waves.count
         else {
             status.wave = ""
-            let counts = WaveCounts(status.clusters)
-            let kept = counts.changed + counts.failed + counts.changing
-            guard kept > 0 else { return show(.reverted, "Reverted", "the change is undone: \(counts.text)") }
-            let clusters = kept == 1 ? "1 cluster has" : "\(kept) clusters have"
-            return show(.reverted, "PartlyReverted", "\(clusters) no way back: \(counts.text)")
+            return endRevert()
         }
         status.wave = status.waves[wave].name
         guard !spec.paused else { return show(.paused, "Paused", "spec.paused is true; changes under way continue") }
@@ -341,6 +367,20 @@ package struct WaveStep {
         let first = clusters.first { $0.state == .reverting } ?? clusters.first(where: isOpen)
         let detail = first.map { "; \($0.name)\($0.message.isEmpty ? "" : ": \($0.message)")" } ?? ""
         show(.reverting, "Reverting", "wave \(status.wave) gets its former values\(detail)")
+    }
+
+    /// Names each cluster that the rollout has changed, and that does not have its former values.
+    private mutating func endRevert() {
+        let counts = WaveCounts(status.clusters).text
+        let left = status.clusters.filter(turns.isNotReverted)
+        guard !left.isEmpty else { return show(.reverted, "Reverted", "the change is undone: \(counts)") }
+        let names = left.prefix(Self.named).map { "\($0.name) (\($0.reason))" }.joined(separator: ", ")
+        let more = left.count > Self.named ? " and \(left.count - Self.named) more" : ""
+        // The edit of a user is meant to stay, so it is no failure of the revert.
+        show(
+            .reverted, left.allSatisfy { $0.state == .edited } ? "Reverted" : "PartlyReverted",
+            "\(left.count == 1 ? "1 cluster is" : "\(left.count) clusters are") not reverted: \(names)\(more); \(counts)"
+        )
     }
 }
 

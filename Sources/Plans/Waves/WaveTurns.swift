@@ -43,8 +43,8 @@ struct WaveTurns {
         guard ![.unchanged, .skipped, .edited, .reverted].contains(entry.state) else { return }
         guard let subject = facts.subject(of: entry) else { return entry.end(as: .skipped, .deleted) }
         let cluster = subject.cluster
-        guard !skips.contains(entry.name) else { return entry.end(as: .skipped, .skippedByUser) }
-        if let rest = WaveReason(restOf: cluster) { return entry.end(as: .skipped, rest) }
+        guard !skips.contains(entry.name) else { return leave(&entry, cluster, as: .skipped, .skippedByUser) }
+        if let rest = WaveReason(restOf: cluster) { return leave(&entry, cluster, as: .skipped, rest) }
         switch entry.state {
         case .pending where !rollout.selects(cluster):
             entry.end(as: .skipped, WaveReason("Relabelled", "it no longer has the labels of the selector"))
@@ -56,11 +56,31 @@ struct WaveTurns {
             followChange(&entry, subject, mayWrite: mayWrite && isFit)
         case .changed where entry.generation != cluster.metadata.generation:
             guard change.isIntact(in: cluster.spec, former: former(of: entry)) else {
-                return entry.end(as: .edited, .edited)
+                return leave(&entry, cluster, as: .edited, .edited)
             }
             entry.generation = cluster.metadata.generation
         default: break
         }
+    }
+
+    /// Ends the work on a cluster, and remembers its former values if it does not have them.
+    private func leave(
+        _ entry: inout WaveCluster, _ cluster: EtcdCluster, as state: WaveClusterState, _ reason: WaveReason
+    ) {
+        let former = entry.state == .pending || hasFormerValues(entry, cluster) ? nil : entry.former
+        let remark = former != nil && state == .skipped ? "; it keeps the change, also after a revert" : ""
+        entry.end(as: state, WaveReason(reason.word, reason.message + remark))
+        entry.former = former
+    }
+
+    private func hasFormerValues(_ entry: WaveCluster, _ cluster: EtcdCluster) -> Bool {
+        SpecChange(patch: former(of: entry)).isPart(of: cluster.spec)
+    }
+
+    /// Whether the rollout has changed a cluster that does not run with its former values now.
+    func isNotReverted(_ entry: WaveCluster) -> Bool {
+        guard entry.isLeftChanged else { return [.changing, .changed, .failed].contains(entry.state) }
+        return facts.subject(of: entry).map { !hasFormerValues(entry, $0.cluster) } ?? false
     }
 
     /// Whether a spec that lacks a stored write cannot have had it: the write would have been the next generation.
@@ -72,7 +92,7 @@ struct WaveTurns {
         let cluster = subject.cluster
         guard change.isIntact(in: cluster.spec, former: former(of: entry)) else {
             guard entry.state == .changing, wasNeverWritten(entry, cluster) else {
-                return entry.end(as: .edited, .edited)
+                return leave(&entry, cluster, as: .edited, .edited)
             }
             if mayWrite, entry.generation == cluster.metadata.generation {
                 guard let answer = trial(change.patch, cluster) else { return }
@@ -81,7 +101,7 @@ struct WaveTurns {
                     return effects.append(.write(AuthoredWrite(change.patch, of: cluster.metadata)))
                 }
             }
-            (entry.state, entry.generation, entry.findings) = (.pending, nil, [])
+            (entry.state, entry.generation, entry.findings, entry.clients) = (.pending, nil, [], nil)
             return
         }
         let isKept = entry.reason == Self.noWayBack
@@ -102,7 +122,7 @@ struct WaveTurns {
         let former = former(of: entry)
         guard SpecChange(patch: former).isPart(of: cluster.spec) else {
             guard entry.state == .reverting, wasNeverWritten(entry, cluster) else {
-                return entry.end(as: .edited, .edited)
+                return leave(&entry, cluster, as: .edited, .edited)
             }
             if !rollout.spec.paused, entry.generation == cluster.metadata.generation {
                 guard let answer = trial(former, cluster) else { return }
@@ -135,8 +155,12 @@ struct WaveTurns {
         guard let answer = trial(change.patch, cluster) else { return }
         entry.note(WaveReason(answer))
         guard case .accepted = answer else { return }
+        let clients = judge.clients(of: subject)
+        let lacksCounts = clients.lacksCounts(since: rollout.status.startTime)
+        if lacksCounts { effects += clients.recount }
+        guard !lacksCounts, !clients.lacksWrites else { return entry.note(ClientJudge.unmeasured) }
         (entry.state, entry.generation) = (.changing, cluster.metadata.generation)
-        entry.findings = judge.codes(of: subject)
+        (entry.findings, entry.clients) = (judge.codes(of: subject), clients.baseline)
     }
 
     /// Whether a cluster has the change, and may be able to get its former values.

@@ -5,7 +5,8 @@ public struct EtcdRollout: SpecifiedResource {
     /// The description that `kubectl explain` shows.
     public static let summary: String =
         "One change of many clusters, in waves: another etcd version, or a patch of the spec. It stops when changed "
-        + "clusters get new findings or get slower, and it changes only clusters that its author may change."
+        + "clusters get new findings, get slower or fail their clients, and it changes only clusters that its author "
+        + "may change."
     /// The kind.
     public static let kind: Kind = Kind("EtcdRollout", plural: "etcdrollouts", shortNames: ["er"], reportsReady: true)
     /// The label of a cluster with a whole number: waves by percentage take clusters with lower numbers first.

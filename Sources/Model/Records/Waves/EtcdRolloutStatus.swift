@@ -154,7 +154,7 @@ public struct WaveStop: Structure {
     public var number: Int = 0
     /// When it stopped.
     public var time: Timestamp?
-    /// The reason: ChangeFailed, MemberEnded, NewFindings, Slower or NothingObserved.
+    /// The reason, in one word.
     public var reason: String = ""
     /// The cluster that caused the stop, as `NAMESPACE/NAME`.
     public var cluster: String = ""
@@ -170,7 +170,10 @@ public struct WaveStop: Structure {
     public static let fields: [Field<WaveStop>] = [
         Field("number", \.number, "How often the rollout has stopped; spec.acceptedStop names it to continue."),
         Field("time", \.time, "When the rollout stopped."),
-        Field("reason", \.reason, "The reason: ChangeFailed, MemberEnded, NewFindings, Slower or NothingObserved."),
+        Field(
+            "reason", \.reason,
+            "The reason: ChangeFailed, MemberEnded, NewFindings, RequestsFail, FewerWrites, BackupFails, Slower or "
+                + "NothingObserved."),
         Field("cluster", \.cluster, "The cluster that caused the stop, as NAMESPACE/NAME."),
         Field("message", \.message, "What happened to that cluster, with figures."),
         Field("acceptedTime", \.acceptedTime, "When a user let the rollout continue."),

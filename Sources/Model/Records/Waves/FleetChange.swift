@@ -17,7 +17,10 @@ public struct FleetChange: Structure {
 
     /// The fields.
     public static let fields: [Field<FleetChange>] = [
-        Field("version", \.version, "The etcd version, such as \"3.5.30\". Imported clusters are skipped."),
+        Field(
+            "version", \.version,
+            "The etcd version, such as \"3.5.30\". Imported clusters are skipped. A rollout that upgrades a cluster "
+                + "skips those with a newer version; to downgrade, select only newer clusters."),
         Field(
             "patch", \.patch,
             "A JSON merge patch of the clusters' spec: objects are merged, lists are replaced, and null removes a field. "

@@ -81,7 +81,7 @@ public struct Wave: Structure {
 
 /// When an ``EtcdRollout`` stops by itself.
 public struct WaveStopRules: Structure {
-    /// How long a new finding or slower reads must last.
+    /// How long a changed cluster must be worse than before.
     public var lasting: Duration = .seconds(60)
     /// The codes of findings that stop nothing.
     public var ignoredFindings: [FindingCode] = []
@@ -89,6 +89,10 @@ public struct WaveStopRules: Structure {
     public var slowerPercent: Int = 100
     /// By how much time reads must be slower than before.
     public var slowerBy: Duration = .milliseconds(20)
+    /// By how many percentage points the share of failed reads or writes must rise.
+    public var failedPercent: Int = 10
+    /// By how many percent the rate of writes must fall.
+    public var fewerWritesPercent: Int = 90
 
     /// Creates the default.
     public init() {}
@@ -97,8 +101,9 @@ public struct WaveStopRules: Structure {
     public static let fields: [Field<WaveStopRules>] = [
         Field(
             "lasting", \.lasting,
-            "How long a new warning, a new critical finding or slower reads must last. No further cluster begins "
-                + "meanwhile. A failed change and a member that ends unexpectedly stop the rollout at once.",
+            "How long a new warning, a new critical finding, slower reads, failed requests, fewer writes or a failed "
+                + "backup must last. No further cluster begins meanwhile. A failed change and a member that ends "
+                + "unexpectedly stop the rollout at once.",
             .between(.zero, .seconds(3600))),
         Field("ignoredFindings", \.ignoredFindings, "The codes of findings that stop nothing.", .atMost(200)),
         Field(
@@ -108,5 +113,14 @@ public struct WaveStopRules: Structure {
             .range(10...100_000)),
         Field(
             "slowerBy", \.slowerBy, "By how much time these reads must be slower.", .between(.zero, .seconds(60))),
+        Field(
+            "failedPercent", \.failedPercent,
+            "By how many percentage points the share of failed reads or of failed writes must rise; it must also rise "
+                + "by half. All errors count, also those that etcd blames on the client. Needs the checkup. 100 turns "
+                + "the rule off.", .range(1...100)),
+        Field(
+            "fewerWritesPercent", \.fewerWritesPercent,
+            "By how many percent the rate of writes must stay below the lowest one before the change. Applies only to "
+                + "a cluster whose clients wrote regularly. 100 turns the rule off.", .range(10...100)),
     ]
 }

@@ -61,7 +61,7 @@ public struct WaveCluster: Structure {
     public var reason: String = ""
     /// The details of the reason.
     public var message: String = ""
-    /// The index of its patch in `formerValues`.
+    /// The index of its patch in `formerValues`; a skipped or edited cluster has it only if it had the change.
     public var former: Int?
     /// Its generation before the write; once it is changed, the last one that was checked for edits.
     public var generation: Int64?
@@ -73,7 +73,9 @@ public struct WaveCluster: Structure {
     public var restarts: Int64?
     /// The time of a linearizable read before the present wave, in microseconds.
     public var readMicroseconds: Int64?
-    /// Since when it has new findings or is slower.
+    /// How its clients were served before the change, until its wave has passed.
+    public var clients: WaveClients?
+    /// Since when it is worse than before.
     public var worseTime: Timestamp?
     /// The etcd versions from its present one to the wanted one; only in a dry run.
     public var path: [String] = []
@@ -83,6 +85,9 @@ public struct WaveCluster: Structure {
     /// Creates an empty entry.
     public init() {}
 
+    /// Whether the rollout had changed the cluster before it was skipped or edited, so that a revert leaves it out.
+    public var isLeftChanged: Bool { former != nil && (state == .skipped || state == .edited) }
+
     /// The fields.
     public static let fields: [Field<WaveCluster>] = [
         Field("name", \.name, "The cluster, as NAMESPACE/NAME."),
@@ -90,7 +95,10 @@ public struct WaveCluster: Structure {
         Field("state", \.state, "The state of the cluster in this rollout."),
         Field("reason", \.reason, "Why the cluster waits, is left out or has failed, in one word for programs."),
         Field("message", \.message, "The details of the reason; stored for at most 100 clusters."),
-        Field("former", \.former, "The index of the cluster's patch in status.formerValues."),
+        Field(
+            "former", \.former,
+            "The index of the cluster's patch in status.formerValues. A skipped or edited cluster has it only if the "
+                + "rollout had changed it."),
         Field("generation", \.generation, "The cluster's generation before the write, then the last one checked."),
         Field("changedTime", \.changedTime, "When the cluster was first seen running with the change."),
         Field("findings", \.findings, "The codes of the findings before the change, and of accepted ones."),
@@ -98,7 +106,8 @@ public struct WaveCluster: Structure {
         Field(
             "readMicroseconds", \.readMicroseconds,
             "The time of a linearizable read before the present wave, in microseconds."),
-        Field("worseTime", \.worseTime, "Since when the cluster has new findings or is slower."),
+        Field("clients", \.clients, "How the clients were served before the change, until the wave has passed."),
+        Field("worseTime", \.worseTime, "Since when the cluster is worse than before."),
         Field("path", \.path, "The etcd versions from the present one to the wanted one; only in a dry run."),
         Field("warnings", \.warnings, "The warnings for the change of this cluster; only in a dry run."),
     ]
