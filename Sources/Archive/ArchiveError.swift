@@ -1,8 +1,9 @@
 import Etcd
 import Glibc
+public import Model
 
 /// An error while a backup is made, found, verified or deleted.
-public struct ArchiveError: Error, Sendable, Equatable, CustomStringConvertible {
+public struct ArchiveError: RetryAdvice, Sendable, Equatable, CustomStringConvertible {
     /// The kind of the failure.
     ///
     /// Callers decide on the code, never on the text.
@@ -55,6 +56,8 @@ public struct ArchiveError: Error, Sendable, Equatable, CustomStringConvertible 
     public let detail: String
     /// The remedy, as a clause without a full stop.
     public let remedy: String
+    /// The pause that the storage has asked for; nil if it has named none.
+    public internal(set) var retryAfter: Duration?
 
     /// Creates an error.
     ///

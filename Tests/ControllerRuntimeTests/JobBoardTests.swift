@@ -50,6 +50,59 @@ struct JobBoardTests {
         }
     }
 
+    private struct Busy: RetryAdvice {
+        let retryAfter: Duration?
+    }
+
+    @Test("Delays double up to their cap, obey the advice of the cause, and begin again after an edit or a long time")
+    func delays() {
+        let (start, retries) = (ContinuousClock.now, Backoff(first: .seconds(1), cap: .seconds(4)))
+        var failures: JobFailures?
+        func fail(advice: Duration? = nil, generation: Int64 = 1, at time: Duration = .zero) -> Duration? {
+            failures = JobFailures(
+                Busy(retryAfter: advice), after: failures, generation: generation, retries: retries, at: start + time)
+            return failures.map { $0.due(generation: generation) - (start + time) }
+        }
+        #expect((0..<4).map { _ in fail() } == [1, 2, 4, 4].map { Duration.seconds($0) })
+        #expect(failures?.due(generation: 2) == start)
+        #expect(fail(advice: .seconds(90)) == .seconds(90) && failures?.due(generation: 2) == start + .seconds(90))
+        #expect(fail(generation: 2) == .seconds(1) && fail(generation: 2) == .seconds(2))
+        #expect(fail(generation: 2, at: .seconds(3600)) == .seconds(1))
+    }
+
+    @Test("A failed job that is started again waits without a place, also after it was forgotten, until an edit")
+    func backoff() async throws {
+        let (runs, long) = (SharedCount(), Backoff(first: .seconds(3600), cap: .seconds(3600)))
+        var gadget = Self.gadget("a")
+        func start(_ record: Gadget, _ retries: Backoff) async {
+            await board.start("copy", for: record, retries: retries) { _ in
+                runs.add()
+                throw Fault()
+            }
+        }
+        func awaitEnd(_ record: Gadget) async throws {
+            try await eventually("it has failed") { await board.takeResult(of: "copy", for: record) != nil }
+        }
+        try await withRunning(board.run) {
+            await start(gadget, long)
+            try await awaitEnd(gadget)
+            for _ in 0..<3 {
+                await start(gadget, long)
+                #expect(await board.peek("copy", for: gadget).isUnderway)
+                #expect(await board.counts == (0, 0))
+                #expect(await board.forget(gadget))
+            }
+            #expect(runs.value == 1)
+            gadget.metadata.generation = 7
+            let (begin, short) = (ContinuousClock.now, Backoff(first: .milliseconds(50), cap: .seconds(1)))
+            for _ in 0..<3 {
+                await start(gadget, short)
+                try await awaitEnd(gadget)
+            }
+            #expect(runs.value == 4 && ContinuousClock.now - begin >= .milliseconds(150))
+        }
+    }
+
     @Test("A resource that hangs does not stop the jobs of others")
     func resources() async throws {
         try await withRunning(board.run) {

@@ -115,6 +115,7 @@ public struct ChangeLogRecorder: Sendable {
     ) async throws {
         let backoff = Backoff(first: .milliseconds(500), cap: options.longestPause)
         for failures in 1... {
+            var pause = backoff.delay(afterFailures: failures)
             do {
                 return try await log.store(segment.name, segment.bytes)
             } catch let error as ArchiveError {
@@ -122,8 +123,9 @@ public struct ChangeLogRecorder: Sendable {
                 // memory.
                 report(Progress(revision: segment.name.after, time: segment.first, problem: "\(error)"))
                 if error.code == .accessDenied, let renewed = try? await reopen?() { log = renewed }
+                pause = max(pause, error.retryAfter ?? .zero)
             }
-            try await Task.sleep(for: backoff.delay(afterFailures: failures))
+            try await Task.sleep(for: pause)
         }
     }
 

@@ -100,6 +100,7 @@ struct BackupRemoval: Job {
     let secrets: RecordSecrets
 
     var name: String { Self.name }
+    var retries: Backoff { .chores }
 
     @concurrent func run(_ handle: JobHandle<Never>) async throws -> RetentionListing {
         try await archives.archive(storage, with: secrets).delete(
@@ -122,6 +123,7 @@ struct RetentionSurvey: Job {
     let secrets: RecordSecrets
 
     var name: String { Self.name }
+    var retries: Backoff { .chores }
 
     @concurrent func run(_ handle: JobHandle<Never>) async throws -> RetentionListing {
         let archive = try await archives.archive(present, with: secrets)

@@ -17,6 +17,7 @@ protocol MigrationJob: Job where Progress == Never, Output == MigrationResult {
 extension MigrationJob {
     var migration: EtcdMigration { work.migration }
     var name: String { work.id.name }
+    var retries: Backoff { .urgentJobs }
     /// Replications of many standbys must not keep a freeze from being lifted.
     var resource: String { isLasting ? "replication" : "" }
     private var isLasting: Bool {

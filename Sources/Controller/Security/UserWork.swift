@@ -21,6 +21,8 @@ struct UserWork: Job {
     let wanted: WantedUsers?
 
     var name: String { Self.name }
+    /// A cluster may serve without a password until this job succeeds.
+    var retries: Backoff { Backoff(first: .milliseconds(500), cap: .seconds(10)) }
 
     @concurrent func run(_ handle: JobHandle<Never>) async throws -> ChangeResult { try await perform() }
 

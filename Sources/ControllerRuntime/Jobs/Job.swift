@@ -11,6 +11,8 @@ package protocol Job<Progress, Output>: Sendable {
     var name: String { get }
     /// What the job needs and may have to wait for, such as a storage.
     var resource: String { get }
+    /// How long the job waits when it is started again after failures.
+    var retries: Backoff { get }
 
     /// Does the work, and ends early if its task is cancelled.
     @concurrent func run(_ handle: JobHandle<Progress>) async throws -> Output
@@ -19,13 +21,23 @@ package protocol Job<Progress, Output>: Sendable {
 extension Job {
     /// By default a job waits for nothing but its turn.
     package var resource: String { "" }
+    package var retries: Backoff { .jobs }
+}
+
+extension Backoff {
+    /// The delays of most jobs.
+    package static let jobs: Backoff = Backoff(first: .seconds(1), cap: .seconds(60))
+    /// The delays of jobs that clients wait for, and whose steps store the longer ones in the record.
+    package static let urgentJobs: Backoff = Backoff(first: .milliseconds(100), cap: .seconds(1))
+    /// The delays of jobs that no client waits for, and whose requests a storage may bill.
+    package static let chores: Backoff = Backoff(first: .seconds(5), cap: .seconds(600))
 }
 
 extension JobBoard {
     /// Starts a job, unless the record already has one of this name, in any state.
     @discardableResult
     package func start(_ job: some Job<Progress, Output>, for record: some Resource) -> Bool {
-        start(job.name, for: record, needing: job.resource) { try await job.run($0) }
+        start(job.name, for: record, needing: job.resource, retries: job.retries) { try await job.run($0) }
     }
 
     /// The state of a job; its result stays on the board.

@@ -7,10 +7,13 @@ public import Telemetry
 /// A pass starts a job, later passes read its state, and the end of the job wakes the record. The state is in memory
 /// only: after a restart, a pass must observe what a job had done. Jobs belong to the `uid` of a record, so that a new
 /// record with an old name does not inherit them.
+///
+/// A job that is started again after a failure waits first (``JobFailures``), whatever has woken its record. The end of
+/// a job wakes the record, so a step that starts a missing job would otherwise repeat a failure without any pause.
 public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
     /// The state of a job.
     enum State: Sendable {
-        /// The job waits for others to end.
+        /// The job waits for others to end, or for the delay after its last failure.
         case waiting
         /// The job is running; with its last reported progress.
         case running(Progress?)
@@ -27,6 +30,8 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
     }
 
     private enum Entry {
+        /// The job has failed before, and joins the line at this time.
+        case delayed(Order, until: ContinuousClock.Instant)
         case waiting(Order)
         case running(Order)
         case finished(Result<Output, any Error>, number: UInt64)
@@ -35,9 +40,16 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
     private struct Order: Sendable {
         let key: Key
         let record: RecordID
+        let generation: Int64?
         let resource: String
+        let retries: Backoff
         let handle: JobHandle<Progress>
         let work: Work
+    }
+
+    private enum Errand: Sendable {
+        case perform(Order)
+        case release(Key, at: ContinuousClock.Instant)
     }
 
     /// The number of results that are kept if no caller takes them; the oldest are dropped first.
@@ -49,6 +61,7 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
     private let wakeups: Wakeups
     private let logger: Logger
     private var entries: [Key: Entry] = [:]
+    private var failures: [Key: JobFailures] = [:]
     private var line: [Key] = []
     private var runningCount = 0
     /// The number of running jobs for each resource that one of them needs.
@@ -56,8 +69,8 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
     /// The number of waiting jobs for each resource that one of them needs.
     private var waiting: [String: Int] = [:]
     private var lastNumber: UInt64 = 0
-    private let inbox: AsyncStream<Order>
-    private let outbox: AsyncStream<Order>.Continuation
+    private let inbox: AsyncStream<Errand>
+    private let outbox: AsyncStream<Errand>.Continuation
 
     /// Creates a board without jobs.
     ///
@@ -78,8 +91,11 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
     /// Runs jobs until the task is cancelled, which also cancels them.
     public func run() async {
         await withDiscardingTaskGroup { group in
-            for await job in inbox {
-                group.addTask { await self.perform(job) }
+            for await errand in inbox {
+                switch errand {
+                case .perform(let job): group.addTask { await self.perform(job) }
+                case .release(let key, let time): group.addTask { await self.release(key, at: time) }
+                }
             }
         }
     }
@@ -91,20 +107,25 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
     ///   - record: The record of the job.
     ///   - resource: What the job needs and may have to wait for, such as a storage. If all running jobs need one
     ///     resource, one job of another runs beyond the limit, so that a resource that hangs does not stop all jobs.
+    ///   - retries: How long the job waits when it is started again after failures.
     ///   - work: The work.
     /// - Returns: Whether the job was started.
     @discardableResult
     func start(
-        _ job: String, for record: some Resource, needing resource: String = "", work: @escaping Work
+        _ job: String, for record: some Resource, needing resource: String = "", retries: Backoff = .jobs,
+        work: @escaping Work
     ) -> Bool {
         let key = Key(uid: record.metadata.uid, job: job)
         guard entries[key] == nil else { return false }
-        entries[key] = .waiting(
-            Order(
-                key: key, record: RecordID(of: record), resource: resource, handle: JobHandle<Progress>(), work: work))
-        line.append(key)
-        Self.count(1, resource, in: &waiting)
-        startNext()
+        let order = Order(
+            key: key, record: RecordID(of: record), generation: record.metadata.generation, resource: resource,
+            retries: retries, handle: JobHandle<Progress>(), work: work)
+        if let due = failures[key]?.due(generation: order.generation), due > .now {
+            entries[key] = .delayed(order, until: due)
+            outbox.yield(.release(key, at: due))
+        } else {
+            enqueue(order)
+        }
         return true
     }
 
@@ -112,7 +133,7 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
     func state(of job: String, for record: some Resource) -> State? {
         switch entries[Key(uid: record.metadata.uid, job: job)] {
         case nil: nil
-        case .waiting: .waiting
+        case .delayed, .waiting: .waiting
         case .running(let job): .running(job.handle.progress)
         case .finished(let result, _): .finished(result)
         }
@@ -165,8 +186,24 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
 
     // MARK: Work
 
+    private func enqueue(_ job: Order) {
+        entries[job.key] = .waiting(job)
+        line.append(job.key)
+        Self.count(1, job.resource, in: &waiting)
+        startNext()
+    }
+
+    private func release(_ key: Key, at time: ContinuousClock.Instant) async {
+        // The sleep fails only if the board stops. The job may have been cancelled and started again meanwhile.
+        guard (try? await Task.sleep(until: time, clock: .continuous)) != nil,
+            case .delayed(let job, let due) = entries[key], due <= time
+        else { return }
+        enqueue(job)
+    }
+
     private func cancel(_ key: Key) {
         switch entries[key] {
+        case .delayed(let job, _): finish(job, .failure(CancellationError()))
         case .waiting(let job):
             line.removeAll { $0 == key }
             Self.count(-1, job.resource, in: &waiting)
@@ -184,7 +221,7 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
             runningCount += 1
             Self.count(-1, job.resource, in: &waiting)
             Self.count(1, job.resource, in: &running)
-            outbox.yield(job)
+            outbox.yield(.perform(job))
         }
     }
 
@@ -218,7 +255,12 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
         lastNumber += 1
         entries[job.key] = .finished(result, number: lastNumber)
         dropOldResults()
+        if case .success = result { failures[job.key] = nil }
         if case .failure(let error) = result, !(error is CancellationError) {
+            let now = ContinuousClock.now
+            failures[job.key] = JobFailures(
+                error, after: failures[job.key], generation: job.generation, retries: job.retries, at: now)
+            if failures.count > Self.keptResults { failures = failures.filter { !$0.value.isForgotten(at: now) } }
             logger.warning(
                 "A job failed",
                 ["record": .describing(job.record), "job": .text(job.key.job), "error": .text("\(error)")])

@@ -39,12 +39,13 @@ public final class EtcdV2Clock: Sendable {
     public var now: Timestamp { Timestamp.now + offset }
 
     /// Reads the header field `Date` (RFC 9110, section 5.6.7): `Sat, 21 Nov 2026 17:09:43 GMT`.
-    static func moment(httpDate text: String) -> Timestamp? {
+    package static func moment(httpDate text: String) -> Timestamp? {
         let words = text.split(whereSeparator: { " :".contains($0) })
         let months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"]
         guard words.count == 8, words[7] == "GMT", let day = Int64(words[1]),
             let month = months.firstIndex(of: String(words[2])), let year = Int64(words[3]),
-            let hour = Int64(words[4]), let minute = Int64(words[5]), let second = Int64(words[6])
+            let hour = Int64(words[4]), let minute = Int64(words[5]), let second = Int64(words[6]),
+            (1970...2200).contains(year), [day, hour, minute, second].allSatisfy({ (0...60).contains($0) })
         else { return nil }
         let days = CivilDate.daysSinceEpoch(year: year, month: Int64(month + 1), day: day)
         return Timestamp(secondsSinceEpoch: days * 86400 + hour * 3600 + minute * 60 + second)

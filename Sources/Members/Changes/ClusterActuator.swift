@@ -14,6 +14,8 @@ package struct ClusterActuator: Job {
     /// The name of this job; a cluster has one change at a time.
     package static let name: String = "change"
     package var name: String { Self.name }
+    /// All changes have one name, and one that fails must not delay a repair.
+    package var retries: Backoff { .urgentJobs }
 
     private let action: ClusterAction
     /// The cluster with the stored change and the stored settings of its members.

@@ -18,3 +18,9 @@ public struct Backoff: Sendable, Equatable {
         return min(delay, cap)
     }
 }
+
+/// A failure whose cause may have said when to try again, as a server does with `Retry-After`.
+public protocol RetryAdvice: Error {
+    /// The shortest delay before a retry; nil if none was named.
+    var retryAfter: Duration? { get }
+}

@@ -2,7 +2,7 @@
 package enum JobState<Progress: Sendable, Output: Sendable>: Sendable {
     /// The record has no such job: none was started, its result was collected, or the controller restarted.
     case absent
-    /// The job waits for others to end.
+    /// The job waits for others to end, or for the delay after its last failure.
     case waiting
     /// The job is running; with its last reported progress.
     case running(Progress?)

@@ -68,6 +68,40 @@ struct S3ClientTests {
         #expect(others.count == 1)
     }
 
+    @Test("No retry comes before the time in Retry-After")
+    func shortPause() async throws {
+        let start = ContinuousClock.now
+        let busy = HTTPServerResponse(status: 503, headers: [HTTPServerField("Retry-After", "1")])
+        let requests = try await received([busy, .text("")]) { url in
+            _ = try await client(url).send(S3Request("GET", "a"))
+        }
+        #expect(requests.count == 2 && ContinuousClock.now - start >= .seconds(1))
+    }
+
+    @Test(
+        "A long pause ends the request, and its error has the pause for the next attempt",
+        arguments: [("120", 120), ("99999999999", 3600), ("Sat, 21 Nov 2150 17:09:43 GMT", 3600)])
+    func longPause(header: String, seconds: Int) async throws {
+        let busy = HTTPServerResponse(status: 429, headers: [HTTPServerField("Retry-After", header)])
+        let requests = try await received([busy]) { url in
+            let client = try self.client(url)
+            let failure = await #expect(throws: S3Failure.self) { try await client.send(S3Request("GET", "a")) }
+            #expect(failure?.archiveError("a", in: client.place).retryAfter == .seconds(seconds))
+        }
+        #expect(requests.count == 1)
+    }
+
+    @Test("The lock of a bucket of Cloudflare R2 is a lock")
+    func bucketLock() async throws {
+        let locked = "<Error><Code>ObjectLockedByBucketPolicy</Code><Message>The object is locked.</Message></Error>"
+        let requests = try await received([.text(locked, status: 409)]) { url in
+            let client = try self.client(url)
+            let failure = await #expect(throws: S3Failure.self) { try await client.send(S3Request("DELETE", "a")) }
+            #expect(failure?.archiveError("a", in: client.place).code == .locked)
+        }
+        #expect(requests.count == 1)
+    }
+
     @Test("The session token of temporary credentials is sent and signed with every request")
     func sessionToken() async throws {
         let requests = try await received([.text("")]) { url in

@@ -5,7 +5,7 @@ package import Transport
 ///
 /// A request is tried up to six times within about a minute. A retry follows a broken connection, 20 seconds of
 /// silence, a damaged body, and the answers 429, 500, 502, 503, 504 and `SlowDown`. An upload has no time limit while
-/// it makes progress.
+/// it makes progress. No retry comes before the time in `Retry-After`; if that is beyond the minute, the request fails.
 package struct S3Client: Sendable {
     let place: S3Place
     let options: S3Options
@@ -104,14 +104,16 @@ package struct S3Client: Sendable {
         let backoff = Backoff(first: options.firstWait, cap: Self.longestWait)
         var attempt = 1
         while true {
+            let advised: Duration
             do {
                 return try await body()
             } catch let failure as S3Failure {
                 if failure.isCancelled { throw CancellationError() }
-                guard failure.isTransient, attempt < options.attempts, clock.now < last else { throw failure }
+                advised = failure.retryAfter ?? .zero
+                guard failure.isTransient, attempt < options.attempts, clock.now + advised < last else { throw failure }
             }
             // Random pauses keep requests that failed together from retrying together.
-            try await clock.sleep(for: backoff.delay(afterFailures: attempt) * Double.random(in: 0.5...1))
+            try await clock.sleep(for: advised + backoff.delay(afterFailures: attempt) * Double.random(in: 0.5...1))
             attempt += 1
         }
     }

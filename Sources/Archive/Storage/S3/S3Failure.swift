@@ -1,3 +1,4 @@
+import Etcd
 import Model
 import Transport
 
@@ -19,6 +20,11 @@ struct S3Failure: Error {
     var region: String?
     /// The time of the server's clock; nil if the server does not report it.
     var serverTime: String?
+    /// The pause that the server asks for with `Retry-After`; nil if it names none.
+    var retryAfter: Duration?
+
+    /// A longer pause would stop the backups without any action by a person.
+    private static let longestPause: Int64 = 3600
 
     /// Creates a failure without an error answer.
     init(_ cause: Cause) {
@@ -40,6 +46,17 @@ struct S3Failure: Error {
             message: String(message.filter { !$0.isNewline }.prefix(300)))
         region = head.header("x-amz-bucket-region") ?? error?["Region"]
         serverTime = error?["ServerTime"] ?? head.header("date")
+        retryAfter = Self.pause(in: head)
+    }
+
+    /// Reads `Retry-After`: a number of seconds, or a time by the clock of the server (RFC 9110, section 10.2.3).
+    private static func pause(in head: HTTPClientHead) -> Duration? {
+        guard let text = head.header("retry-after") else { return nil }
+        let now = head.header("date").flatMap(EtcdV2Clock.moment(httpDate:)) ?? .now
+        let seconds =
+            Int64(text) ?? EtcdV2Clock.moment(httpDate: text).map { $0.secondsSinceEpoch - now.secondsSinceEpoch }
+        guard let seconds, seconds > 0 else { return nil }
+        return .seconds(min(seconds, longestPause))
     }
 
     /// The status of the answer; 0 without one.
@@ -101,11 +118,14 @@ struct S3Failure: Error {
 
     /// Converts the failure to an error of the archive.
     func archiveError(_ subject: String, in place: S3Place) -> ArchiveError {
-        switch cause {
-        case .none(let error): ArchiveError(.storageUnavailable, subject, error.message)
-        case .malformed(let sentence): ArchiveError(.storageUnavailable, subject, sentence)
-        case .answer(let status, let code, let message): error(status, code, message, subject, place)
-        }
+        var converted =
+            switch cause {
+            case .none(let error): ArchiveError(.storageUnavailable, subject, error.message)
+            case .malformed(let sentence): ArchiveError(.storageUnavailable, subject, sentence)
+            case .answer(let status, let code, let message): error(status, code, message, subject, place)
+            }
+        converted.retryAfter = retryAfter
+        return converted
     }
 
     private func error(
@@ -158,9 +178,9 @@ struct S3Failure: Error {
 
     /// AWS and Ceph report an object lock only in the message.
     ///
-    /// Other servers use a code.
+    /// Other servers use a code. Cloudflare R2 locks by a rule of the bucket, which no header of the object shows.
     private func isOfObjectLock(_ message: String) -> Bool {
-        code == "ObjectLocked" || code == "InvalidRetentionPeriod"
+        ["ObjectLocked", "InvalidRetentionPeriod", "ObjectLockedByBucketPolicy"].contains(code)
             || [400, 403].contains(status) && message.lowercased().contains("object lock")
     }
 }
