@@ -32,7 +32,7 @@ extension ReportBuilder {
         // No state before the oldest backup can be restored: the log needs a backup to start from.
         report.loggedFrom = status?.log?.sinceTime.map { max($0, status?.recoverableFrom ?? $0) }
         let unshared = UnsharedBackups(of: cluster).map { [$0.withdrawPromise(of: &report)] } ?? []
-        return (report, findings(cluster, report, backups) + unshared)
+        return (report, findings(cluster, report, backups) + unshared + RefusedDeletions.findings(among: backups))
     }
 
     private func finished(_ backup: EtcdBackup) -> Timestamp {

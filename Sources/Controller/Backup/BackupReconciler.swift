@@ -108,6 +108,8 @@ struct BackupReader: Sendable {
             return .busy(isRunning: transfer.isUnderway || check.isUnderway)
         }
         guard BackupStep.removesFiles(backup) else {
+            // A removal that waits for its next attempt must not delete files that a user has chosen to keep.
+            if await boards.chores.peek(BackupRemoval.name, for: backup).isUnderway { return .busy(isRunning: true) }
             return .deleted(removal: .absent, nil, defaultDirectory: archives.defaultDirectory)
         }
         let removal = await boards.chores.collect(BackupRemoval.name, for: backup)
@@ -153,6 +155,7 @@ struct BackupExecutor: EffectExecutor {
         case .cancelJobs:
             _ = await boards.transfers.forget(backup)
             _ = await boards.checks.forget(backup)
+            _ = await boards.chores.forget(backup)
         case .remove(let storage, let endsLog):
             let removal = BackupRemoval(
                 id: backup.storedID, clusterID: backup.status.clusterID, storage: storage, endsLog: endsLog,

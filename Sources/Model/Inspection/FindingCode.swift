@@ -137,6 +137,8 @@ public struct FindingCode: OpenName {
     public static let backupLost: FindingCode = "BackupLost"
     /// Backups cannot be read, because their Secret does not contain their key.
     public static let backupKeyMissing: FindingCode = "BackupKeyMissing"
+    /// The storage refuses to delete backups that retention or a user has deleted.
+    public static let backupDeletionRefused: FindingCode = "BackupDeletionRefused"
     /// The newest backup is of a member whose data differed from the others.
     public static let backupInDoubt: FindingCode = "BackupInDoubt"
     /// Backups are in a directory that not all controllers have.

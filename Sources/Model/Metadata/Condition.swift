@@ -17,6 +17,8 @@ public struct ConditionType: OpenName {
     public static let backupReady: ConditionType = "BackupReady"
     /// The backup exists in its storage.
     public static let stored: ConditionType = "Stored"
+    /// False while the stored files of a deleted backup cannot be removed.
+    public static let removed: ConditionType = "Removed"
     /// Every change between backups is stored.
     public static let logged: ConditionType = "Logged"
     /// All members hold the same data.

@@ -105,6 +105,9 @@ public struct EtcdBackupSpec: Structure {
 extension EtcdBackup {
     /// Whether members held different data when the backup was taken and it was unknown which data was right.
     public var isInDoubt: Bool { status.conditions[.consistent]?.status == .false }
+
+    /// The reason of the condition Removed while the storage locks the files, as it is configured to.
+    public static let lockedReason: String = "Locked"
 }
 
 /// The phase of a backup.

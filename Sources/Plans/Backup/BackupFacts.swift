@@ -15,7 +15,7 @@ package enum BackupFacts: Sendable {
     /// The job of a running backup.
     case transfer(JobState<TransferProgress, StoredBackup>)
     case finished(BackupPresence.Facts)
-    /// A deleted backup still has a job that makes or checks it.
+    /// A deleted backup still has a job that makes or checks it, or that removes files which are to stay.
     case busy(isRunning: Bool)
     /// The job that removes the files of a deleted backup, its cluster, and the directory for backups without a storage.
     case deleted(removal: JobState<Never, RetentionListing>, EtcdCluster?, defaultDirectory: String)
@@ -27,7 +27,7 @@ package enum BackupEffect: Sendable, Equatable {
     case transfer
     /// Looks for the backup in a job; `isWhole` verifies all its bytes, and the result repeats `request`.
     case check(BackupStorageSpec, isWhole: Bool, request: String?)
-    /// Cancels the jobs that make or check the backup.
+    /// Cancels the jobs that make, check or remove the backup.
     case cancelJobs
     /// Removes the stored files in a job; with `endsLog`, no recording needs the change log in that storage.
     case remove(BackupStorageSpec, endsLog: Bool)

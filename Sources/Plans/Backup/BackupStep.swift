@@ -151,7 +151,7 @@ package struct BackupStep {
     private mutating func follow(_ job: JobState<TransferProgress, StoredBackup>) -> Outcome {
         switch job {
         case .waiting:
-            status.message = "waiting for other backups"
+            status.message = "waiting for other backups" + (status.attempts > 1 ? ", or for the next attempt" : "")
             // The end of a job wakes its record; thousands of waiting backups must not keep the loop busy.
             return .again(after: .seconds(30), because: "other backups run first")
         case .running(let progress?):
@@ -257,14 +257,19 @@ package struct BackupStep {
         case .failure(let error) where BackupFailure.kind(of: error) == .locked:
             // The storage locks the backup as configured, which is no failure.
             status.message = "waiting: \(error)"
+            set(Condition(.removed, .false, reason: EtcdBackup.lockedReason, message: "\(error)"))
             step.normal("BackupKept", status.message)
             return .again(after: Self.lockRetryDelay, because: status.message)
         case .failure(let problem as AccessProblem):
             status.message =
                 "waiting: the stored files cannot be removed: \(problem), or set spec.deletionPolicy to Retain"
+            set(Condition(.removed, .false, reason: problem.reason, message: "\(problem)"))
             return .again(after: .seconds(60), because: status.message)
         case .failure(let error):
             status.message = "the stored files cannot be removed: \(error)"
+            if !(error is CancellationError) {
+                set(Condition(.removed, .false, reason: "Refused", message: "\(error)"))
+            }
             step.warning("DeletionBlocked", status.message)
             step.failure = error
             return .settled

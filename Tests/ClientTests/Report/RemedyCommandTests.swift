@@ -315,6 +315,7 @@ struct RemedyCommandTests {
         locked.status.conditions.set(
             Condition(.stored, .unknown, reason: "KeyMissing", message: "no key"), at: ReportFixtures.now, generation: 1
         )
+        locked.status.conditions.append(Condition(.removed, .false, reason: "Refused", message: "access denied"))
         var doubtful = phase("doubtful", .succeeded)
         doubtful.status.conditions.set(
             Condition(.consistent, .false, reason: "Diverged", message: "members differ"), at: ReportFixtures.now,
