@@ -9,8 +9,8 @@ struct BudgetCommand: Command {
     static let summary: String = "Show the budget of disruption, its use, and the clusters that wait"
     static let discussion: String = """
         The budget limits how many members of all clusters are restarted with new settings, moved or defragmented by
-        spec.maintenance at once. Clusters get their turns in the order of their requests. "lodestone budget set"
-        changes the limits.
+        spec.maintenance at once. Clusters get their turns in the order of their requests. A cluster whose spec is
+        edited during its turn asks again for the next member. "lodestone budget set" changes the limits.
 
         The command needs the right to list the clusters of all namespaces. "lodestone describe ec NAME" shows what one
         cluster waits for.

@@ -52,7 +52,12 @@ struct DisruptionPlan {
         }
     }
 
+    /// Whether the decision begins the work on a member, and does not continue it.
+    var beginsWork: Bool { if case .act = decision { false } else { true } }
+
     /// The request for a member; a change keeps its place in the queue from one member to the next.
+    ///
+    /// An edit after the grant is another change. Otherwise a spec that keeps changing would always be first.
     private func request(
         _ name: String, _ cause: ClusterAction.Cause, to target: String? = nil
     ) -> ClusterDisruption? {
@@ -65,9 +70,13 @@ struct DisruptionPlan {
             let node = situation.placement?.hosts.first { $0.name == name }?.podStatus?.node ?? ""
             return node.isEmpty ? name : node
         }
-        return ClusterDisruption(
+        let turn = situation.status.disruption
+        let keepsPlace = turn?.state == .waiting || turn?.generation == situation.generation
+        var request = ClusterDisruption(
             name, for: cause, hosts: Set(machines).sorted(), zones: Set(zones).subtracting([""]).sorted(),
-            at: situation.status.disruption?.requestTime ?? situation.now)
+            at: (keepsPlace ? turn?.requestTime : nil) ?? situation.now)
+        request.generation = situation.generation
+        return request
     }
 
     /// Whether the members need settings of the spec now: more room or memory, or authorities in place of old ones.

@@ -12,7 +12,8 @@ enum DisruptionStep {
             return nil
         }
         guard let turn, turn.state == .active, turn.member == need.member, turn.scopes == need.scopes,
-            (turn.cause == .placement) == (need.cause == .placement)
+            (turn.cause == .placement) == (need.cause == .placement),
+            turn.generation == need.generation || !plan.beginsWork
         else { return need }
         // The raft snapshot before another version is a part of that change.
         if turn.cause != .version || need.cause != .settings { cluster.status.disruption?.cause = need.cause }

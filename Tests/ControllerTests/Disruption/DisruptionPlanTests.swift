@@ -142,6 +142,32 @@ struct DisruptionPlanTests {
         #expect(!lasts(.settings, Self.plan()))
     }
 
+    @Test(
+        "An edit during a turn puts the next member at the end of the queue, and one while it waits does not",
+        arguments: [
+            // The turn, the generation of the spec, and the age of the next request; nil if the turn continues.
+            ("m-0", .active, 1, 60), ("m-0", .active, 2, 0), ("m-1", .active, 1, nil), ("m-1", .active, 2, 0),
+            ("m-1", .waiting, 2, 60),
+        ] as [(String, ClusterDisruption.State, Int64, Int?)])
+    func edits(member: String, state: ClusterDisruption.State, generation: Int64, age: Int?) {
+        func asked(_ work: @escaping Change) -> Duration? {
+            let plan = Self.plan(
+                work,
+                { situation in
+                    let time = situation.now - .seconds(60)
+                    var turn = ClusterDisruption(member, for: .settings, hosts: ["b"], zones: ["B"], at: time)
+                    (turn.state, turn.generation) = (state, 1)
+                    (situation.status.disruption, situation.generation) = (turn, generation)
+                })
+            var cluster = EtcdCluster()
+            cluster.status = plan.situation.status
+            return DisruptionStep.review(plan, &cluster)?.requestTime.map { plan.situation.now.wholeSeconds - $0 }
+        }
+        #expect(asked(Self.flag) == age.map { .seconds($0) })
+        // A member that has its new settings is restarted in the same turn.
+        if member == "m-1", state == .active { #expect(asked(Self.configured) == nil) }
+    }
+
     @Test("A paused cluster gives its turn back when a restart that has begun has had its time")
     func pause() {
         let start = Timestamp(secondsSinceEpoch: 1_000_000)

@@ -25,6 +25,8 @@ public struct ClusterDisruption: Structure {
     public var zones: [String] = []
     /// When the change asked for its first turn; the oldest request is served first.
     public var requestTime: Timestamp?
+    /// The generation of the spec that the turn is for; the change of a later one asks again.
+    public var generation: Int64?
     /// When this turn began.
     public var startTime: Timestamp?
     /// What the work waits for; it names no other cluster.
@@ -54,6 +56,7 @@ public struct ClusterDisruption: Structure {
         Field("hosts", \.hosts, "The machine of the member, and the target of a move."),
         Field("zones", \.zones, "The zones of these machines."),
         Field("requestTime", \.requestTime, "When the change asked for its first turn; the oldest is served first."),
+        Field("generation", \.generation, "The generation of the spec that the turn is for; a later one asks again."),
         Field("startTime", \.startTime, "When this turn began."),
         Field("message", \.message, "What the work waits for."),
     ]
