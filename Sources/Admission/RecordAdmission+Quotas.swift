@@ -14,6 +14,44 @@ extension RecordAdmission {
     ///   - kind: The kind.
     /// - Returns: The condition; nil if the write cannot exceed a quota.
     public func condition(_ new: Value, replacing old: Value?, of kind: Kind) -> WriteCondition? {
+        let amounts = kind == EtcdCluster.kind ? Self.amounts(new, replacing: old) : nil
+        return .all([Self.counts(new, replacing: old, of: kind), amounts].compactMap(\.self))
+    }
+
+    /// The quotas for CPU and memory; as in Kubernetes, a quota for a limit requires that limit of each new member.
+    private static func amounts(_ new: Value, replacing old: Value?) -> WriteCondition? {
+        guard let new = try? EtcdCluster(document: new) else { return nil }
+        let (old, name) = (old.flatMap { try? EtcdCluster(document: $0) }, new.metadata.namespace)
+        let unlimited = ResourceQuota.allCases.filter { quota in
+            quota.unlimitedMembers(of: new) > old.map(quota.unlimitedMembers) ?? 0
+        }
+        let raised = ResourceQuota.allCases.filter { quota in quota.use(by: new) > old.map(quota.use) ?? 0 }
+        guard !unlimited.isEmpty || !raised.isEmpty else { return nil }
+        return WriteCondition { (records) throws(StoreError) in
+            let annotations = try records.document(of: Namespace.kind, named: name)?[path: "metadata", "annotations"]
+            var problems: [FieldProblem] = []
+            for quota in ResourceQuota.allCases {
+                let key = Namespace.quotaPrefix + quota.rawValue
+                guard let text = annotations?[key]?.string, let allowed = quota.amount(text) else { continue }
+                if unlimited.contains(quota) {
+                    let message = "must be given, because namespace \"\(name)\" has the quota \(key)"
+                    problems.append(FieldProblem(quota.field, .required, message))
+                } else if raised.contains(quota) {
+                    let clusters = try records.documents(of: EtcdCluster.kind, in: name)
+                    let all = clusters.compactMap { try? EtcdCluster(document: $0) }.map(quota.use).reduce(0, +)
+                    guard all > allowed else { continue }
+                    let message =
+                        "exceeds the quota of namespace \"\(name)\": its members could use \(quota.text(all)), but "
+                        + "\(key) is \(text); use less, or ask an administrator"
+                    problems.append(FieldProblem(quota.field, .forbidden, message))
+                }
+            }
+            return problems
+        }
+    }
+
+    /// The quotas for the numbers of records and members.
+    private static func counts(_ new: Value, replacing old: Value?, of kind: Kind) -> WriteCondition? {
         guard kind.isNamespaced, let name = new[path: "metadata", "namespace"]?.string else { return nil }
         let wanted = kind == EtcdCluster.kind ? Self.members(new) : 0
         let isMore = wanted > (old.map(Self.members) ?? 0)

@@ -39,9 +39,7 @@ public struct RecordAdmission: Sendable {
                 problems += try await missingReferences(of: new, kind)
             }
             problems += try await PoolRules(store: store).problems(new, replacing: old, of: kind)
-            if kind == EtcdCluster.kind, new[path: "spec", "resources"] != nil,
-                let new = try? EtcdCluster(document: new)
-            {
+            if kind == EtcdCluster.kind, let new = try? EtcdCluster(document: new) {
                 let old = old.flatMap { try? EtcdCluster(document: $0) }
                 problems += try await ResourceRules(store: store).problems(new, replacing: old)
             }

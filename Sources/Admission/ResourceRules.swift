@@ -6,19 +6,31 @@ import Store
 struct ResourceRules {
     let store: RecordStore
 
-    /// The problem of limits for which the machines have no room.
+    /// The problem of limits, or of files in memory, for which the machines have no room.
     func problems(_ new: EtcdCluster, replacing old: EtcdCluster?) async throws(StoreError) -> [FieldProblem] {
         let isLarger = old.map { new.spec.size ?? 3 > $0.spec.size ?? 3 } ?? true
-        guard new.spec.resources != nil, isLarger || new.spec.resources != old?.spec.resources else { return [] }
+        let storage = new.appliedSpec.storage
+        let hasNewLimits = new.spec.resources != nil && (isLarger || new.spec.resources != old?.spec.resources)
+        let hasMoreFiles = storage.sharedMemory > (isLarger ? 0 : old?.appliedSpec.storage.sharedMemory ?? 0)
+        guard hasNewLimits || hasMoreFiles else { return [] }
         let hosts = try await store.readable(EtcdHost.self).objects.map {
             HostView($0, isOwn: $0.metadata.name == HostName.own, isSilent: false, at: .now)
         }
         let ledger = ResourceLedger(try await store.readable(EtcdCluster.self).objects)
         let (room, members) = (HostRoom(on: ledger.hosts(hosts, for: old ?? new)), old?.hostedMembers ?? [])
-        let objection =
-            room.objection(toGiving: new.spec.resources, to: members)
-            ?? (isLarger || members.isEmpty ? room.objection(toPlacing: new.spec) : nil)
-        return objection.map { [FieldProblem("spec.resources", .forbidden, $0)] } ?? []
+        func objection(toPlacing spec: EtcdClusterSpec) -> String? {
+            isLarger || members.isEmpty ? room.objection(toPlacing: spec) : nil
+        }
+        var onDisk = new.spec
+        onDisk.storage.medium = nil
+        if hasNewLimits,
+            let lack = room.objection(toGiving: new.spec.resources, to: members) ?? objection(toPlacing: onDisk)
+        {
+            return [FieldProblem("spec.resources", .forbidden, lack)]
+        }
+        guard hasMoreFiles, let lack = room.objection(toStoring: storage, of: members) ?? objection(toPlacing: new.spec)
+        else { return [] }
+        return [FieldProblem("spec.storage.quota", .forbidden, lack)]
     }
 
     /// Warnings about limits and storage that are allowed but rarely intended.
@@ -26,8 +38,7 @@ struct ResourceRules {
         guard spec.storage.isInMemory else { return [] }
         var warnings: [String] = []
         let quota = spec.storage.quota ?? .gibibytes(2)
-        // etcd keeps five files of the write-ahead log and prepares a sixth, of 64 MB each.
-        let files = ByteCount(quota.bytes + (384 << 20))
+        let files = ByteCount(spec.storage.sharedMemory)
         if let memory = spec.resources?.memory, memory.bytes / 2 < files.bytes {
             warnings.append(
                 "spec.resources.memory: the files of a member in memory count against its limit of \(memory), and can "

@@ -1,5 +1,6 @@
 import Controller
 import Model
+import Plans
 import Store
 import TestSupport
 import Testing
@@ -102,6 +103,64 @@ struct RecordAdmissionTests {
         }
     }
 
+    @Test(
+        "Quotas for CPU and memory count all that members could use, and leave existing clusters valid",
+        arguments: [
+            // The cluster, the patch of its spec, and the fields that are refused.
+            ("new", #"{"resources":{"cpu":"1","memory":"1Gi"}}"#, []),
+            ("new", #"{"resources":{"cpu":"1100m","memory":"2Gi"}}"#, ["spec.resources.cpu", "spec.resources.memory"]),
+            ("new", #"{"resources":{"cpu":"1"}}"#, ["spec.resources.memory"]),
+            ("unlimited", #"{"paused":true}"#, []),
+            ("unlimited", #"{"size":3}"#, ["spec.resources.cpu", "spec.resources.memory"]),
+            ("limited", #"{"resources":{"memory":null}}"#, ["spec.resources.memory"]),
+            ("limited", #"{"learners":{"count":1}}"#, []),
+            ("limited", #"{"autopilot":{"mode":"Apply","maxMemory":"2Gi"}}"#, ["spec.resources.memory"]),
+            ("limited", #"{"storage":{"medium":"Memory","quota":"128Mi","acceptDataLoss":true}}"#, []),
+            ("limited", #"{"storage":{"medium":"Memory","acceptDataLoss":true}}"#, ["spec.storage.quota"]),
+        ] as [(String, String, [String])])
+    func amounts(name: String, patch: String, refused: [String]) async throws {
+        try await withStore { store, admission in
+            var team = Namespace(name: "team")
+            for (subject, amount) in ["limits.cpu": "4", "limits.memory": "4Gi", "storage.memory": "1536Mi"] {
+                team.metadata.annotations[Namespace.quotaPrefix + subject] = amount
+            }
+            try await store.create(team)
+            try await store.create(try cluster("unlimited", in: "team", #","size":1"#))
+            try await store.create(try cluster("limited", in: "team", #","resources":{"cpu":"1","memory":"1Gi"}"#))
+            let old = try await store.find(EtcdCluster.self, named: name, in: "team")?.document
+            let base = try old ?? cluster(name, in: "team", #","size":1"#).document
+            let new = base.merging(patch: ["spec": try Value(json: patch)])
+            let condition = admission.condition(new, replacing: old, of: EtcdCluster.kind)
+            var fields: [String] = []
+            do throws(StoreError) {
+                if old == nil {
+                    _ = try await store.create(new, kind: EtcdCluster.kind, provided: condition)
+                } else {
+                    _ = try await store.update(new, kind: EtcdCluster.kind, provided: condition)
+                }
+            } catch {
+                guard case .refused(_, let problems) = error else { throw error }
+                fields = problems.map(\.path.description)
+            }
+            #expect(fields == refused)
+        }
+    }
+
+    @Test("A quota that the memory file system cannot hold is refused", arguments: [("64Mi", true), ("8Gi", false)])
+    func sharedMemory(quota: String, fits: Bool) async throws {
+        try await withStore { store, admission in
+            var host = EtcdHost()
+            host.metadata = ObjectMeta(name: HostName.own, namespace: "")
+            host = try await store.create(host)
+            host.status.sharedMemory = HostCapacity(total: .mebibytes(520), available: .mebibytes(520))
+            try await store.updateStatus(host)
+            let storage = #""medium":"Memory","acceptDataLoss":true,"quota":"\#(quota)""#
+            let new = try cluster("events", #","size":1,"storage":{\#(storage)}"#).document
+            let problems = await admission.problems(new, replacing: nil, of: EtcdCluster.kind)
+            #expect(problems.map(\.path.description) == (fits ? [] : ["spec.storage.quota"]))
+        }
+    }
+
     @Test("Concurrent writes cannot exceed a quota together")
     func quotasAtOnce() async throws {
         try await withStore { store, admission in
@@ -147,9 +206,10 @@ struct RecordAdmissionTests {
     }
 
     @Test(
-        "A quota is a whole number for a known resource",
+        "A quota is a number or an amount for a known resource",
         arguments: [
             ("etcdclusters", "ten", false), ("etcdclusters", "-1", false), ("pods", "1", false), ("members", "9", true),
+            ("limits.cpu", "500m", true), ("limits.memory", "16Gi", true), ("storage.memory", "much", false),
         ]
     )
     func quotaAnnotations(subject: String, text: String, isGood: Bool) {

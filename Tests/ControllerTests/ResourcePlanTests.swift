@@ -82,6 +82,32 @@ struct ResourcePlanTests {
         #expect(HostRoom(on: [HostView(name: "unknown")]).objection(toPlacing: spec) == nil)
     }
 
+    @Test("Members in memory reserve their quota and their log, and those that run keep their place")
+    func sharedMemory() throws {
+        var (scene, host) = (Scene(), Self.host("a"))
+        scene.loseMemory()
+        var first = scene.cluster
+        (first.spec.storage.medium, first.spec.storage.quota, first.spec.version) = (.memory, .mebibytes(640), nil)
+        for index in 0..<3 { first.status.members[index].settings?.quota = .mebibytes(640) }
+        var second = EtcdCluster()
+        (second.spec.storage, second.metadata.uid, host.sharedMemory) = (first.spec.storage, "other", 4 << 30)
+        let ledger = ResourceLedger([first])
+        let placement = Placement(for: second, on: ledger.hosts([host], for: second))
+        #expect(try placement.spread(1).count == 1)
+        let refusal = #expect(throws: ChangeRefusal.self) { try placement.spread(2) }
+        #expect(refusal?.description.contains("4 GiB in /dev/shm, others reserve 3 GiB, and 2 members need 2") == true)
+
+        host.sharedMemory = 1 << 30
+        let room = HostRoom(on: ledger.hosts([host], for: first))
+        var larger = first.spec.storage
+        larger.quota = .mebibytes(641)
+        #expect(room.objection(toStoring: first.spec.storage, of: first.status.members) == nil)
+        #expect(room.objection(toStoring: larger, of: first.status.members) != nil)
+        first.status.clusterID = ""
+        #expect(try Placement(for: first, on: [host]).spread(3).count == 3)
+        #expect(throws: ChangeRefusal.self) { try Placement(for: first, on: [host]).spread(4) }
+    }
+
     @Test("The ledger counts a raise at once, a cut when the members have it, and each cluster once")
     func ledger() {
         var (cluster, ledger) = (Scene().cluster, ResourceLedger())

@@ -15,9 +15,11 @@ struct MemoryClusterTests {
             let huge = try await fixture.apply(ControllerFixture.manifest("huge", more: "  resources: {memory: 60Ti}"))
             #expect(huge.status != 0 && huge.errors.contains("room for 0 of 3 members"), "\(huge)")
             let specs = [
-                "kept": "  storage: {medium: Memory}\n  backup: {interval: 1h}\n  resources: {memory: 512Mi}",
+                "kept":
+                    "  storage: {medium: Memory, quota: 64Mi}\n  backup: {interval: 1h}\n  resources: {memory: 512Mi}",
                 "empty":
-                    "  storage: {medium: Memory, acceptDataLoss: true}\n  auth: {enabled: true, secretRef: {name: root}}",
+                    "  storage: {medium: Memory, quota: 64Mi, acceptDataLoss: true}\n"
+                    + "  auth: {enabled: true, secretRef: {name: root}}",
             ]
             for (name, more) in specs {
                 let output = try await fixture.apply(ControllerFixture.manifest(name, size: 1, more: tuning + more))

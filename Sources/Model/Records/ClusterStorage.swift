@@ -23,6 +23,17 @@ public struct ClusterStorage: Structure {
     /// Whether the members keep their data in memory.
     public var isInMemory: Bool { medium == .memory }
 
+    /// The size of a member's files in memory at a full database, in bytes; 0 on the disk.
+    public var sharedMemory: Int64 { isInMemory ? Self.sharedMemory(for: quota) : 0 }
+
+    /// The size of the write-ahead log in bytes: etcd keeps five files and prepares a sixth, of 64 MB each.
+    public static let logSize: Int64 = 384 << 20
+
+    /// The size of a member's files at a full database, in bytes; small enough that the sum of a fleet cannot overflow.
+    public static func sharedMemory(for quota: ByteCount?) -> Int64 {
+        min((quota ?? .gibibytes(2)).bytes, 1 << 46) + logSize
+    }
+
     /// The fields.
     public static let fields: [Field<ClusterStorage>] = [
         Field(
@@ -42,7 +53,8 @@ public struct ClusterStorage: Structure {
             "Where the members keep their data; Disk if not given. Memory (/dev/shm) needs spec.backup or "
                 + "acceptDataLoss. If most members lose their data, as after a restart of their machines, the controller "
                 + "creates the cluster again from a remaining member or the newest backup, with a higher revision. "
-                + "After a change, the members restart one after the other and move their data."),
+                + "After a change, the members restart one after the other and move their data. Each member reserves "
+                + "its quota and 384Mi in /dev/shm."),
         Field(
             "acceptDataLoss", \.acceptDataLoss,
             "Whether a cluster with medium Memory may start again without any data if no backup exists. Like a new "

@@ -138,6 +138,8 @@ public struct EtcdHostStatus: Structure {
     public var diskLoad: HostDiskLoad?
     /// The memory.
     public var memory: HostCapacity?
+    /// The file system in memory, `/dev/shm`; agents of earlier versions do not report it.
+    public var sharedMemory: HostCapacity?
     /// The processor cores; agents of earlier versions do not report them.
     public var cpu: CPUCount?
     /// `Enforced`, or why the machine does not enforce `spec.resources`; agents of earlier versions report nothing.
@@ -182,6 +184,7 @@ public struct EtcdHostStatus: Structure {
         Field("mountOptions", \.mountOptions, "The mount options of the file system with the members' data."),
         Field("diskLoad", \.diskLoad, "How much the disk with the members' data works, for all programs."),
         Field("memory", \.memory, "The memory of the machine."),
+        Field("sharedMemory", \.sharedMemory, "The file system /dev/shm, which holds members with medium Memory."),
         Field("cpu", \.cpu, "The processor cores of the machine."),
         Field("limits", \.limits, "Enforced, or why the machine does not enforce spec.resources of clusters."),
         Field("reserved", \.reserved, "The sum of spec.resources of the members on the machine."),

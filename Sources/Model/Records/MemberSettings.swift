@@ -42,6 +42,9 @@ public struct MemberSettings: Structure {
         return forcesRaftSnapshot == true ? flags.merging(["snapshot-count": "1"]) { $1 } : flags
     }
 
+    /// The size of the member's files in memory at a full database, in bytes; 0 on the disk.
+    public var sharedMemory: Int64 { medium == .memory ? ClusterStorage.sharedMemory(for: quota) : 0 }
+
     /// Creates empty settings.
     public init() {}
 

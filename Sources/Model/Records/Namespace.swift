@@ -3,7 +3,7 @@ public struct Namespace: Resource {
     /// The description that `kubectl explain` shows.
     public static let summary =
         "A namespace separates records: they can only refer to records in their own namespace. Annotations that begin "
-        + "with quota.lodestone.dev/ limit the number of its records."
+        + "with quota.lodestone.dev/ limit the number of its records, and the CPU and memory of its clusters."
     /// The kind.
     public static let kind = Kind(
         group: "", version: "v1", name: "Namespace", plural: "namespaces", shortNames: ["ns"], isNamespaced: false,
@@ -11,7 +11,8 @@ public struct Namespace: Resource {
     /// The prefix of quota annotations.
     ///
     /// The rest of the name is the plural of a kind, for the largest number of its records in the namespace, or
-    /// `members`, for the largest total number of members of its Local clusters.
+    /// `members`, for the largest total number of members of its Local clusters, or an amount that these members reserve
+    /// together, such as `limits.memory`.
     public static let quotaPrefix = "quota.lodestone.dev/"
     /// The name of the quota for members of Local clusters, which is not the plural of a kind.
     public static let membersQuota = "members"

@@ -19,6 +19,11 @@ extension LocalHost {
         facts.disk = HostCapacity(
             total: ByteCount(Int64(space.total)), available: ByteCount(Int64(space.available)))
         facts.memory = try MachineReading.memory()
+        // A tmpfs without a limit reports the size 0.
+        if let shared = try? FileSystemSpace.at(MemberStorage.memory), shared.total > 0 {
+            facts.sharedMemory = HostCapacity(
+                total: ByteCount(Int64(shared.total)), available: ByteCount(Int64(shared.available)))
+        }
         facts.cpu = MachineReading.cores
         facts.limits = supervisor.groups.obstacle?.message ?? "Enforced"
         let hugePages = MachineReading.text(of: "/sys/kernel/mm/transparent_hugepage/enabled")

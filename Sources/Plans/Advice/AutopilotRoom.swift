@@ -57,7 +57,9 @@ struct AutopilotRoom {
     private func room(for dimension: Sizing.Dimension, on host: HostView, members count: Int64) -> Int64? {
         let memory = host.capacity.memory.map { ($0.bytes - host.reserved.bytes) / count }
         switch dimension {
-        case .quota where cluster.spec.storage.isInMemory: return memory.map { $0 / 2 }
+        case .quota where cluster.spec.storage.isInMemory:
+            let files = host.sharedMemory.map { ($0 - host.reservedSharedMemory) / count - ClusterStorage.logSize }
+            return [memory.map { $0 / 2 }, files].compactMap(\.self).min()
         case .quota:
             let size = cluster.status.members.compactMap(\.dbSize?.bytes).max() ?? 0
             // One more copy must fit, for a defragmentation or a snapshot from the leader.

@@ -135,12 +135,13 @@ struct RolloutPlan {
         return .configure(name, settings, for: .certificates)
     }
 
-    /// Stops a change of the limits for which a host has no room; admission refuses it too, but only what it sees.
+    /// Stops limits or files in memory for which a host has no room; admission refuses them too, as far as it sees.
     var unfitLimits: Decision? {
-        HostRoom(on: situation.placement?.hosts ?? []).objection(
-            toGiving: situation.spec.resources, to: situation.planned
-        )
-        .map { .stop(reason: "NoRoom", "spec.resources: \($0)") }
+        let (room, spec) = (HostRoom(on: situation.placement?.hosts ?? []), situation.spec)
+        let objection =
+            room.objection(toGiving: spec.resources, to: situation.planned).map { "spec.resources: \($0)" }
+            ?? room.objection(toStoring: spec.storage, of: situation.planned).map { "spec.storage: \($0)" }
+        return objection.map { .stop(reason: "NoRoom", $0) }
     }
 
     /// Stops a change of the quota after which the cluster would reject all writes.

@@ -1,6 +1,6 @@
 package import Model
 
-/// Whether hosts have room for the limits of a cluster's members: a pure function of their sizes and reservations.
+/// Whether hosts have room for the limits of a cluster's members, and for their files in memory.
 ///
 /// A size that a host does not report is no obstacle.
 package struct HostRoom {
@@ -29,23 +29,38 @@ package struct HostRoom {
         return nil
     }
 
+    /// Why the hosts of the present members cannot hold more files of them in memory; nil if they can, or need not.
+    package func objection(toStoring storage: ClusterStorage, of members: [MemberStatus]) -> String? {
+        let size = storage.sharedMemory
+        for (name, members) in members.byHost where members.contains(where: { $0.settings?.sharedMemory ?? 0 < size }) {
+            guard let lack = hosts.first(where: { $0.name == name })?.shortage(inMemory: size, times: members.count)
+            else { continue }
+            return "machine \(name) \(lack); use a lower quota or medium Disk, or enlarge /dev/shm"
+        }
+        return nil
+    }
+
     /// Why the hosts that a cluster may use cannot hold all of its members; nil if they can, or if there is no such host.
     package func objection(toPlacing spec: EtcdClusterSpec) -> String? {
+        let (limits, files) = (spec.resources ?? ClusterResources(), spec.storage.sharedMemory)
+        func shortage(of host: HostView, _ count: Int) -> String? {
+            host.shortage(for: limits, times: count) ?? host.shortage(inMemory: files, times: count)
+        }
         let (selector, size) = (spec.placement?.hostSelector ?? [:], spec.size ?? 3)
         let usable = hosts.filter { host in
             host.pod == nil && !host.isDrained && !host.isCordoned
                 && selector.allSatisfy { host.labels[$0.key] == $0.value }
         }
-        guard let limits = spec.resources, spec.pool.isEmpty, !usable.isEmpty, size > 0 else { return nil }
-        let places = usable.map { host in (1...size).count { host.shortage(for: limits, times: $0) == nil } }
+        guard spec.pool.isEmpty, !usable.isEmpty, size > 0 else { return nil }
+        let places = usable.map { host in (1...size).count { shortage(of: host, $0) == nil } }
         let count = places.reduce(0, +)
         guard count < size else { return nil }
         let reasons = zip(usable, places).prefix(Self.named).map { host, count in
-            "\(host.name) \(host.shortage(for: limits, times: count + 1) ?? "")"
+            "\(host.name) \(shortage(of: host, count + 1) ?? "")"
         }
         let others = usable.count > Self.named ? "; \(usable.count - Self.named) more machines" : ""
         return "the machines have room for \(count) of \(size) members (\(reasons.joined(separator: "; "))\(others)); "
-            + "use lower limits, or add a machine"
+            + "use lower limits\(files > 0 ? " or a lower quota" : ""), or add a machine"
     }
 }
 
@@ -63,6 +78,15 @@ extension HostView {
             return "has \(total) CPU\(others), and \(who) \(need)"
         }
         return nil
+    }
+
+    /// What the host lacks for a number of members that each keep `size` bytes in memory; nil if nothing.
+    func shortage(inMemory size: Int64, times count: Int) -> String? {
+        guard size > 0, let total = sharedMemory, size * Int64(count) > total - reservedSharedMemory else { return nil }
+        let others = reservedSharedMemory > 0 ? ", others reserve \(ByteCount(reservedSharedMemory).rounded)" : ""
+        let who = count == 1 ? "a member needs" : "\(count) members need"
+        return "has \(ByteCount(total).rounded) in /dev/shm\(others), and \(who) "
+            + "\(ByteCount(size * Int64(count)).rounded) for quota and write-ahead log"
     }
 
     /// The smaller part of processor time and memory that is not reserved, in tenths.

@@ -36,6 +36,10 @@ package struct HostView: Equatable, Sendable {
     package var capacity: ClusterResources = ClusterResources()
     /// What other clusters, and the learners of this one, have reserved.
     package var reserved: ClusterResources = ClusterResources()
+    /// The size of its file system in memory in bytes; nil if it is unknown.
+    package var sharedMemory: Int64?
+    /// The part of that file system that other clusters, and the learners of this one, have reserved.
+    package var reservedSharedMemory: Int64 = 0
 
     /// The pool and the record for which it is a Pod; nil for a machine.
     package var pod: HostPod?
@@ -87,6 +91,8 @@ extension HostView {
         architecture = status.observedTime == nil ? nil : status.architecture
         (versions, members, freeDisk) = (status.usableVersions, Int(status.members), status.disk?.available.bytes)
         capacity = ClusterResources(cpu: status.cpu, memory: status.memory?.total)
+        // For an agent that does not report the file system, the memory is the only known bound.
+        sharedMemory = [status.sharedMemory, status.memory].compactMap { $0?.total.bytes }.min()
         freeTenths =
             [status.disk, status.memory].compactMap { $0 }.filter { $0.total.bytes > 0 }
             .map { Int($0.available.bytes * 10 / $0.total.bytes) }.min() ?? 0

@@ -21,11 +21,14 @@ extension Placement {
         version = versions.min()?.description ?? cluster.spec.version ?? ""
         dataSize = cluster.status.members.compactMap(\.dbSize?.bytes).max() ?? 0
         limits = cluster.spec.resources ?? ClusterResources()
+        let files = cluster.spec.storage.sharedMemory
+        sharedMemory = files
+        sharedMemoryHosts = cluster.plannedMembers.filter { $0.settings?.sharedMemory ?? 0 >= files }.map(\.hostName)
         for learner in cluster.status.learners {
-            guard let own = learner.settings?.resources,
-                let index = hosts.firstIndex(where: { $0.name == learner.hostName })
+            guard let own = learner.settings, let index = hosts.firstIndex(where: { $0.name == learner.hostName })
             else { continue }
-            self.hosts[index].reserved = self.hosts[index].reserved.adding(own)
+            self.hosts[index].reserved = self.hosts[index].reserved.adding(own.resources ?? ClusterResources())
+            self.hosts[index].reservedSharedMemory += own.sharedMemory
         }
         isHomebound = Self.isHomebound(cluster, hosts)
         // A member without TLS gets a new address when it changes to TLS, before any other one joins.

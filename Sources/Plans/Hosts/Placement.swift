@@ -28,6 +28,10 @@ package struct Placement: Equatable, Sendable {
     package var dataSize: Int64 = 0
     /// The limits that each member reserves on its host.
     package var limits: ClusterResources = ClusterResources()
+    /// The space that each member reserves in the memory file system of its host, in bytes.
+    package var sharedMemory: Int64 = 0
+    /// The host of each member that has that space already, and keeps it even if the host has too little.
+    package var sharedMemoryHosts: [String] = []
     /// Whether the members stay on the controller's host.
     package var isHomebound = false
     /// A member that listens on a loopback address although its host has another one now; nil if there is none.
@@ -177,7 +181,10 @@ package struct Placement: Equatable, Sendable {
 
     /// What a host lacks for one more member beside those that the cluster has there.
     private func shortage(of host: HostView, _ taken: [String]) -> String? {
-        host.shortage(for: limits, times: taken.count { $0 == host.name } + 1)
+        let count = taken.count { $0 == host.name } + 1
+        let isKept = count <= sharedMemoryHosts.count { $0 == host.name }
+        return host.shortage(for: limits, times: count)
+            ?? (isKept ? nil : host.shortage(inMemory: sharedMemory, times: count))
     }
 
     /// Whether a host is a machine, or a Pod without a member.

@@ -1,10 +1,21 @@
 package import Model
 
-/// The processor time and the memory that the members of all clusters reserve on each host.
+/// The processor time, the memory and the space in `/dev/shm` that the members of all clusters reserve on each host.
 package struct ResourceLedger: Sendable {
+    private struct Amount: Equatable {
+        var limits: ClusterResources = ClusterResources()
+        var sharedMemory: Int64 = 0
+
+        func adding(_ other: Amount, times: Int64 = 1) -> Amount {
+            Amount(
+                limits: limits.adding(other.limits, times: times),
+                sharedMemory: sharedMemory + other.sharedMemory * times)
+        }
+    }
+
     /// By the uid of the cluster, and then by host.
-    private var clusters: [String: [String: ClusterResources]] = [:]
-    private var totals: [String: ClusterResources] = [:]
+    private var clusters: [String: [String: Amount]] = [:]
+    private var totals: [String: Amount] = [:]
 
     /// Creates the ledger of these clusters.
     package init(_ clusters: [EtcdCluster] = []) {
@@ -17,9 +28,16 @@ package struct ResourceLedger: Sendable {
     ///   - cluster: The cluster.
     ///   - planned: The hosts of new members that the record does not have yet.
     package mutating func note(_ cluster: EtcdCluster, planned: [String] = []) {
-        let wanted = cluster.appliedSpec.resources ?? ClusterResources()
-        let present = cluster.hostedMembers.map { ($0.hostName, wanted.covering($0.settings?.resources)) }
-        let all = (present + planned.map { ($0, wanted) }).filter { !$0.1.isEmpty }
+        let spec = cluster.appliedSpec
+        let wanted = Amount(limits: spec.resources ?? ClusterResources(), sharedMemory: spec.storage.sharedMemory)
+        let present = cluster.hostedMembers.map { member -> (String, Amount) in
+            let shared = max(wanted.sharedMemory, member.settings?.sharedMemory ?? 0)
+            return (
+                member.hostName,
+                Amount(limits: wanted.limits.covering(member.settings?.resources), sharedMemory: shared)
+            )
+        }
+        let all = (present + planned.map { ($0, wanted) }).filter { $0.1 != Amount() }
         replace(cluster.metadata.uid, with: Dictionary(all) { $0.adding($1) })
     }
 
@@ -28,7 +46,11 @@ package struct ResourceLedger: Sendable {
 
     /// What is reserved on a host; without the cluster with the uid `besides`.
     package func reserved(on host: String, besides uid: String = "") -> ClusterResources {
-        (totals[host] ?? ClusterResources()).adding(clusters[uid]?[host] ?? ClusterResources(), times: -1)
+        amount(on: host, besides: uid).limits
+    }
+
+    private func amount(on host: String, besides uid: String) -> Amount {
+        (totals[host] ?? Amount()).adding(clusters[uid]?[host] ?? Amount(), times: -1)
     }
 
     /// The hosts with what other clusters have reserved on them.
@@ -36,16 +58,17 @@ package struct ResourceLedger: Sendable {
         guard !totals.isEmpty else { return hosts }
         return hosts.map { host in
             var host = host
-            host.reserved = reserved(on: host.name, besides: cluster.metadata.uid)
+            let others = amount(on: host.name, besides: cluster.metadata.uid)
+            (host.reserved, host.reservedSharedMemory) = (others.limits, others.sharedMemory)
             return host
         }
     }
 
-    private mutating func replace(_ uid: String, with new: [String: ClusterResources]) {
+    private mutating func replace(_ uid: String, with new: [String: Amount]) {
         for (amounts, sign) in [(clusters[uid] ?? [:], Int64(-1)), (new, 1)] {
             for (host, amount) in amounts {
-                let total = (totals[host] ?? ClusterResources()).adding(amount, times: sign)
-                totals[host] = total.isEmpty ? nil : total
+                let total = (totals[host] ?? Amount()).adding(amount, times: sign)
+                totals[host] = total == Amount() ? nil : total
             }
         }
         clusters[uid] = new.isEmpty ? nil : new
