@@ -60,6 +60,7 @@ struct HostReader: Sendable {
             answer: answer, isOwn: record.metadata.name == hosts.own.name, hasChoice: hosts.hasOthers)
         facts.releases = try await store.readable(EtcdRelease.self).objects.map(\.spec)
         facts.pod = pools.sighting(of: record)
+        facts.isFirstCall = hosts.awaitsFirstCall(record.metadata.name)
         if let pod = record.spec.pod {
             let cluster = try await store.find(EtcdCluster.self, named: pod.name, in: pod.namespace)
             facts.clusters = [cluster].compactMap(\.self)

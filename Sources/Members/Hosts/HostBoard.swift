@@ -121,6 +121,11 @@ package final class HostBoard: Sendable {
     /// New clusters wait for these hosts, so that they are not all placed on one.
     package var expectsAnswers: Bool { entries.withLock { $0.values.contains { !$0.isAsked } } }
 
+    /// Whether a host was not asked since a start at which the records may have been replaced by an older copy.
+    ///
+    /// A new leader continues with the records of the former one.
+    package func awaitsFirstCall(_ name: String) -> Bool { !isShared && entries.withLock { $0[name]?.isAsked != true } }
+
     /// Whether a host did not answer when it was last asked.
     package func isSilent(_ name: String) -> Bool { entries.withLock { $0[name]?.silence != nil } }
 

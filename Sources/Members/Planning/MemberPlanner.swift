@@ -119,14 +119,17 @@ package actor MemberPlanner {
     /// This happens if the record was lost and its manifest is applied again. An empty cluster beside the old one would
     /// take its clients, but not its data.
     ///
-    /// - Throws: `AccessProblem` with the processes, the directories and the remedy.
+    /// - Throws: `AccessProblem` with the processes, the directories and the remedy, or with the hosts that may have some.
     func requireNoLeftovers(of cluster: EtcdCluster) async throws {
-        var homes: [MemberHome] = []
+        var (homes, silent): ([MemberHome], [String]) = ([], [])
         for host in hosts.all(for: cluster) {
-            let found = try await hosts.reach(host.name) { try await $0.examine(cluster.displayName) } ?? []
-            homes += found.map(\.home).filter { $0.pid != nil || $0.holdsData }
+            let found = try await hosts.reach(host.name) { try await $0.examine(cluster.displayName) }
+            if found == nil { silent.append(host.name) }
+            homes += (found ?? []).map(\.home).filter { $0.pid != nil || $0.holdsData }
         }
-        guard !homes.isEmpty else { return }
+        guard !homes.isEmpty else {
+            return try UnheardHosts(for: cluster, hosts.placement(for: cluster), silent: silent).requireNone()
+        }
         throw AccessProblem(reason: "MembersExist", description: Self.describe(homes, of: cluster.metadata))
     }
 
@@ -213,7 +216,15 @@ package actor MemberPlanner {
     /// - Returns: the members on all hosts that answer, with ports for those whose client URL is unknown.
     /// - Throws: `AccessProblem` if the members cannot be adopted.
     package func adoption(_ wish: String, for cluster: EtcdCluster) async throws -> Adoption {
-        var adoption = try Adoption(of: try await hosts.foundMembers(of: cluster), wish, for: cluster)
+        let silent = hosts.silentHosts(for: cluster)
+        let found = try await hosts.foundMembers(of: cluster)
+        if cluster.status.incarnation.isEmpty {
+            let unheard = UnheardHosts(
+                for: cluster, hosts.placement(for: cluster), silent: silent + hosts.silentHosts(for: cluster))
+            // The Pods of a cluster get their new certificates at different times.
+            if unheard.includesPod || !found.contains(where: \.isUsed) { try unheard.requireNone() }
+        }
+        var adoption = try Adoption(of: found, wish, for: cluster)
         for index in adoption.members.indices {
             let member = adoption.members[index]
             if member.host.isEmpty {

@@ -128,6 +128,8 @@ public struct EtcdHostStatus: Structure {
     public var fetchedReleases: [String: String] = [:]
     /// The number of members.
     public var members: Int64 = 0
+    /// Whether the machine is silent, and may have members that no record lists.
+    public var membersUnknown: Bool = false
     /// The file system with the members' data.
     public var disk: HostCapacity?
     /// The type of the file system with the members' data.
@@ -179,6 +181,10 @@ public struct EtcdHostStatus: Structure {
         Field("fetchableVersions", \.fetchableVersions, "The etcd versions that it can fetch from the controller."),
         Field("fetchedReleases", \.fetchedReleases, "The SHA-256 of each release that it has fetched, by version."),
         Field("members", \.members, "The number of members on the machine."),
+        Field(
+            "membersUnknown", \.membersUnknown,
+            "Whether the machine is silent, and may have members that no record lists. New clusters that could run "
+                + "there wait until it answers or is drained."),
         Field("disk", \.disk, "The file system with the members' data."),
         Field("fileSystem", \.fileSystem, "The type of the file system with the members' data, such as ext4."),
         Field("mountOptions", \.mountOptions, "The mount options of the file system with the members' data."),

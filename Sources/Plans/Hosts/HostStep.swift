@@ -22,6 +22,8 @@ package struct HostFacts: Sendable {
     package var releases: [EtcdReleaseSpec] = []
     /// What Kubernetes says, if the host is a Pod.
     package var pod: PodSighting?
+    /// Whether this is the first call since a start of the controller, whose records may be an older copy.
+    package var isFirstCall: Bool = false
 
     /// The versions that the host has fetched from an archive which was removed since.
     package var removedReleases: [String] {
@@ -81,6 +83,9 @@ package enum HostStep {
             let count = members.count
             let what = count == 0 ? "" : "; the state of its \(count == 1 ? "member" : "\(count) members") is unknown"
             ready = Condition(.ready, .unknown, reason: "NoAnswer", message: problem + what)
+            if old.conditions[.ready]?.status == .true {
+                step.record.status.membersUnknown = facts.isFirstCall || old.members > count
+            }
             step.effects = [.publish(silence: problem, missing: members)]
         }
         step.record.status.pod = pod

@@ -28,6 +28,8 @@ package struct HostView: Equatable, Sendable {
     package var architecture: String?
     /// The number of its members.
     package var members = 0
+    /// Whether only its answer shows that it has no members beside those of the records.
+    package var mayHideMembers: Bool = false
     /// The free disk space in bytes; nil if it is unknown.
     package var freeDisk: Int64?
     /// The smaller free part of disk and memory, in tenths; hosts in the same tenth are equally good.
@@ -96,10 +98,21 @@ extension HostView {
         freeTenths =
             [status.disk, status.memory].compactMap { $0 }.filter { $0.total.bytes > 0 }
             .map { Int($0.available.bytes * 10 / $0.total.bytes) }.min() ?? 0
+        mayHideMembers = !isOwn && Self.mayHideMembers(record)
         guard let owner = record.spec.pod else { return }
         // Kubernetes reserves processors and memory, and the agent sees those of the whole node.
         (pod, podStatus, capacity) = (owner, status.pod, ClusterResources())
         address = MemberStatus.host(of: record.spec.url) ?? address
         isDrained = isDrained || record.metadata.deletionTimestamp != nil
+    }
+
+    private static func mayHideMembers(_ record: EtcdHost) -> Bool {
+        let (status, isPod) = (record.status, record.spec.pod != nil)
+        // A Pod with a new claim is the only host that is known to be empty before its first answer.
+        guard status.observedTime != nil else {
+            return !isPod || record.metadata.annotations[HostSupply.foundKey] != nil
+        }
+        // The first heartbeat without an answer compares the host with the records.
+        return status.conditions[.ready]?.status == .true || status.membersUnknown || isPod && status.members > 0
     }
 }

@@ -67,7 +67,7 @@ package struct FoundHome: Equatable, Sendable {
     }
 
     /// Whether the home or the process is worth keeping.
-    var isUsed: Bool { isRunning || holdsData }
+    package var isUsed: Bool { isRunning || holdsData }
 
     /// Whether the marker of the home names the cluster, the incarnation and the member of its path.
     ///

@@ -10,7 +10,7 @@ struct HostSupply {
     /// The annotation with the time at which a host was found to be idle.
     private static let idleKey: String = "lodestone.dev/idle-since"
     /// The annotation with the time at which a host was created for a claim or a Pod that had no record.
-    private static let foundKey: String = "lodestone.dev/found"
+    static let foundKey: String = "lodestone.dev/found"
     /// A pass that has just chosen a host has stored its choice by then.
     private static let notice: Duration = .seconds(10)
     /// The time that a person has for `lodestone adopt` or `undelete`, if no member runs.

@@ -39,6 +39,8 @@ enum CreationModel {
         switch effect {
         case .requireReach: break
         case .plan:
+            let silent = controller.world.hosts.filter { !$0.answers }.map(\.name)
+            try UnheardHosts(for: cluster, controller.members.placement(for: cluster), silent: silent).requireNone()
             facts.members = try controller.members.planMembers(of: cluster)
             facts.incarnation = "token-\(controller.world.newID())"
         case .members(let effect): try controller.perform(effect, for: cluster)
