@@ -87,7 +87,7 @@ public struct ReportBuilder: Sendable {
             + hibernationFindings(cluster) + backup.findings
             + drill.findings + MissingBackup.findings(of: cluster, backup.report, at: now)
             + restartFindings(cluster) + FailingChange.findings(of: cluster, at: now)
-            + SourceFindings.findings(of: cluster)
+            + SourceFindings.findings(of: cluster) + SharedNode.findings(of: cluster)
         let ofGateways = gateways.flatMap { GatewaySummary.findings(of: $0, at: now) }
         let all = (own + ofGateways + ofRollouts).map { ReportedFinding($0) } + inspected.flatMap(\.findings)
         report.findings = Self.inOrder(Self.withoutDuplicates(all))

@@ -119,6 +119,8 @@ public struct FindingCode: OpenName {
     public static let membersDownWhilePaused: FindingCode = "MembersDownWhilePaused"
     /// A change of the members fails again and again.
     public static let changeFailing: FindingCode = "ChangeFailing"
+    /// So many members run on one node of Kubernetes that its failure ends the quorum.
+    public static let quorumOnOneNode: FindingCode = "QuorumOnOneNode"
     /// The members still run although `spec.hibernated` is set.
     public static let notHibernated: FindingCode = "NotHibernated"
 

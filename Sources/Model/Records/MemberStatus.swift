@@ -50,6 +50,8 @@ public struct MemberStatus: Structure {
     public var otherPeerURL = ""
     /// The machine on which Lodestone runs the member: `local` is the controller's; empty for Imported clusters.
     public var host = ""
+    /// The node of Kubernetes on which its Pod runs; empty on a machine, or while the Pod has none.
+    public var node: String = ""
     /// The settings with which Lodestone runs the member.
     public var settings: MemberSettings?
     /// The settings before the last change; nil once the member serves with the new ones.
@@ -112,6 +114,7 @@ public struct MemberStatus: Structure {
             "Another peer URL of the member, while the cluster changes between connections with and without TLS."),
         Field(
             "host", \.host, "The machine on which Lodestone runs the member; \"local\" is the controller's machine."),
+        Field("node", \.node, "The node of Kubernetes, if the member runs in a Pod."),
         Field("settings", \.settings, "The settings with which Lodestone runs the member."),
         Field("formerSettings", \.formerSettings, "The settings before the last change, until the member serves."),
         Field("joiningFor", \.joiningFor, "Why the member joins the running cluster; empty once it has a vote."),

@@ -76,6 +76,9 @@ package enum ClusterStep {
     /// Shows whether each member has a host of its own, and notes the ports that clients know.
     private static func note(_ placement: Placement, _ cluster: inout EtcdCluster, at now: Timestamp) {
         guard !cluster.status.clusterID.isEmpty else { return }
+        for (index, member) in cluster.status.members.enumerated() {
+            cluster.status.members[index].node = placement.host(of: member)?.podStatus?.node ?? ""
+        }
         let limit = (cluster.spec.placement ?? ClusterPlacement()).replaceAfter
         guard let verdict = placement.verdict(on: cluster.plannedMembers, replaceAfter: limit) else {
             return cluster.status.conditions.removeAll { $0.type == .placed }

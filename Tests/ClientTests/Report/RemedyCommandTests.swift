@@ -290,6 +290,8 @@ struct RemedyCommandTests {
             })
         clusters.append(
             ReportFixtures.cluster {
+                for index in 0..<3 { $0.status.members[index].node = "node-a" }
+                $0.status.members[2].host = "default-orders-2"
                 $0.status.backup?.notSharedWith = ["two"]
                 $0.status.action = ClusterAction(.promote, "orders-2", for: .size, because: "it has the data")
                 $0.status.action?.failures = 3

@@ -1,0 +1,28 @@
+import Model
+import Report
+import Testing
+
+/// The finding about members that share a node.
+struct SharedNodeTests {
+    @Test(
+        "A node is reported if the members on the other nodes are no quorum",
+        arguments: [
+            ("abc", nil), ("aab", 1), ("aaa", 2), ("aba", 2), ("aabbc", nil), ("aaabc", 2), ("aabc", 1), ("a", nil),
+            ("aa", nil), ("--a", nil),
+        ] as [(String, Int?)])
+    func nodes(places: String, mover: Int?) {
+        var cluster = PoolWorld.cluster("orders")
+        let now = Timestamp(secondsSinceEpoch: 1_800_000_000)
+        cluster.status.members = places.enumerated().map { [cluster] number, node in
+            var member = PoolWorld.member(number, of: cluster)
+            member.node = node == "-" ? "" : String(node)
+            return member
+        }
+        (cluster.status.phase, cluster.status.observedTime) = (.running, now)
+        let report = ReportBuilder(at: now).report([cluster], inspections: [], backups: [])
+        let found = report.clusters.flatMap(\.findings).map(\.finding).filter { $0.code == .quorumOnOneNode }
+        let commands = found.flatMap(\.remedySteps.commands).map(\.line)
+        #expect(commands == (mover.map { ["lodestone host drain default-orders-\($0)"] } ?? []))
+        #expect(found.allSatisfy { $0.severity == .warning && $0.message.hasPrefix("node a runs") })
+    }
+}
