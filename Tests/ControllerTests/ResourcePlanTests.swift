@@ -142,6 +142,16 @@ struct ResourcePlanTests {
         #expect(scene.follow() == [], "an event is not repeated")
     }
 
+    @Test("A Pod has its limits also with a default for another one; a machine has not", arguments: [true, false])
+    func defaultLimit(isPod: Bool) {
+        var scene = Scene()
+        if isPod { scene.placement.hosts[0].pod = HostPod() }
+        let limits = ClusterResources(cpu: CPUCount(millicores: 500), memory: .gibibytes(1))
+        scene.processes["m-1"]?.resources = MemberResourceStatus(enforcing: limits)
+        scene.follow()
+        #expect(scene.cluster.status.conditions[.resourcesEnforced]?.reason == (isPod ? "Enforced" : "RestartPending"))
+    }
+
     @Test("Kills are counted once, and then a higher limit reaches all members, if their host has room")
     func kills() {
         var scene = Scene()

@@ -20,7 +20,8 @@ enum ResourceStep {
         let room = HostRoom(on: placement.hosts)
         let verdicts = ResourceVerdicts(
             spec: spec, members: members + learners, processes: processes,
-            shortage: room.objection(toGiving: spec.resources, to: members))
+            shortage: room.objection(toGiving: spec.resources, to: members),
+            pods: placement.hosts.filter { $0.pod != nil }.map(\.name))
         show(verdicts.limits, as: .resourcesEnforced, &step, at: now)
         show(verdicts.storage, as: .storageApplied, &step, at: now)
         guard !spec.paused else { return }

@@ -15,6 +15,8 @@ struct ResourceVerdicts {
     let processes: [String: ProcessView]
     /// Why the hosts have no room for the limits of the spec; nil if they have.
     let shortage: String?
+    /// The names of the hosts that are Pods.
+    let pods: [String]
 
     /// The condition ResourcesEnforced; nil without limits.
     var limits: Condition? {
@@ -27,7 +29,11 @@ struct ResourceVerdicts {
                 type, .false, reason: status.reason,
                 message: "machine \(member.hostName) does not enforce the limits of \(member.name): \(status.message)")
         }
-        let waiting = running.filter { $0.resources.map { ClusterResources(cpu: $0.cpu, memory: $0.memory) } != wanted }
+        let waiting = running.filter { member in
+            guard let found = member.resources else { return true }
+            let limits = ClusterResources(cpu: found.cpu, memory: found.memory)
+            return pods.contains(member.hostName) ? !wanted.isMet(byPodWith: limits) : limits != wanted
+        }
         let amounts = [wanted.cpu.map { "\($0) CPU" }, wanted.memory.map { "\($0) of memory" }].compactMap(\.self)
         return open(type, waiting)
             ?? Condition(
