@@ -59,6 +59,11 @@ struct HelmChartTests {
             $0["StatefulSet"]?[path: "spec", "template", "metadata", "annotations", "checksum/pool"]
         }
         #expect(checksums[0] != checksums[1])
+        // A new Pod with the same values finds their checksum in the record, and leaves it alone.
+        let noted = manifests.first?.document[path: "metadata", "annotations", "lodestone.dev/chart-checksum"]
+        let script = try texts(pod(in: release)["containers"]?.array?.last?["command"]).joined()
+        let checksum = try #require(noted?.string)
+        #expect(noted == checksums[0] && script.contains("*\(checksum)*) echo"))
     }
 
     @Test("The controller has rights only in the pool's namespace, and none without a pool", arguments: programs)

@@ -7,12 +7,14 @@ imagePullSecrets: []            # such as [{name: registry}]; also for members, 
 
 # The versions of etcd, for members and for the controllers' trial restores. An image needs only etcd, etcdctl and
 # etcdutl in /usr/local/bin. Without a repository and images, add releases with `lodestone etcd add`.
+# Clusters keep a version that is removed here.
 etcd:
   repository: ""                # such as REGISTRY/etcd; the tag is "v" and the version
   versions: ["3.5.30"]
   images: {}                    # further or other images by version, such as {"3.6.4": REGISTRY/etcd@sha256:...}
 
-# The EtcdHostPool that clusters name in spec.placement.pool. The controllers apply it at each start of their Pods.
+# The EtcdHostPool that clusters name in spec.placement.pool. The controllers apply it when these values, the image or
+# the versions of etcd change. An edit of the record stays until then; fields that the values do not set stay after it.
 pool:
   create: true                  # if false, the controllers get no rights in Kubernetes
   name: kubernetes

@@ -22,7 +22,7 @@ terminationMessagePolicy: FallbackToLogsOnError
     umask 077
     cp /bin/busybox /opt/etcd/busybox
     cd /var/lib/lodestone
-    mkdir -p data/keys data/api
+    mkdir -p data/keys data/api etcd
     # The kubelet can open all files of a volume to fsGroup, and the controller refuses such keys.
     chmod -R go= data/keys data/api
     {{- if .Values.keys.secretName }}
@@ -41,6 +41,7 @@ terminationMessagePolicy: FallbackToLogsOnError
   - {name: keys, mountPath: /run/keys}
   {{- end }}
   {{- include "lodestone.setupContainer" . | nindent 2 }}
+{{- /* The versions stay on the claim, because clusters and their trial restores may need one that the values have lost. */}}
 {{- range $version, $image := include "lodestone.etcdImages" . | fromYaml }}
 - name: etcd-{{ replace "." "-" $version }}
   image: {{ quote $image }}
@@ -49,8 +50,9 @@ terminationMessagePolicy: FallbackToLogsOnError
   - sh
   - -euc
   - /opt/etcd/busybox mkdir -p "$0"; /opt/etcd/busybox cp -f /usr/local/bin/etcd* "$0"
-  - /opt/etcd/{{ $version }}
+  - /var/lib/lodestone/etcd/{{ $version }}
   volumeMounts:
+  - {name: data, mountPath: /var/lib/lodestone}
   - {name: etcd, mountPath: /opt/etcd}
   {{- include "lodestone.setupContainer" $ | nindent 2 }}
 {{- end }}
@@ -62,7 +64,7 @@ terminationMessagePolicy: FallbackToLogsOnError
 - --listen={{ .Values.listenAddress }}:7420
 - --log-format=json
 - --log-level={{ .Values.logLevel }}
-- --etcd-dir=/opt/etcd
+- --etcd-dir=/var/lib/lodestone/etcd
 {{- /* Other controllers use the first name. */}}
 - --server-name=$(POD_NAME).{{ $name }}-headless.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 - --server-name={{ $name }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
@@ -136,7 +138,6 @@ terminationMessagePolicy: FallbackToLogsOnError
     timeoutSeconds: 10
   volumeMounts:
   - {name: data, mountPath: /var/lib/lodestone}
-  - {name: etcd, mountPath: /opt/etcd, readOnly: true}
   - {name: tmp, mountPath: /tmp}
   {{- if .Values.keys.secretName }}
   # Read-only, because a key that is added here would be lost with the Pod.
@@ -157,7 +158,10 @@ terminationMessagePolicy: FallbackToLogsOnError
   {{- include "lodestone.restricted" . | nindent 2 }}
 {{- end }}
 
-{{/* Applies the pool. The Pod is not ready before that, so `helm --wait` fails for a pool that the controller refuses. */}}
+{{/*
+Applies the pool, unless it has the checksum of these values, so a restart undoes no edit. Fields that the values do not
+name stay in any case. The Pod is not ready before that, so `helm --wait` fails for a pool that the controller refuses.
+*/}}
 {{- define "lodestone.poolContainer" -}}
 - name: pool
   image: {{ include "lodestone.image" . | quote }}
@@ -166,7 +170,14 @@ terminationMessagePolicy: FallbackToLogsOnError
   - -uc
   - |
     trap 'exit 0' TERM
-    until lodestone wait --for ready --timeout 10s && lodestone apply -f /etc/lodestone/pool.yaml; do sleep 5; done
+    apply() {
+      lodestone wait --for ready --timeout 10s && pools=$(lodestone get etcdhostpools -o json) || return
+      case $pools in
+        *{{ include "lodestone.poolChecksum" . }}*) echo "The pool has these values already." ;;
+        *) lodestone apply --server-side --force-conflicts -f /etc/lodestone/pool.yaml ;;
+      esac
+    }
+    until apply; do sleep 5; done
     touch /tmp/applied
     sleep infinity &
     wait

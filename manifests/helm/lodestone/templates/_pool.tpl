@@ -1,11 +1,21 @@
 {{/* The EtcdHostPool. It is a record of Lodestone, not of Kubernetes. */}}
 {{- define "lodestone.pool" -}}
-{{- $template := deepCopy .Values.pool.podTemplate -}}
-{{- with .Values.imagePullSecrets }}{{ $template = merge $template (dict "spec" (dict "imagePullSecrets" .)) }}{{ end -}}
 apiVersion: lodestone.dev/v1alpha1
 kind: EtcdHostPool
 metadata:
   name: {{ .Values.pool.name | quote }}
+  annotations:
+    lodestone.dev/chart-checksum: {{ include "lodestone.poolChecksum" . | quote }}
+{{ include "lodestone.poolSpec" . }}
+{{- end }}
+
+{{- define "lodestone.poolChecksum" -}}
+{{- print .Values.pool.name "\n" (include "lodestone.poolSpec" .) | sha256sum -}}
+{{- end }}
+
+{{- define "lodestone.poolSpec" -}}
+{{- $template := deepCopy .Values.pool.podTemplate -}}
+{{- with .Values.imagePullSecrets }}{{ $template = merge $template (dict "spec" (dict "imagePullSecrets" .)) }}{{ end -}}
 spec:
   namespace: {{ include "lodestone.poolNamespace" . | quote }}
   image: {{ include "lodestone.image" . | quote }}

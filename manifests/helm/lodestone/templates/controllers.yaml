@@ -27,7 +27,7 @@ spec:
       annotations:
         kubectl.kubernetes.io/default-container: controller
         {{- if .Values.pool.create }}
-        checksum/pool: {{ include "lodestone.pool" . | sha256sum | quote }}
+        checksum/pool: {{ include "lodestone.poolChecksum" . | quote }}
         {{- end }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
