@@ -132,7 +132,7 @@ struct LostStoreTests {
     // MARK: Help
 
     /// Ends the controller, deletes its record store and starts it again.
-    private static func loseStore(of fixture: ControllerFixture, _ controller: inout ChildProcess) async throws {
+    static func loseStore(of fixture: ControllerFixture, _ controller: inout ChildProcess) async throws {
         try await controller.end()
         for name in directoryEntries(fixture.data) where name.hasPrefix("store") || name.hasSuffix(".sqlite") {
             removeTree("\(fixture.data)/\(name)")

@@ -19,8 +19,10 @@ final class PoolConnection: Sendable {
     let api: KubernetesAPI
     /// Why Kubernetes has refused to create the objects of a host, by the name of the host.
     let refusals: Mutex<[String: String]> = Mutex([:])
-    /// The names of hosts for which Kubernetes has an object with another owner.
-    let foreignNames: Mutex<Set<String>> = Mutex([])
+    /// The objects that had another owner when a host needed their names, each with the name of that host.
+    let foreignObjects: Mutex<[PoolObject.Key: String]> = Mutex([:])
+    /// The names of the Pods whose successor Kubernetes has refused in the last pass.
+    let irreplaceable: Mutex<Set<String>> = Mutex([])
     private let mirrors: [PoolObject.Kind: ObjectMirror<PoolObject>]
     private let life: (stream: AsyncStream<Void>, continuation: AsyncStream<Void>.Continuation) =
         AsyncStream.makeStream()

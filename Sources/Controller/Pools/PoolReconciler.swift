@@ -77,7 +77,14 @@ struct PoolReader: Sendable {
         var facts = PoolFacts()
         // A record is stored before its objects are created, so the objects are read first.
         facts.objects = try connection.objects()
-        facts.foreignNames = connection.foreignNames.withLock(\.self)
+        // A person takes the objects of a former pool over one after the other.
+        let foreign = connection.foreignObjects.withLock(\.self).filter { [objects = facts.objects] entry in
+            objects[entry.key]?.poolUID != pool.metadata.uid
+        }
+        connection.foreignObjects.withLock { $0 = foreign }
+        facts.foreignNames = Set(foreign.values)
+        facts.irreplaceable = connection.irreplaceable.withLock(\.self)
+        facts.releases = Set(try await store.readable(EtcdRelease.self).objects.map(\.spec.version))
         facts.hosts = try await store.list(EtcdHost.self)
         facts.clusters = try await store.list(EtcdCluster.self)
         facts.gateways = try await store.list(EtcdGateway.self)

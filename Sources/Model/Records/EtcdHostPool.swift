@@ -145,7 +145,8 @@ public struct EtcdHostPoolSpec: Structure {
         Field(
             "etcdImages", \.etcdImages,
             "The official image of each etcd version, such as \"3.5.16\". Its programs are copied into the Pods, "
-                + "which do not restart for it. Versions from `lodestone etcd add` need no image.", .atMost(16)),
+                + "which do not restart for it. Versions from `lodestone etcd add` need no image. A removed image "
+                + "stays in use while a cluster needs its version.", .atMost(16)),
         Field(
             "storageClass", \.storageClass,
             "The storage class of new claims; the default class if not given. A claim has three times the quota of "
@@ -225,6 +226,8 @@ public struct EtcdHostPoolStatus: Structure {
     public var outdatedPods: Int64?
     /// The claims of removed members.
     public var quarantinedClaims: Int64?
+    /// The images of etcd that Pods get, by version.
+    public var etcdImages: [String: String] = [:]
     /// The generation of the spec that was last applied.
     public var observedGeneration: Int64?
     /// The conditions of the pool.
@@ -239,6 +242,9 @@ public struct EtcdHostPoolStatus: Structure {
         Field("runningPods", \.runningPods, "The number of Pods that run."),
         Field("outdatedPods", \.outdatedPods, "The number of Pods with a former image, template or limit."),
         Field("quarantinedClaims", \.quarantinedClaims, "The number of claims that are kept after their member left."),
+        Field(
+            "etcdImages", \.etcdImages,
+            "The images of etcd that Pods get: those of the spec, and former ones whose version a cluster still needs."),
         Field("observedGeneration", \.observedGeneration, "The generation of the spec that was last applied."),
         Field("conditions", \.conditions, "The conditions of the pool.", .keyed(by: "type")),
     ]

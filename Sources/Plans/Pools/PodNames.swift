@@ -20,6 +20,7 @@ package struct PodNames: Sendable {
     static let quarantineLabel: String = "lodestone.dev/quarantined"
     static let namespaceLabel: String = "lodestone.dev/namespace"
     static let purposeLabel: String = "lodestone.dev/purpose"
+    static let ownerLabel: String = "lodestone.dev/owner"
     /// The annotation with the name of the cluster or gateway, which may be too long for a label.
     static let nameKey: String = "lodestone.dev/name"
     /// The annotation with a digest of what the object was made from.
@@ -46,7 +47,7 @@ package struct PodNames: Sendable {
     var selector: Value {
         [
             Self.namespaceLabel: .string(owner.namespace), Self.purposeLabel: .string(owner.purpose.rawValue),
-            "lodestone.dev/owner": .string(base),
+            Self.ownerLabel: .string(base),
         ]
     }
 

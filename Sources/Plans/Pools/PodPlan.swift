@@ -26,7 +26,7 @@ struct PodPlan {
     func upkeep(of host: EtcdHost) -> [PoolEffect] {
         let name = host.metadata.name
         let (identity, claim) = (object(.secret, PodNames.identity(of: name)), object(.claim, name))
-        var effects = certify(host, identity)
+        var effects = certify(host, identity) + relabel([identity, claim, object(.pod, name)].compactMap(\.self))
         let needsClaim = user.owner.purpose == .member
         if needsClaim { effects += provide(claim, of: name) }
         // The only member moves to another claim while its Pod still keeps the deleted one.
@@ -37,8 +37,9 @@ struct PodPlan {
         }
         guard let pod = object(.pod, name), let state = pod.pod else {
             guard let identity, !identity.isDeleting, !needsClaim || claim?.isDeleting == false else { return effects }
-            let needed = missingVersions(of: host).filter(user.versions.contains)
-            return effects + [.create(.pod, documents.pod(of: name, identity: identity, copying: needed))]
+            let document = nextPod(of: host, identity)
+            if user.occupied.contains(name) { return effects + [.recreate(document)] }
+            return mayShareService ? effects : effects + [.create(.pod, document)]
         }
         guard !pod.isDeleting else { return effects }
         if state.hasEnded { return effects + [.delete(pod)] }
@@ -49,10 +50,38 @@ struct PodPlan {
         return copiers.isEmpty ? effects : effects + [.extend(pod, containers: copiers)]
     }
 
-    /// Why versions of etcd did not reach a host that runs.
+    private func nextPod(of host: EtcdHost, _ identity: PoolObject) -> Value {
+        let needed = missingVersions(of: host).filter(user.versions.contains)
+        return documents.pod(of: host.metadata.name, identity: identity, copying: needed)
+    }
+
+    /// Whether a new cluster lacks its Service, which a pool with another name may have for an earlier one.
+    private var mayShareService: Bool {
+        user.owner.purpose == .member && user.servers > 0 && user.occupied.isEmpty
+            && object(.service, documents.names.base) == nil
+    }
+
+    /// Restores the labels of a host's objects; a Pod without them leaves its Service and its budget.
+    private func relabel(_ objects: [PoolObject]) -> [PoolEffect] {
+        let marked = PoolObject(documents.marks, of: .secret)
+        return objects.filter { !$0.isDeleting && ($0.owner ?? user.owner) == user.owner && !$0.hasLabels(of: marked) }
+            .map { .patch($0, documents.marks) }
+    }
+
+    /// Why a host that runs lacks its limits or versions of etcd.
     func problems(of host: EtcdHost) -> [String] {
-        guard let state = object(.pod, host.metadata.name)?.pod else { return [] }
-        return missingVersions(of: host).compactMap { version in
+        guard let pod = object(.pod, host.metadata.name), let state = pod.pod else { return [] }
+        let isOverruled = pod.revision == documents.revision && !user.limits.isMet(byPodWith: state.limits)
+        let limits = [state.limits.cpu.map { "\($0) CPU" }, state.limits.memory.map { "\($0) of memory" }]
+            .compactMap(\.self).joined(separator: " and ")
+        let overruled =
+            "Kubernetes has given \(pod.key) \(limits.isEmpty ? "no limits" : limits) instead of spec.resources; "
+            + "exclude the Pod from the webhook or autoscaler that changes limits"
+        return (isOverruled ? [overruled] : []) + copyFailures(of: host, state)
+    }
+
+    private func copyFailures(of host: EtcdHost, _ state: PodState) -> [String] {
+        missingVersions(of: host).compactMap { version in
             guard let failure = state.additions[currentCopier(of: version, in: state)], !failure.isEmpty else {
                 return nil
             }
@@ -73,7 +102,7 @@ struct PodPlan {
         let (uid, now) = (host.metadata.uid, supply.now)
         let parts = identity?.revision.split(separator: " ") ?? []
         if parts.first == uid[...], let issued = parts.last.flatMap({ Timestamp(String($0)) }),
-            now - issued < identityAge
+            now - issued < identityAge, identity?.isAltered == false
         {
             return []
         }
@@ -125,14 +154,29 @@ struct PodPlan {
     /// The Pods that differ from a new one, or whose claim a person has deleted; the leader's is the last.
     var outdated: [PoolObject] {
         guard user.exists else { return [] }
-        let current = ["tools"] + pool.spec.etcdImages.keys.map { documents.copierName(of: $0) }
+        let current = pool.spec.etcdImages.keys.map { documents.copierName(of: $0) }
         let pods = supply.hosts.compactMap { object(.pod, $0.metadata.name) }.filter { pod in
             guard let state = pod.pod, !pod.isDeleting, !state.hasEnded else { return false }
-            let waitsForFormerImage = !state.isRunning && !state.preparations.allSatisfy(current.contains)
+            let waitsForFormerImage =
+                !state.isRunning && state.preparations.contains { PoolDocuments.isCopier($0) && !current.contains($0) }
             return pod.revision != documents.revision || waitsForFormerImage
                 || object(.claim, pod.key.name)?.isDeleting == true
         }
         return pods.filter { $0.key.name != user.leader } + pods.filter { $0.key.name == user.leader }
+    }
+
+    /// The dry run of the Pod that would replace one; nil while the host has no Secret, without which it gets no Pod.
+    func successor(of pod: PoolObject) -> PodDryRun? {
+        guard let host = supply.hosts.first(where: { $0.metadata.name == pod.key.name }),
+            let identity = object(.secret, PodNames.identity(of: pod.key.name))
+        else { return nil }
+        return PodDryRun(document: nextPod(of: host, identity), predecessor: pod.pod)
+    }
+
+    /// Whether a Pod is the only one that serves its record, and would be replaced by one with other settings.
+    func needsTrial(_ pod: PoolObject) -> Bool {
+        user.servers == 1 && user.serving == [pod.key.name] && pod.revision != documents.revision
+            && pod.provedRevision != documents.revision
     }
 
     /// Whether a Pod is away or does not serve, so that no other one is taken.

@@ -34,6 +34,15 @@ struct PoolDocuments {
             .merging(patch: ["spec": spec])
     }
 
+    /// A Pod with the template of the pool, for a dry run.
+    static func sample(of pool: EtcdHostPool) -> Value {
+        let record = ObjectMeta(name: "template", namespace: "lodestone")
+        let documents = PoolDocuments(
+            for: PoolUser(HostPod(in: pool.metadata.name, for: .member, of: record)), in: pool)
+        let identity = PoolObject(["metadata": ["name": "template", "uid": .string(pool.metadata.uid)]], of: .secret)
+        return documents.pod(of: documents.names.base, identity: identity, copying: [])
+    }
+
     private static func document(
         _ kind: PoolObject.Kind, _ name: String, in pool: EtcdHostPool, revision: String
     ) -> Value {
@@ -50,11 +59,16 @@ struct PoolDocuments {
     }
 
     private func document(_ kind: PoolObject.Kind, _ name: String, _ spec: Value?, revision: String? = nil) -> Value {
-        let own: Value = ["labels": names.selector, "annotations": [PodNames.nameKey: .string(user.owner.name)]]
         var document = Self.document(kind, name, in: pool, revision: revision ?? PodNames.digest(spec?.json ?? ""))
-            .merging(patch: ["metadata": own])
+            .merging(patch: marks)
         document["spec"] = spec
         return document
+    }
+
+    /// The labels and the annotation that tie an object to its pool and its record, as a merge patch.
+    var marks: Value {
+        let labels = names.selector.merging(patch: [PodNames.poolLabel: .string(pool.metadata.name)])
+        return ["metadata": ["labels": labels, "annotations": [PodNames.nameKey: .string(user.owner.name)]]]
     }
 
     // MARK: One cluster or gateway
@@ -127,6 +141,12 @@ struct PoolDocuments {
             + (attempt > 1 ? "-try\(attempt)" : "")
     }
 
+    /// Whether a container has the name of a copier; webhooks add containers of their own, and may wrap commands.
+    static func isCopier(_ name: String) -> Bool {
+        let parts = name.split(separator: "-")
+        return parts.count > 4 && parts[0] == "etcd" && parts[1...3].allSatisfy { Int($0) != nil }
+    }
+
     /// The container that copies the programs of a version from its image; the agent sees all of them or none.
     func copier(of version: String, named name: String? = nil) -> Value {
         let (box, next) = ("/tools/busybox", "\(Self.home)/.etcd-\(version)")
@@ -181,12 +201,14 @@ struct PoolDocuments {
         return selectingOwnPods(spec.merging(patch: pool.spec.podTemplate?.spec.encoded ?? [:]))
     }
 
+    private func limited(_ container: Value) -> Value { Self.container(container, with: user.limits) }
+
     /// Gives a container the limits as requests too, so that the Pod has the class Guaranteed.
-    private func limited(_ container: Value) -> Value {
-        guard !user.limits.isEmpty else { return container }
+    static func container(_ container: Value, with limits: ClusterResources) -> Value {
+        guard !limits.isEmpty else { return container }
         var amounts: Value = [:]
-        amounts["cpu"] = user.limits.cpu.map { .string("\($0.millicores)m") }
-        amounts["memory"] = user.limits.memory.map { .string($0.description) }
+        amounts["cpu"] = limits.cpu.map { .string("\($0.millicores)m") }
+        amounts["memory"] = limits.memory.map { .string($0.description) }
         return container.merging(patch: ["resources": ["requests": amounts, "limits": amounts]])
     }
 

@@ -6,6 +6,10 @@ package struct PoolFacts: Sendable {
     package var objects: [PoolObject.Key: PoolObject] = [:]
     /// The names of hosts for which Kubernetes has an object with another owner, such as the claim of another pool.
     package var foreignNames: Set<String> = []
+    /// The names of the Pods whose successor Kubernetes has refused in the last pass.
+    package var irreplaceable: Set<String> = []
+    /// The versions of the releases that were added, which need no image.
+    package var releases: Set<String> = []
     /// All hosts, also those of other pools.
     package var hosts: [EtcdHost] = []
     package var clusters: [EtcdCluster] = []
@@ -37,14 +41,22 @@ package enum PoolEffect: Equatable, Sendable {
     case updateHost(EtcdHost)
     /// Marks the record of a host as deleted; its finalizer keeps it until the Pod is gone.
     case deleteHost(EtcdHost)
-    /// Creates an object, unless one has its name.
+    /// Creates an object, unless one has its name; Kubernetes refuses a field that it does not know.
     case create(PoolObject.Kind, Value, adding: Content? = nil)
+    /// Creates the Pod of a member or instance again, which must return even if Kubernetes drops a field.
+    case recreate(Value)
     /// Changes an object by a JSON merge patch.
     case patch(PoolObject, Value, adding: Content? = nil)
     /// Adds ephemeral containers to a Pod.
     case extend(PoolObject, containers: [Value])
-    /// Asks for the end of a Pod, which its budget may refuse.
-    case evict(PoolObject)
+    /// Asks whether Kubernetes would admit a Pod, and changes nothing.
+    case check(PodDryRun)
+    /// Creates a trial Pod if Kubernetes would admit the successor of a Pod.
+    ///
+    /// If a quota or a policy refuses only the trial Pod, the dry run is all the proof that the Pod gets.
+    case startTrial(for: PoolObject, Value, after: PodDryRun, proof: Value)
+    /// Asks for the end of a Pod if Kubernetes would admit its successor; its budget may refuse.
+    case evict(PoolObject, after: PodDryRun)
     /// Deletes exactly this object, and never by force: a Pod on a silent node may still run.
     case delete(PoolObject)
 
@@ -53,7 +65,10 @@ package enum PoolEffect: Equatable, Sendable {
         switch self {
         case .createHost(let host), .updateHost(let host), .deleteHost(let host): .init(.pod, host.metadata.name)
         case .create(let kind, let document, _): .init(kind, document[path: "metadata", "name"]?.string ?? "")
-        case .patch(let object, _, _), .extend(let object, _), .evict(let object), .delete(let object): object.key
+        case .recreate(let document): .init(.pod, document[path: "metadata", "name"]?.string ?? "")
+        case .check(let dryRun): .init(.pod, dryRun.document[path: "metadata", "name"]?.string ?? "")
+        case .startTrial(let pod, _, _, _): pod.key
+        case .patch(let object, _, _), .extend(let object, _), .evict(let object, _), .delete(let object): object.key
         }
     }
 }

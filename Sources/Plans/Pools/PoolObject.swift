@@ -44,6 +44,8 @@ package struct PoolObject: Equatable, Sendable {
     package let owner: HostPod?
     /// A digest of what it was made from.
     package let revision: String
+    /// The revision of a Pod's successor that a trial Pod has proved.
+    let provedRevision: String?
     package let isDeleting: Bool
     /// The state of a Pod.
     package let pod: PodState?
@@ -53,8 +55,14 @@ package struct PoolObject: Equatable, Sendable {
     let isPlaced: Bool
     /// Since when a claim is in quarantine.
     let quarantineTime: Timestamp?
-    /// The keys of a Secret.
+    /// The keys that the pool has written into a Secret.
     package let keys: [String]
+    /// Whether the values of these keys have changed since.
+    let isAltered: Bool
+    /// The labels by which Services, budgets and watches select it.
+    private let labels: [String?]
+    /// The spec of a Service or a budget; empty for other kinds.
+    let spec: Value
 
     /// Reads a document of Kubernetes.
     package init(_ document: Value, of kind: Kind) {
@@ -64,6 +72,7 @@ package struct PoolObject: Equatable, Sendable {
         uid = metadata["uid"]?.string ?? ""
         poolUID = label(PodNames.uidLabel) ?? ""
         revision = metadata[path: "annotations", PodNames.revisionKey]?.string ?? ""
+        provedRevision = metadata[path: "annotations", TrialPod.proofKey]?.string
         isDeleting = metadata["deletionTimestamp"]?.string != nil
         if let purpose = label(PodNames.purposeLabel).flatMap(HostPod.Purpose.init(rawValue:)),
             let namespace = label(PodNames.namespaceLabel),
@@ -84,8 +93,13 @@ package struct PoolObject: Equatable, Sendable {
             Timestamp(secondsSinceEpoch: Int64(text).flatMap { $0 > 1_000_000_000 ? $0 : nil } ?? .max)
         }
         version = quarantineTime == nil ? nil : metadata["resourceVersion"]?.string
-        keys = kind == .secret ? document["data"]?.members?.keys.sorted() ?? [] : []
+        (keys, isAltered) = kind == .secret ? SecretNote.read(document) : ([], false)
+        labels = [PodNames.poolLabel, PodNames.namespaceLabel, PodNames.purposeLabel, PodNames.ownerLabel].map(label)
+        spec = kind == .service || kind == .budget ? document["spec"] ?? [:] : [:]
     }
+
+    /// Whether it is selected like another object, and names the same record.
+    func hasLabels(of other: PoolObject) -> Bool { labels == other.labels && owner == other.owner }
 }
 
 /// What the status of a Pod says.
@@ -104,7 +118,10 @@ package struct PodState: Equatable, Sendable {
     let hasEnded: Bool
     /// Why the agent does not run or cannot be reached; empty if Kubernetes knows no reason.
     let problem: String
+    /// Whether no node takes it, or a container cannot start.
+    let isStuck: Bool
     let limits: ClusterResources
+    let usage: PodUsage
     /// When the container was killed for its memory, if that is how it last ended.
     let memoryKillTime: Timestamp?
     /// The names of the init containers.
@@ -132,6 +149,7 @@ package struct PodState: Equatable, Sendable {
         limits = ClusterResources(
             cpu: given?["cpu"]?.string.flatMap { CPUCount($0) },
             memory: given?["memory"]?.string.flatMap { ByteCount($0) })
+        usage = PodUsage(spec)
         let end = own?[path: "state", "terminated"] ?? own?[path: "lastState", "terminated"]
         memoryKillTime = end?["reason"] == "OOMKilled" ? end?["finishedAt"]?.string.flatMap { Timestamp($0) } : nil
         preparations = names(spec["initContainers"])
@@ -147,6 +165,7 @@ package struct PodState: Equatable, Sendable {
 
         let scheduled = entry("PodScheduled", in: status["conditions"], by: "type")
         let containers = (status["initContainerStatuses"]?.array ?? []) + [own].compactMap(\.self)
+        isStuck = scheduled?["status"] == "False" || containers.contains { Self.failure(of: $0) != nil }
         if document[path: "metadata", "deletionTimestamp"]?.string != nil {
             problem = node.isEmpty ? "its Pod is being deleted" : "its Pod is being deleted on node \(node)"
         } else if hasEnded {

@@ -16,6 +16,8 @@ package struct PoolStep {
     private var figures: EtcdHostPoolStatus = EtcdHostPoolStatus()
     private var isWaiting: Bool = false
 
+    private let stored: EtcdHostPool
+    /// The record with the images that are kept.
     private let pool: EtcdHostPool
     private let facts: PoolFacts
     private let now: Timestamp
@@ -26,12 +28,18 @@ package struct PoolStep {
     private var taken: Set<String>
     /// The records for which another pool with this name has Pods or data.
     private var contested: Set<HostPod> = []
+    /// The records that get hosts for their Pods and claims in this pass, which `hosts` does not have yet.
+    private var recovered: Set<HostPod> = []
 
     package init(_ pool: EtcdHostPool, _ facts: PoolFacts, now: Timestamp) {
-        (self.pool, self.facts, self.now) = (pool, facts, now)
+        let images = KeptImages(of: pool, facts)
+        var applied = pool
+        applied.spec.etcdImages = images.all
+        (stored, self.pool, self.facts, self.now) = (pool, applied, facts, now)
         objects = facts.objects.filter { $0.value.poolUID == pool.metadata.uid }
         hosts = facts.hosts.filter { $0.spec.pod?.pool == pool.metadata.name }
         taken = Set(facts.hosts.map(\.metadata.name))
+        checkTemplate()
         noteStrangers()
         recover()
         taken.formUnion(facts.objects.keys.filter { $0.kind == .pod || $0.kind == .claim }.map(\.name))
@@ -44,11 +52,22 @@ package struct PoolStep {
         for host in hosts where host.metadata.deletionTimestamp != nil {
             effects += PodPlan.removal(of: host, among: objects, at: now)
         }
-        renew(plans)
+        renew(plans, &shared)
         sweep(besides: shared)
+        notes += images.notes
+        figures.etcdImages = images.all
         figures.pods = Int64(staying.count)
         figures.runningPods = Int64(staying.count { objects[.init(.pod, $0.metadata.name)]?.pod?.isRunning == true })
         figures.quarantinedClaims = Int64(objects.values.count { $0.quarantineTime != nil })
+    }
+
+    /// Lets Kubernetes judge the template until it has accepted it; a Pod that returns would lose a wrong field silently.
+    private mutating func checkTemplate() {
+        let isAccepted =
+            pool.status.observedGeneration == pool.metadata.generation
+            && pool.status.conditions[.ready]?.status == .true
+        guard pool.spec.podTemplate != nil, !isAccepted else { return }
+        effects.append(.check(PodDryRun(document: PoolDocuments.sample(of: pool), predecessor: nil)))
     }
 
     /// A plan for each record that needs hosts or has some, in the order of their names.
@@ -84,7 +103,7 @@ package struct PoolStep {
         } else if supply.shortage > 0, contested.contains(user.owner) {
             // An empty cluster would share the Service of the former one.
             problems.append("\(record) gets no Pod, because another pool with this name has Pods or claims for it")
-        } else if supply.shortage > 0 {
+        } else if supply.shortage > 0, !recovered.contains(user.owner) {
             let free = (0...).lazy.map(documents.names.host).filter { [taken] in !taken.contains($0) }
             for name in Array(free.prefix(supply.shortage)) {
                 taken.insert(name)
@@ -102,7 +121,7 @@ package struct PoolStep {
         keep(.secret, documents.clientSecret(ofVersion: version), adding: original, of: user.owner, in: &shared)
     }
 
-    /// Creates an object, or changes it if it was made from something else.
+    /// Creates an object, or changes it if it was made from something else or has drifted.
     private mutating func keep(
         _ kind: PoolObject.Kind, _ document: Value, adding content: PoolEffect.Content? = nil, of owner: HostPod?,
         in kept: inout Set<PoolObject.Key>
@@ -112,15 +131,18 @@ package struct PoolStep {
             if kept.insert(wanted.key).inserted { effects.append(.create(kind, document, adding: content)) }
             return
         }
-        guard found.owner == owner else {
+        // An object without an owner has lost a label, unless it is the Service of the pool.
+        let isDomain = wanted.key == .init(.service, PodNames.domain(of: pool))
+        guard found.owner == owner || found.owner == nil && !isDomain else {
             return problems.append("two records need the name of \(wanted.key); create one of them with another name")
         }
         kept.insert(wanted.key)
-        if found.revision != wanted.revision { effects.append(.patch(found, document, adding: content)) }
+        guard let patch = ObjectDrift(found: found, document: document).patch else { return }
+        effects.append(.patch(found, patch, adding: content))
     }
 
     /// Replaces outdated Pods through the Eviction API, so that their budget and their cluster decide the moment.
-    private mutating func renew(_ plans: [PodPlan]) {
+    private mutating func renew(_ plans: [PodPlan], _ kept: inout Set<PoolObject.Key>) {
         var room = min(Self.renewals, facts.disruptions ?? .max) - plans.count(where: \.isDisturbed)
         let disturbed = plans.filter(\.isDisturbed).prefix(Self.named).map(\.documents.names.base)
         // Without this, a user would not know which clusters hold up all others.
@@ -133,10 +155,33 @@ package struct PoolStep {
             guard !outdated.isEmpty, !plan.supply.user.isPaused else { continue }
             // A standby is not settled until its cut-over, which may be never.
             isWaiting = isWaiting || !plan.supply.user.serving.isEmpty || plan.supply.user.isSettled
-            effects += outdated.filter(plan.isBroken).map(PoolEffect.evict)
-            guard room > 0, let next = plan.renewal else { continue }
-            room -= 1
-            effects.append(.evict(next))
+            for pod in outdated where plan.isBroken(pod) {
+                if let dryRun = plan.successor(of: pod) { effects.append(.evict(pod, after: dryRun)) }
+            }
+            guard let next = plan.renewal, let dryRun = plan.successor(of: next) else { continue }
+            let trial = TrialPod(predecessor: next, successor: dryRun.document)
+            if let found = objects[trial.key] {
+                guard plan.needsTrial(next), found.revision == plan.documents.revision, let state = found.pod,
+                    !state.hasEnded
+                else { continue }
+                kept.insert(trial.key)
+                if state.isRunning {
+                    effects.append(.patch(next, trial.proof))
+                } else if state.isStuck {
+                    problems.append(
+                        "\(next.key) is not replaced, because a trial of its settings fails: \(state.problem)")
+                }
+                if !state.isStuck { room -= 1 }
+            } else if facts.irreplaceable.contains(next.key.name) {
+                // A record whose Pods are refused must not hold up the others.
+                effects.append(.check(dryRun))
+            } else if room > 0 {
+                room -= 1
+                effects.append(
+                    plan.needsTrial(next)
+                        ? .startTrial(for: next, trial.document, after: dryRun, proof: trial.proof)
+                        : .evict(next, after: dryRun))
+            }
         }
         figures.outdatedPods = Int64(count)
         if count > 0 { notes.append("\(count == 1 ? "1 Pod waits" : "\(count) Pods wait") to be replaced\(obstacle)") }
@@ -153,6 +198,7 @@ package struct PoolStep {
             guard let owner = object.owner, !object.isDeleting, objects[.init(.claim, name)]?.quarantineTime == nil,
                 taken.insert(name).inserted
             else { continue }
+            recovered.insert(owner)
             effects.append(.createHost(HostSupply.host(name, of: owner, in: pool, foundAt: now)))
         }
     }
@@ -174,7 +220,7 @@ package struct PoolStep {
         let leftovers = objects.values.filter { object in
             guard !object.isDeleting, !kept.contains(object.key) else { return false }
             switch object.key.kind {
-            case .pod: return remains.contains(object.key)
+            case .pod: return remains.contains(object.key) || object.key.name.hasSuffix(TrialPod.ending)
             case .claim:
                 guard let since = object.quarantineTime, since < now else { return false }
                 return now - since >= facts.quarantineAge && !names.contains(object.key.name)
@@ -220,7 +266,7 @@ package struct PoolStep {
                 .ready, .false, reason: "Refused",
                 message: (all.prefix(Self.named) + more + notes.prefix(Self.named)).joined(separator: "; "))
         }
-        var step = Self.show(condition, figures, in: pool, at: now)
+        var step = Self.show(condition, figures, in: stored, at: now)
         let pause: Int = !refusals.isEmpty ? 10 : isWaiting ? 2 : 30
         step.next = .again(after: .seconds(pause), because: "the Pods are compared with the records again")
         return step
@@ -231,7 +277,9 @@ package struct PoolStep {
         EtcdHostPool, Never
     > {
         let condition = Condition(.ready, .unknown, reason: problem.reason, message: problem.description)
-        var step = show(condition, EtcdHostPoolStatus(), in: pool, at: now)
+        var status = EtcdHostPoolStatus()
+        status.etcdImages = pool.status.etcdImages.merging(pool.spec.etcdImages) { $1 }
+        var step = show(condition, status, in: pool, at: now)
         step.next = .again(after: .seconds(10), because: "Kubernetes is asked again")
         return step
     }

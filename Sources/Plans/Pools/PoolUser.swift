@@ -73,6 +73,7 @@ struct PoolUser {
             (demand, servers) = (gateway.spec.replicas, gateway.spec.replicas)
         }
         port = gateway.spec.port ?? port
+        limits = ClusterResources(cpu: gateway.spec.resources?.cpu, memory: gateway.spec.resources?.memory)
         patience = gateway.spec.placement?.replaceAfter ?? patience
         isSettled = gateway.status.instances.allSatisfy { $0.phase == .serving }
         // An instance gets another port only by moving to another host.

@@ -130,6 +130,24 @@ struct PoolStepTests {
         #expect(world.ready?.status == .false && world.ready?.message.contains("default/orders gets no Pod") == true)
     }
 
+    @Test("Pods that were taken over get no further Pod beside them")
+    func takeOver() {
+        var world = PoolWorld(clusters: ["orders"], size: 1)
+        (world.facts.hosts, world.facts.clusters) = ([], [PoolWorld.cluster("orders", size: 1)])
+        #expect(world.pass() == ["create host orders-0"])
+        #expect(world.effects == [])
+    }
+
+    @Test("A new cluster gets no Pod without its Service, which may be that of a pool with another name")
+    func foreignService() {
+        var world = PoolWorld()
+        world.facts.clusters = [PoolWorld.cluster("orders", size: 1)]
+        for _ in 0..<2 { world.pass() }
+        world.put(nil, as: .init(.service, "default-orders"))
+        #expect(world.pass() == ["create Service orders"])
+        #expect(world.pass() == ["create Pod orders-0"])
+    }
+
     @Test("Of two records with one name in Kubernetes, the first keeps its Service")
     func collision() {
         var world = PoolWorld(clusters: ["orders-gateway"], size: 1)

@@ -70,7 +70,9 @@ struct PoolWorld {
             case .updateHost(let host):
                 "\(host.metadata.finalizers.isEmpty ? "release" : "drain") host \(effect.key.name)"
             case .deleteHost: "delete host \(effect.key.name)"
-            case .create: "create \(effect.key)"
+            case .startTrial: "try \(effect.key)"
+            case .check: "check \(effect.key)"
+            case .create, .recreate: "create \(effect.key)"
             case .patch: "patch \(effect.key)"
             case .extend: "extend \(effect.key)"
             case .evict: "evict \(effect.key)"
@@ -94,7 +96,9 @@ struct PoolWorld {
                 edit(host: key.name) { $0 = host }
                 facts.hosts.removeAll { $0.metadata.finalizers.isEmpty }
             case .deleteHost: edit(host: key.name) { [now] in $0.metadata.deletionTimestamp = now }
-            case .create(_, let document, _): put(document, as: key)
+            case .create(_, let document, _), .recreate(let document): put(document, as: key)
+            case .check: break
+            case .startTrial(_, let document, _, _): put(document, as: PoolObject(document, of: .pod).key)
             case .patch(_, let patch, _): self.patch(key.kind, key.name, patch)
             case .extend(_, let containers):
                 let known = documents[key]?[path: "spec", "ephemeralContainers"]?.array ?? []

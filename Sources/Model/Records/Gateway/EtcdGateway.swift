@@ -124,6 +124,7 @@ public struct EtcdGateway: SpecifiedResource {
         if let placement = spec.placement, !placement.pool.isEmpty, !placement.hostSelector.isEmpty {
             problems.append(FieldProblem("spec.placement.hostSelector", .forbidden, EtcdClusterSpec.notInPool))
         }
+        problems += spec.resources?.validate(at: "spec.resources", in: spec) ?? []
         if spec.hold.maxBytes.bytes < 2 << 20 {
             problems.append(
                 FieldProblem("spec.hold.maxBytes", .invalid, "must be at least 2Mi, so that the largest request fits"))
@@ -148,6 +149,8 @@ public struct EtcdGatewaySpec: Structure {
     public var analysis: TrafficAnalysis = TrafficAnalysis()
     /// On which machines the instances run.
     public var placement: GatewayPlacement?
+    /// The requests and limits of each instance's Pod.
+    public var resources: GatewayResources?
     /// The URLs for clients, if they reach the instances through a name or a load balancer.
     public var advertisedURLs: [String] = []
     /// Certificates that the cluster's authority cannot give.
@@ -174,6 +177,10 @@ public struct EtcdGatewaySpec: Structure {
         Field("hold", \.hold, "How long and how many requests wait while the gateway cannot send them."),
         Field("analysis", \.analysis, "How the traffic is analysed."),
         Field("placement", \.placement, "On which machines the instances run."),
+        Field(
+            "resources", \.resources,
+            "The requests and limits of each instance's Pod, which a ResourceQuota can require; only in a pool. After "
+                + "a change, the Pods are replaced one after the other."),
         Field(
             "advertisedURLs", \.advertisedURLs,
             "The URLs for clients, if they reach the instances through a DNS name or a load balancer.", .atMost(16)),
