@@ -58,6 +58,7 @@ extension ControllerService {
         options.logs = MemberLogs { await current.logs.answer($0) }
         options.pages = MemberPages { await current.services.pages.answer($0) }
         options.traffic = TrafficSource { try await current.services.traffic.traffic(of: $0, in: $1) }
+        options.retention = RetentionSource { try await current.services.retention.report(on: $0, in: $1, by: $2) }
         options.trends = TrendSource { await current.services.trends.read($0, $1, isOwn: $2) }
         options.keys = ClusterKeys { query throws(KeyReadingError) in
             try await current.keys.page(query)
@@ -73,7 +74,7 @@ extension ControllerService {
                 of: order.request, at: order.request.point, cluster: order.cluster, in: order.namespace, limit: limit)
         }
         options.hosts = HostAdmission(machines)
-        options.admission = Self.admission(RecordAdmission(store: store) { current.services.installedEtcd })
+        options.admission = Self.admission(RecordAdmission(store: store) { current.services.installedEtcd }, current)
         options.admission.reach = { [reach = current.services.reach] new, old, kind, isStatus, mayWrite in
             await reach.admit(new, replacing: old, of: kind, isStatus: isStatus, mayWrite: mayWrite)
         }
@@ -113,14 +114,17 @@ extension ControllerService {
         return server
     }
 
-    private static func admission(_ rules: RecordAdmission) -> Admission {
+    private static func admission(_ rules: RecordAdmission, _ current: CurrentServices) -> Admission {
         var admission = Admission { new, old, kind in await rules.problems(new, replacing: old, of: kind) }
         admission.condition = { new, old, kind in rules.condition(new, replacing: old, of: kind) }
         admission.warnings = { new, kind in await rules.warnings(new, of: kind) }
         admission.consequences = { new, old, kind, isTrial in
             await rules.consequences(new, replacing: old, of: kind, isTrial: isTrial)
         }
-        admission.objection = { record, kind in await rules.objection(toRemoving: record, of: kind) }
+        admission.objection = { record, kind in
+            if let objection = await rules.objection(toRemoving: record, of: kind) { return objection }
+            return await current.services.retention.objection(toRemoving: record, of: kind)
+        }
         return admission
     }
 }

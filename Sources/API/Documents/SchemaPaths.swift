@@ -1,5 +1,6 @@
 import KeyRestore
 import Model
+import Report
 
 /// The operations on a kind's records in OpenAPI.
 ///
@@ -73,6 +74,7 @@ struct SchemaPaths {
                 ("\(collection)/{name}/metrics", metrics), ("\(collection)/{name}/profiles", profiles),
                 ("\(collection)/{name}/restore", restore), ("\(collection)/{name}/manifests", manifests),
                 ("\(collection)/{name}/traffic", traffic), ("\(collection)/{name}/trends", trends),
+                ("\(collection)/{name}/retention", retention),
             ]
         }
         if Scale.isOffered(by: kind) {
@@ -107,6 +109,16 @@ struct SchemaPaths {
         let read = operation(
             "get", "Reads who does what at the gateways. The names of keys need the right to get etcdclusters/keys.",
             of: "traffic", answer: SchemaWriter.openAPI(ClusterTraffic.schema))
+        return ["get": read, "parameters": .array(itemScope)]
+    }
+
+    private var retention: Value {
+        let policy = BackupRetention.fields.map {
+            Self.inQuery($0.name, "A field of a policy that replaces spec.backup.retention in this answer.")
+        }
+        let read = operation(
+            "get", "Reads which scheduled backups retention keeps and removes. It needs the right to list etcdbackups.",
+            of: "retention", parameters: policy, answer: SchemaWriter.openAPI(RetentionReport.schema))
         return ["get": read, "parameters": .array(itemScope)]
     }
 

@@ -64,6 +64,8 @@ enum Route {
     case page(MemberPages.Topic, cluster: String, namespace: String)
     /// Who does what at the gateways of a cluster (`.../etcdclusters/NAME/traffic`).
     case traffic(cluster: String, namespace: String)
+    /// The backups that a retention policy keeps and removes (`.../etcdclusters/NAME/retention`).
+    case retention(cluster: String, namespace: String)
     /// The figures of a cluster over time (`.../etcdclusters/NAME/trends`).
     case trends(cluster: String, namespace: String)
     /// The figures of several clusters over time (`/trends?clusters=NAMESPACE/NAME,...`).
@@ -190,6 +192,7 @@ enum Route {
             case "restore": return .restore(cluster: name, namespace: namespace)
             case "manifests": return .manifests(cluster: name, namespace: namespace)
             case "traffic": return .traffic(cluster: name, namespace: namespace)
+            case "retention": return .retention(cluster: name, namespace: namespace)
             case "trends": return .trends(cluster: name, namespace: namespace)
             case "keys": return .keys(cluster: name, namespace: namespace)
             case "changes": return .changes(cluster: name, namespace: namespace)

@@ -31,6 +31,7 @@ package struct APIHandler: Sendable {
     private let logs: MemberLogs
     private let pages: MemberPages
     private let traffic: TrafficSource
+    private let retention: RetentionSource
     private let trends: TrendEndpoint
     private let keys: ClusterKeys
     private let restores: KeyRestores
@@ -65,6 +66,7 @@ package struct APIHandler: Sendable {
         logs = options.logs
         pages = options.pages
         traffic = options.traffic
+        retention = options.retention
         trends = TrendEndpoint(access: access, store: store, source: options.trends)
         keys = options.keys
         restores = options.restores
@@ -230,6 +232,7 @@ package struct APIHandler: Sendable {
             guard let requester else { throw .unknownPath }
             let showsKeys = access.refusal(of: KeyEndpoint.listing(name, in: namespace), to: requester) == nil
             return try await traffic.respond(request, name, in: namespace, showsKeys: showsKeys)
+        case .retention(let name, let namespace): return try await retention.respond(request, name, in: namespace)
         case .trends(let name, let namespace): return try await trends.respond(request, name, in: namespace)
         case .fleetTrends:
             guard let requester else { throw .unknownPath }
@@ -278,7 +281,7 @@ package struct APIHandler: Sendable {
         case .records, .review, .snapshot, .recordedChanges, .log, .keys, .value, .hosts, .controllers, .dashboard,
             .session, .sessionCode, .changes, .page, .report, .restore, .manifests:
             throw .methodNotAllowed
-        case .state, .traffic, .trends, .fleetTrends: throw .methodNotAllowed
+        case .state, .traffic, .retention, .trends, .fleetTrends: throw .methodNotAllowed
         case .archives, .versions: throw .methodNotAllowed
         case .liveness: return .text("ok")
         case .readiness: return await readinessAnswer(isDetailed: requester != nil)

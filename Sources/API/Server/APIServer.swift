@@ -49,6 +49,8 @@ public final class APIServer: Sendable {
         public var pages: MemberPages = .nothing
         /// The traffic at the gateways of clusters.
         public var traffic: TrafficSource = .nothing
+        /// The backups that retention keeps and removes.
+        package var retention: RetentionSource = .nothing
         /// The figures of clusters over time.
         public var trends: TrendSource = .nothing
         /// Reads the keys of clusters.

@@ -1,5 +1,5 @@
-import Archive
 import Model
+import Report
 
 /// `lodestone backup prune`: shows which scheduled backups a retention policy keeps, and deletes the others.
 struct BackupPruneCommand: Command {
@@ -21,8 +21,8 @@ struct BackupPruneCommand: Command {
         does the same now. With --dry-run it only shows what would be deleted. The options --keep-last to --yearly
         replace the whole policy of the cluster.
 
-        The command deletes scheduled backups only. It always keeps the newest good backup and the backup with the
-        highest revision.
+        The command deletes scheduled backups only. The controller decides from what the storages hold. It always keeps
+        the newest stored backup, the one with the highest revision, locked backups, and those that a restore reads.
 
         To back up a cluster named "prune", run "lodestone backup -- prune".
         """
@@ -59,54 +59,63 @@ struct BackupPruneCommand: Command {
         let session = session.forSeveralChanges
         let connection = try await connection.connect(in: session)
         let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
-        let record = try EtcdCluster(document: try await connection.client.get(query))
-        let retention = self.retention(of: record)
-        let backups = RecordQuery(EtcdBackup.kind, namespace: connection.namespace)
-        let candidates = try await connection.client.list(backups).items.map { try EtcdBackup(document: $0) }
-            .filter { $0.isPruned(withBackupsOf: record) }
-        let plan = RetentionPlan(of: candidates, policy: RetentionPolicy(retention))
-        for backup in isDryRun ? [] : plan.removed {
-            let query = RecordQuery(
-                EtcdBackup.kind, namespace: connection.namespace, name: backup.metadata.name)
+        _ = try await connection.client.get(query)
+        let records = RecordQuery(EtcdBackup.kind, namespace: connection.namespace)
+        let backups = try await connection.client.list(records).items.map { try EtcdBackup(document: $0) }
+            .filter { $0.spec.clusterRef.name == cluster }
+        let plan = backups.isEmpty ? RetentionReport() : try await ask(query, connection)
+        for name in isDryRun ? [] : plan.removed {
+            let query = RecordQuery(EtcdBackup.kind, namespace: connection.namespace, name: name)
             _ = try await connection.client.change(query) { (backup: inout EtcdBackup) in
                 backup.spec.deletionPolicy = .delete
             }
             _ = try await connection.client.delete(query)
-            try session.console.note("etcdbackup/\(backup.metadata.name) is being deleted with its stored data")
+            try session.console.note("etcdbackup/\(name) is being deleted with its stored data")
         }
         // The list says "deleted", which is wrong if the controller refuses a deletion.
-        try show(plan, session)
+        try show(plan, backups, session)
         return .success
     }
 
-    private func retention(of cluster: EtcdCluster) -> BackupRetention {
-        var retention = cluster.spec.backup?.retention ?? BackupRetention()
-        let isOther = [keepLast, hourly, daily, weekly, monthly, yearly].contains { $0 != nil }
-        guard isOther else { return retention }
+    private func ask(_ query: RecordQuery, _ connection: Connection) async throws -> RetentionReport {
+        let counts = [
+            ("keepLast", keepLast), ("hourly", hourly), ("daily", daily), ("weekly", weekly), ("monthly", monthly),
+            ("yearly", yearly),
+        ]
         // The options replace the whole policy: a mix of both would be hard to predict.
-        retention = BackupRetention()
-        retention.keepLast = keepLast ?? 1
-        retention.hourly = hourly ?? 0
-        retention.daily = daily ?? 0
-        retention.weekly = weekly ?? 0
-        retention.monthly = monthly ?? 0
-        retention.yearly = yearly ?? 0
-        return retention
+        let policy: [(String, String)] =
+            counts.contains { $0.1 != nil } ? counts.map { ($0.0, String($0.1 ?? ($0.0 == "keepLast" ? 1 : 0))) } : []
+        let document: Value
+        do {
+            document = try await connection.client.json("GET", query.path + "/retention", policy)
+        } catch let error as APIError where error.isNotFound {
+            throw CommandFailure(
+                "the controller is too old to decide which backups may be deleted; upgrade it, or change "
+                    + "spec.backup.retention")
+        }
+        var decoding = Decoding.ignoringUnknownFields
+        guard let report = RetentionReport.decode(document, &decoding) else {
+            throw APIError.unintelligible("the controller sent an unknown format; compare with \"lodestone version\"")
+        }
+        return report
     }
 
-    private func show(_ plan: RetentionPlan<EtcdBackup>, _ session: Session) throws {
+    private func show(_ plan: RetentionReport, _ backups: [EtcdBackup], _ session: Session) throws {
         switch output {
         case .name:
-            for backup in plan.removed { try session.console.print("etcdbackup/\(backup.metadata.name)") }
-        case .json, .yaml: try session.console.write(output.text(of: document(plan)))
+            for name in plan.removed { try session.console.print("etcdbackup/\(name)") }
+        case .json, .yaml:
+            try session.console.write(output.text(of: ["kept": plan.kept.encoded, "removed": plan.removed.encoded]))
         case .table, .wide:
             guard !plan.kept.isEmpty else { return try session.console.print("there are no scheduled backups") }
             var table = TextTable(["NAME", "AGE", "REVISION", "SIZE", "KEPT AS"], rightAligned: [2, 3])
-            let rows = plan.kept.map { ($0.backup, $0.reasons.map(\.description).joined(separator: ", ")) }
-            for (backup, reasons) in rows + plan.removed.reversed().map({ ($0, "") }) {
+            let rows = plan.kept.map { ($0.name, $0.reasons.joined(separator: ", ")) }
+            for (name, reasons) in rows + plan.removed.reversed().map({ ($0, "") }) {
+                let backup = backups.first { $0.metadata.name == name }
+                let age: String = backup.map { (session.now() - $0.finishTime).ageText } ?? ""
+                let revision: String = backup.map { String($0.heldRevision) } ?? ""
                 table.add([
-                    .init(backup.metadata.name), .init((session.now() - backup.finishTime).ageText),
-                    .init(String(backup.heldRevision)), .init(backup.status.size?.rounded ?? ""),
+                    .init(name), .init(age), .init(revision), .init(backup?.status.size?.rounded ?? ""),
                     reasons.isEmpty ? .init(isDryRun ? "(would be deleted)" : "(deleted)", .yellow) : .init(reasons),
                 ])
             }
@@ -114,24 +123,5 @@ struct BackupPruneCommand: Command {
             try session.console.print(
                 "\(plan.kept.count) kept, \(plan.removed.count) \(isDryRun ? "would be " : "")deleted")
         }
-    }
-
-    private func document(_ plan: RetentionPlan<EtcdBackup>) -> Value {
-        let kept = plan.kept.map { kept -> Value in
-            [
-                "name": .string(kept.backup.metadata.name),
-                "reasons": .array(kept.reasons.map { .string($0.description) }),
-            ]
-        }
-        return ["kept": .array(kept), "removed": .array(plan.removed.map { .string($0.metadata.name) })]
-    }
-}
-
-extension EtcdBackup {
-    /// Whether the retention policy of a cluster applies to this backup.
-    fileprivate func isPruned(withBackupsOf cluster: EtcdCluster) -> Bool {
-        metadata.deletionTimestamp == nil && status.phase == .succeeded && spec.clusterRef.name == cluster.metadata.name
-            && status.incarnation == cluster.acceptedIncarnation
-            && metadata.labels[Self.scheduledLabel] == "true"
     }
 }

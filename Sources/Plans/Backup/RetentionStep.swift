@@ -94,12 +94,7 @@ package enum RetentionStep {
         }
         guard let found = try BackupFailure.result(of: facts.listing)?.get() else {
             guard !surplus.isEmpty, !facts.listing.isUnderway else { return }
-            var former: [BackupStorageSpec] = []
-            for place in scheduled.compactMap(\.status.storage) where place != facts.place && !former.contains(place) {
-                former.append(place)
-            }
-            let names = Set(scheduled.map(\.storedName))
-            return actions.append(.list(facts.place, former: former, names: names, facts.retention))
+            return actions.append(listing(facts))
         }
         let records = byName(scheduled)
         let removed = removed(from: found, records, policy, at: now)
@@ -125,7 +120,17 @@ package enum RetentionStep {
         }
     }
 
-    private static func scheduled(_ facts: RetentionFacts) -> [EtcdBackup] {
+    /// The action that lists the scheduled backups in all their storages.
+    static func listing(_ facts: RetentionFacts) -> RetentionAction {
+        let scheduled = scheduled(facts)
+        var former: [BackupStorageSpec] = []
+        for place in scheduled.compactMap(\.status.storage) where place != facts.place && !former.contains(place) {
+            former.append(place)
+        }
+        return .list(facts.place, former: former, names: Set(scheduled.map(\.storedName)), facts.retention)
+    }
+
+    static func scheduled(_ facts: RetentionFacts) -> [EtcdBackup] {
         facts.plan.good.filter { $0.metadata.labels[EtcdBackup.scheduledLabel] == "true" }
     }
 

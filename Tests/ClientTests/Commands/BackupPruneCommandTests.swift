@@ -1,6 +1,7 @@
 import API
 import Client
 import Model
+import Report
 import Store
 import Testing
 
@@ -9,6 +10,12 @@ struct BackupPruneCommandTests {
     func refused() async throws {
         let controller = try await ControllerFixture {
             $0.admission.objection = { _, kind in kind == EtcdBackup.kind ? "it is held" : nil }
+            $0.retention = RetentionSource { _, _, policy in
+                var report = RetentionReport()
+                report.kept = [RetentionReport.Kept("new", ["newest"])]
+                if policy?.keepLast == 1, policy?.daily == 0 { report.removed = ["old"] }
+                return report
+            }
         }
         try await controller.serving { _ in
             _ = try await controller.run("apply -f -", input: Sample.cluster("orders"))
