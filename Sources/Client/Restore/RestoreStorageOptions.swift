@@ -10,6 +10,7 @@ struct RestoreStorageOptions: Sendable {
     var credentials: String?
     var authority: String?
     var hostStyle = false
+    var allowsInsecure: Bool = false
 
     static let options: [CommandOption<RestoreStorageOptions>] = [
         CommandOption(
@@ -30,13 +31,16 @@ struct RestoreStorageOptions: Sendable {
             "Secret with ca.crt, if the certificate of the S3 server is from a private authority"),
         CommandOption(
             "s3-host-style", \.hostStyle, "Put the bucket name into the host name of URLs instead of their path"),
+        CommandOption(
+            "s3-allow-insecure", \.allowsInsecure,
+            "Allow an S3 server with http:// on another machine; sets allowInsecure"),
     ]
 
     /// Whether any option is given.
     var isGiven: Bool { path != nil || isS3 }
 
     private var isS3: Bool {
-        [endpoint, bucket, prefix, region, credentials, authority].contains { $0 != nil } || hostStyle
+        [endpoint, bucket, prefix, region, credentials, authority].contains { $0 != nil } || hostStyle || allowsInsecure
     }
 
     /// The problem of a combination; nil if it is valid.
@@ -44,9 +48,12 @@ struct RestoreStorageOptions: Sendable {
         guard isS3 else { return nil }
         if path != nil { return "\"--storage-path\" cannot be used with the options for S3" }
         let needed = [("--s3-endpoint", endpoint), ("--s3-bucket", bucket)]
-        return needed.first { $0.1 == nil }.map {
-            "\"\($0.0)\" is missing; backups in S3 need an endpoint and a bucket"
+        if let missing = needed.first(where: { $0.1 == nil }) {
+            return "\"\(missing.0)\" is missing; backups in S3 need an endpoint and a bucket"
         }
+        guard spec.s3?.needsAllowInsecure ?? false else { return nil }
+        return "\"--s3-endpoint\" is not encrypted, so others can read backups on the network; use https, or add "
+            + "\"--s3-allow-insecure\""
     }
 
     /// The storage; the controller's own directory if no option is given.
@@ -58,6 +65,7 @@ struct RestoreStorageOptions: Sendable {
         (s3.endpoint, s3.bucket, s3.prefix) = (endpoint, bucket, prefix ?? "")
         s3.region = region ?? s3.region
         s3.pathStyle = !hostStyle
+        s3.allowInsecure = allowsInsecure
         if let credentials { s3.credentialsSecretRef = LocalReference(name: credentials) }
         s3.caSecretRef = authority.map { LocalReference(name: $0) }
         storage.type = .s3

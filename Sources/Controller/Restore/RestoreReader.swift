@@ -34,7 +34,18 @@ struct RestoreReader: Sendable {
         let keys = try await BackupKeys(store: sources.store).keyring(source.encryption, in: cluster.metadata.namespace)
         let archive = try await sources.archives.archive(
             source.storage, with: sources.access.secrets(of: cluster), keys: keys)
-        let manifest = try await archive.confirm(source.id)
+        let manifest: BackupManifest
+        do {
+            manifest = try await archive.confirm(source.id)
+        } catch let error as ArchiveError
+            where error.code == .keyMissing && source.encryption == nil && cluster.recoveredChoice == nil
+        {
+            throw RestoreFailure(
+                "KeyMissing",
+                "\(error.subject): \(error.detail). spec.restore cannot be changed, so restore into a new EtcdCluster, "
+                    + "and name the Secret with the key in --key-secret or spec.restore.encryption.secretRef",
+                .over)
+        }
         try Self.requireVersion(of: manifest, cluster)
         if let point = cluster.spec.restore?.point {
             try await source.requireLog(sources.log(of: source, keys, for: cluster), point, behind: manifest)

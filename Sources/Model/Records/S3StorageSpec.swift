@@ -59,13 +59,18 @@ public struct S3StorageSpec: Structure {
         ),
     ]
 
+    /// Whether backups would cross the network in plain text without `allowInsecure`.
+    package var needsAllowInsecure: Bool {
+        Server(endpoint).map { !$0.isEncrypted && !$0.isLoopback && !allowInsecure } ?? false
+    }
+
     func validate(at path: FieldPath) -> [FieldProblem] {
         var problems: [FieldProblem] = []
         func problem(_ field: String, _ reason: FieldProblem.Reason, _ message: String) {
             problems.append(FieldProblem(path.appending(field), reason, message))
         }
         if let server = Server(endpoint) {
-            if !server.isEncrypted, !server.isLoopback, !allowInsecure {
+            if needsAllowInsecure {
                 problem(
                     "endpoint", .forbidden,
                     "is not encrypted, so others can read backups on the network; use https, or set allowInsecure: true"

@@ -39,6 +39,10 @@ struct RestoreCommandTests {
         #expect(spec.type == .s3 && spec.path == nil && spec.s3?.bucket == "etcd" && spec.s3?.pathStyle == false)
         #expect(spec.s3?.credentialsSecretRef?.name == "keys" && spec.s3?.region == "us-east-1")
         #expect(RestoreStorageOptions().spec.type == .directory)
+        options.endpoint = "http://minio.example.com:9000"
+        #expect(options.complaint?.contains("--s3-allow-insecure") == true)
+        options.allowsInsecure = true
+        #expect(options.complaint == nil && options.spec.s3?.allowInsecure == true)
     }
 
     @Test(
