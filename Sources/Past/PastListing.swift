@@ -85,7 +85,8 @@ struct PastListing {
 
     /// All wanted keys of some ranges, with their values.
     func content(
-        of ranges: [KeyRange], at point: PastPoint, limit: Int, where isWanted: ([UInt8]) -> Bool
+        of ranges: [KeyRange], at point: PastPoint, limit: Int, where isWanted: ([UInt8]) -> Bool,
+        keeping: (KeyValue) -> KeyValue?
     ) async throws -> PastContent {
         let state = try await StateFinder(session: session).state(at: point)
         let bounds = ranges.map { (start: $0.start, end: $0.upperBound) }
@@ -98,7 +99,7 @@ struct PastListing {
             noted += $0.filter { $0.timeToLive != nil }
         } _: { event in
             guard isInRange(event.key), isWanted(Array(event.key)) else { return }
-            window.update(event.key) { $0 = event.write }
+            window.update(event.key) { $0 = event.write.flatMap(keeping) }
         }
         guard window.end == nil else {
             throw KeyReadingError(

@@ -97,13 +97,16 @@ package final class PastReader: Sendable {
     }
 
     /// Reads all wanted keys of some ranges at a point, unless they have more than `limit` bytes with their values.
+    ///
+    /// `keeping` returns what is kept of a wanted key; only that counts for the limit.
     package func content(
         of ranges: [KeyRange], at point: PastPoint, in place: PastPlace, limit: Int,
-        where isWanted: @escaping @Sendable ([UInt8]) -> Bool
+        where isWanted: @escaping @Sendable ([UInt8]) -> Bool,
+        keeping: @escaping @Sendable (KeyValue) -> KeyValue? = { $0 }
     ) async throws -> PastContent {
         try await reading(place) { [limits] in
             try await PastListing(session: $0, budget: limits.window).content(
-                of: ranges, at: point, limit: limit, where: isWanted)
+                of: ranges, at: point, limit: limit, where: isWanted, keeping: keeping)
         }
     }
 

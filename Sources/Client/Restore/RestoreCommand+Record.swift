@@ -88,6 +88,15 @@ extension RestoreCommand {
             EtcdCluster.kind, namespace: owner.namespace ?? connection.namespace, name: owner.name)
         guard let document = try await connection.client.find(query) else { return }
         take(from: try EtcdCluster(answer: document), &restore, &record)
+        guard !storage.isGiven, time != nil || revision != nil else { return }
+        // A user without the right to list backups can name a former storage with the options.
+        let records = RecordQuery(EtcdBackup.kind, namespace: owner.namespace ?? connection.namespace)
+        let all: [EtcdBackup] = (try? await connection.client.records(records)) ?? []
+        let wanted = restore.cluster?.incarnation
+        let own = all.filter { $0.spec.clusterRef.name == owner.name && $0.status.incarnation == wanted }
+        let point = PastPoint(time: time, revision: revision.map { Int64($0) }, backup: storedBackup)
+        guard let base = PastStorage.formerBase(of: point, among: own), let place = base.status.storage else { return }
+        (restore.storage, restore.encryption) = (place, base.status.encryption ?? restore.encryption)
     }
 
     /// Copies version and settings from the record of the source cluster.

@@ -37,4 +37,23 @@ struct UndoArchives: Sendable {
             of: ClusterIncarnation(namespace: namespace, name: name, incarnation: cluster.backupIncarnation),
             in: storage, form: StoredForm(compression: .zstd, key: try keys?.current()), keys: keys)
     }
+
+    /// The records in all storages that have backups of a cluster, without those that cannot be opened.
+    func formerArchives(of cluster: EtcdCluster) async -> [UndoArchive] {
+        let (name, namespace) = (cluster.metadata.name, cluster.metadata.namespace)
+        let id = ClusterIncarnation(namespace: namespace, name: name, incarnation: cluster.backupIncarnation)
+        let backups = (try? await store.list(EtcdBackup.self, in: namespace)) ?? []
+        var (places, found): ([BackupStorageSpec], [UndoArchive]) = ([], [])
+        for backup in backups.reversed() where backup.spec.clusterRef.name == name {
+            guard let place = backup.status.storage, !places.contains(place) else { continue }
+            places.append(place)
+            guard (try? await access.reach.require(backup)) != nil,
+                let storage = try? await archives.storage(place, with: access.secrets(of: backup))
+            else { continue }
+            let encryption = backup.status.encryption ?? cluster.spec.backup?.encryption
+            let keys = try? await BackupKeys(store: store).keyring(encryption, in: namespace)
+            found.append(UndoArchive(of: id, in: storage, form: StoredForm(compression: .zstd, key: nil), keys: keys))
+        }
+        return found
+    }
 }

@@ -49,9 +49,11 @@ package struct StateSender: Sendable {
         .sorted { $0.storedName < $1.storedName }
         let named = backups.last { [$0.metadata.name, $0.storedName].contains(point.backup) }
         let policy = cluster.spec.backup.map { archives.resolved($0.storage) }
+        let incarnation = point.incarnation ?? cluster.acceptedIncarnation
+        let former = PastStorage.formerBase(of: point, among: backups.filter { $0.status.incarnation == incarnation })
         let place: BackupStorageSpec
         // Backups by hand can be in a storage of their own, and the policy can name one that has none yet.
-        if let backup = named ?? backups.last(where: { $0.status.storage == policy }) ?? backups.last,
+        if let backup = named ?? former ?? backups.last(where: { $0.status.storage == policy }) ?? backups.last,
             let storage = backup.status.storage, storage != policy
         {
             try await reach.require(backup)

@@ -48,8 +48,9 @@ public final class PastKeys: Sendable {
         selection.kinds = query.kind.map { [$0] } ?? []
         let isWanted: @Sendable ([UInt8]) -> Bool = { [selection] in selection.contains($0) }
         do {
-            let place = try await place(of: query.keys.cluster, in: query.keys.namespace, at: query.since)
-            return try await reader.changes(query, in: place, where: selection.isGiven ? isWanted : nil)
+            return try await reading(query.keys.cluster, in: query.keys.namespace, at: query.since) {
+                try await reader.changes(query, in: $0, where: selection.isGiven ? isWanted : nil)
+            }
         } catch {
             throw Self.failure(error, of: query.keys.cluster)
         }
@@ -58,11 +59,13 @@ public final class PastKeys: Sendable {
     /// Reads all wanted keys of some ranges at a point, unless they have more than `limit` bytes with their values.
     package func content(
         of ranges: [KeyRange], cluster: String, in namespace: String, at point: PastPoint, limit: Int = 64 << 20,
-        where isWanted: @escaping @Sendable ([UInt8]) -> Bool = { _ in true }
+        where isWanted: @escaping @Sendable ([UInt8]) -> Bool = { _ in true },
+        keeping: @escaping @Sendable (KeyValue) -> KeyValue? = { $0 }
     ) async throws(KeyReadingError) -> PastContent {
         do {
-            let place = try await place(of: cluster, in: namespace, at: point)
-            return try await reader.content(of: ranges, at: point, in: place, limit: limit, where: isWanted)
+            return try await reading(cluster, in: namespace, at: point) {
+                try await reader.content(of: ranges, at: point, in: $0, limit: limit, where: isWanted, keeping: keeping)
+            }
         } catch {
             throw Self.failure(error, of: cluster)
         }
@@ -70,8 +73,9 @@ public final class PastKeys: Sendable {
 
     func page(_ query: KeyQuery, at point: PastPoint) async throws(KeyReadingError) -> KeyPage {
         do {
-            let place = try await place(of: query.cluster, in: query.namespace, at: point)
-            return try await reader.page(query, at: point, in: place)
+            return try await reading(query.cluster, in: query.namespace, at: point) {
+                try await reader.page(query, at: point, in: $0)
+            }
         } catch {
             throw Self.failure(error, of: query.cluster)
         }
@@ -79,8 +83,9 @@ public final class PastKeys: Sendable {
 
     func value(_ query: KeyQuery, at point: PastPoint) async throws(KeyReadingError) -> StoredKey {
         do {
-            let place = try await place(of: query.cluster, in: query.namespace, at: point)
-            return try await reader.value(query, at: point, in: place)
+            return try await reading(query.cluster, in: query.namespace, at: point) {
+                try await reader.value(query, at: point, in: $0)
+            }
         } catch {
             throw Self.failure(error, of: query.cluster)
         }
@@ -120,6 +125,35 @@ public final class PastKeys: Sendable {
     }
 
     // MARK: Records
+
+    /// Reads in the present storage; if that lacks the point, in the storage of the last backup before the point.
+    private func reading<Answer>(
+        _ cluster: String, in namespace: String, at point: PastPoint, _ read: (PastPlace) async throws -> Answer
+    ) async throws -> Answer {
+        let present = try await place(of: cluster, in: namespace, at: point)
+        do {
+            return try await read(present)
+        } catch let error as KeyReadingError where [.notFound, .compacted].contains(error.reason) {
+            guard let former = try await formerPlace(besides: present, at: point) else { throw error }
+            return try await read(former)
+        }
+    }
+
+    /// The place of the last backup before a point, or of the oldest one; nil if that is the present place.
+    private func formerPlace(besides present: PastPlace, at point: PastPoint) async throws -> PastPlace? {
+        let id = present.cluster
+        let backups = try await store.list(EtcdBackup.self, in: id.namespace).filter {
+            $0.spec.clusterRef.name == id.name && $0.status.incarnation == id.incarnation
+        }
+        let base = PastStorage.formerBase(of: point, among: backups) ?? PastStorage.base(of: point, among: backups)
+        guard let name = base?.metadata.name,
+            var former = try await findPlace(of: id.name, in: id.namespace, at: PastPoint(backup: name)),
+            former.storage.location != present.storage.location
+        else { return nil }
+        // No recorder writes there any more.
+        former.patience = .zero
+        return former
+    }
 
     /// The storage, the incarnation and the keys in which a point of a cluster is looked for.
     ///

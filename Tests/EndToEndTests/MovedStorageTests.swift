@@ -1,0 +1,47 @@
+import Etcd
+import Model
+import TestSupport
+import Testing
+import Transport
+
+/// What depends on the content of storages, which the records alone do not show.
+@Suite(.timeLimit(.minutes(10)))
+struct MovedStorageTests {
+    @Test("After a change of the storage, the past and its undo are found, and prune keeps the last stored backup")
+    func moved() async throws {
+        try await ControllerFixture.run { fixture, _ in
+            func store(in name: String, count: Int) async throws -> [EtcdBackup] {
+                let storage = "storage: {type: Directory, path: \(fixture.file(name))}"
+                let policy = "  backup: {interval: 24h, log: {interval: 1s}, \(storage)}"
+                try await fixture.apply(ControllerFixture.manifest("orders", size: 1, more: policy))
+                return try await eventually("\(name) has a backup", timeout: .seconds(120)) {
+                    let good = try await fixture.records(EtcdBackup.self).filter { $0.status.phase == .succeeded }
+                    return good.count == count ? good.sorted { $0.finishTime < $1.finishTime } : nil
+                }
+            }
+            _ = try await store(in: "first", count: 1)
+            let member = try #require(try await fixture.waitForCluster("orders").status.members.first)
+            let client = EtcdClient(engine: HTTPEngine(), endpoint: try Endpoint(url: member.endpoint))
+            defer { client.close() }
+            let point = ["--at-revision", "\(try await client.put("/app/a", "early").header.revision)"]
+            try await client.delete(.key("/app/a"))
+            try await eventually("the key is restored", timeout: .seconds(120)) {
+                try await fixture.lodestone(all: ["restore", "keys", "orders", "/app/", "--yes"] + point).status == 0
+            }
+            let backups = try await store(in: "second", count: 2)
+            #expect(try await fixture.succeed(all: ["value", "orders", "/app/a"] + point).contains("early"))
+            #expect(try await fixture.succeed(all: ["keys", "orders"] + point).contains("/app/a"))
+            let undo = try await fixture.succeed("restore", "keys", "orders", "--undo", "latest", "--dry-run")
+            #expect(undo.contains("1 to delete"))
+
+            let prune = ["backup", "prune", "orders", "--keep-last", "1", "-o", "name"]
+            let old = backups[0].metadata.name
+            #expect(try await fixture.succeed(all: prune + ["--dry-run"]) == "etcdbackup/\(old)\n")
+            let found = try await ChildProcess.run(
+                "/usr/bin/find", [fixture.file("second"), "-name", "manifest.json", "-delete", "-print"])
+            try #require(found.output.contains("manifest.json"))
+            #expect(try await fixture.succeed(all: prune).isEmpty)
+            #expect(try await fixture.records(EtcdBackup.self).contains { $0.metadata.name == old })
+        }
+    }
+}
