@@ -13,16 +13,15 @@ package struct KeyManifests: Sendable {
     /// What the user should know before applying them.
     package private(set) var notes: [String] = []
 
-    /// The resources that a controller creates again from their owner, without a loss.
-    private static let derived: Set<String> = ["controllerrevisions", "endpointslices", "jobs", "pods", "replicasets"]
-
     /// Converts keys; `isHidden` says which values the user may not see.
     package init(of keys: [KeyValue], registry: String?, isHidden: (KeyValue) -> Bool) {
         let traits = keys.map { ObjectTraits($0.key, $0.value, registry: registry) }
         var plan = KeyWritePlan()
         var covered: Set<String> = []
         var unowned = 0
-        for position in RestoreOrder.positions(of: traits) {
+        var finished = 0
+        // An operator that sees an owner before its claims and Secrets creates empty ones.
+        for position in RestoreOrder.positions(of: traits, followsOwners: \.isDerived) {
             let stored = keys[position]
             func omit(_ reason: KeyRestoreEntry.Reason, _ detail: String) {
                 plan.left.append(KeyRestoreEntry(stored.key, traits[position]?.key, .leave, reason, detail))
@@ -39,7 +38,11 @@ package struct KeyManifests: Sendable {
                 omit(.undecodable, "it is encrypted (\(encryption))")
             } else if isHidden(stored) {
                 omit(.secret, "it is a Secret")
-            } else if Self.derived.contains(object.key.qualifiedResource),
+            } else if object.isFinished {
+                omit(.owned, "it has finished, and would run again")
+                covered.insert(object.uid)
+                finished += 1
+            } else if object.isDerived,
                 let owner = object.owners.first(where: { covered.contains($0.uid) })
             {
                 omit(.owned, "\(owner.title) creates it again")
@@ -57,7 +60,12 @@ package struct KeyManifests: Sendable {
             }
         }
         plan.note(.event, "Events", "they are left out, because they describe the past.")
-        plan.note(.owned, "Objects that their owners create again", "they are left out.")
+        plan.note(
+            plan.left.count { $0.reason == .owned } - finished, "Objects that their owners create again",
+            "they are left out.")
+        plan.note(
+            finished, "Finished Jobs and Pods",
+            "they are left out, because they would run again. Without -o yaml, the command restores them as finished.")
         plan.note(.secret, "Secrets", "they are left out. To print them, add --reveal.")
         plan.note(
             .undecodable, "Values that cannot be decoded completely",

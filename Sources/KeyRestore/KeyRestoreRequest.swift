@@ -20,6 +20,8 @@ package struct KeyRestoreRequest: Structure {
     package var keys: [EtcdKey] = []
     /// The Kubernetes objects; with prefixes or keys, only those among them.
     package var kubernetes: KubernetesSelection = KubernetesSelection()
+    /// Whether the objects that Kubernetes deletes together with the selected ones are selected too.
+    package var cascades: Bool = false
     /// Whether keys with another value are changed.
     package var overwrites: Bool = false
     /// What happens to keys that had a lease.
@@ -42,6 +44,9 @@ package struct KeyRestoreRequest: Structure {
         Field("prefixes", \.prefixes, "The beginnings of the keys, in base64url.", .atMost(1000)),
         Field("keys", \.keys, "Whole keys, in base64url.", .atMost(1000)),
         Field("kubernetes", \.kubernetes, "The Kubernetes objects; with prefixes or keys, only those among them."),
+        Field(
+            "cascade", \.cascades,
+            "Whether the objects that Kubernetes deletes together with the selected ones are selected too."),
         Field("overwrite", \.overwrites, "Whether keys with another value are changed."),
         Field("leases", \.leases, "What happens to keys that had a lease."),
         Field(
@@ -53,6 +58,7 @@ package struct KeyRestoreRequest: Structure {
     /// Why the fields do not fit together; nil if they do.
     package var problem: String? {
         let selects = !prefixes.isEmpty || !keys.isEmpty || kubernetes.isGiven
+        if cascades, !selects { return "cascade: it needs a selection" }
         let hasPoint = time != nil || revision != nil || backup != nil
         if undo != nil { return selects || hasPoint ? "undo: it takes no point in time and no selection" : nil }
         if !hasPoint { return "give one of atTime, atRevision, backup and undo" }
@@ -83,7 +89,7 @@ package struct KeyRestoreRequest: Structure {
         ]
         let text = parts.filter { !$0.1.isEmpty }.map { "\($0.0) \($0.1.joined(separator: ", "))" }
             .joined(separator: "; ")
-        return EtcdKey(Array(text.utf8)).description
+        return EtcdKey(Array(text.utf8)).description + (cascades ? "; with dependents" : "")
     }
 }
 

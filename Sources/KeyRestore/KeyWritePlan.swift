@@ -14,6 +14,14 @@ package struct KeyWritePlan: Sendable {
         package var lease: Int64
         /// The key when the plan was made; nil if it was missing.
         package var present: KeyValue?
+        /// The key of a claim that must have been written first.
+        package var claim: [UInt8]?
+        /// The value with its owner references, if `value` lacks them.
+        var owned: [UInt8]?
+        /// How long the garbage collector may need to see the object, before it gets its owners.
+        var delay: Duration = .zero
+        /// Why Kubernetes may delete the object again; nil if that is not watched.
+        var threat: RestoreWatch.Threat?
 
         /// The condition that the key is still as the plan saw it; the revision of a missing key is 0.
         package var condition: Compare { .isUnchanged(entry.key.bytes, since: present?.modRevision ?? 0) }

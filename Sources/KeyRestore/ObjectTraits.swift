@@ -6,12 +6,25 @@ struct ObjectTraits: Sendable {
     /// An entry of `metadata.ownerReferences`.
     struct Owner: Sendable {
         let uid: String
+        /// The version of the reference, without the group.
+        let version: String
         /// The kind and the name, for people.
         let title: String
         /// The keys that the owner may have; a reference does not show whether it is a custom resource, or has a
         /// namespace.
         let keys: [KubernetesKey]
     }
+
+    /// The claim to which a PersistentVolume is bound.
+    struct Claim: Sendable {
+        let key: KubernetesKey
+        let uid: String
+        /// Whether Kubernetes erases the disk when the claim is missing.
+        let isErasing: Bool
+    }
+
+    /// The resources that a controller creates again from their owner, without a loss.
+    private static let derived: Set<String> = ["controllerrevisions", "endpointslices", "jobs", "pods", "replicasets"]
 
     let key: KubernetesKey
     /// The provider and the key; nil for plain text.
@@ -24,6 +37,12 @@ struct ObjectTraits: Sendable {
     private(set) var addresses: [String] = []
     /// The PersistentVolume of a claim.
     private(set) var volume: KubernetesKey?
+    private(set) var claim: Claim?
+    private(set) var definition: DefinitionTraits?
+    /// The version in which the object is stored, without the group.
+    private(set) var version: String = ""
+    /// Whether the object is a Job or a Pod that has ended.
+    private(set) var isFinished: Bool = false
 
     /// Reads a value; nil if it is no Kubernetes object.
     init?(_ bytes: [UInt8], _ value: [UInt8], registry: String?) {
@@ -41,6 +60,29 @@ struct ObjectTraits: Sendable {
         if key.isBuiltIn("persistentvolumeclaims"), let name = document[path: "spec", "volumeName"]?.string {
             volume = KubernetesKey(registry: key.registry, resource: "persistentvolumes", name: name)
         }
+        if key.isBuiltIn("persistentvolumes"), let spec = document["spec"] { claim = Self.claim(in: spec, of: key) }
+        if key.isDefinition { definition = DefinitionTraits(document) }
+        version = Self.version(in: document)
+        if key.isBuiltIn("jobs") || key.isBuiltIn("pods"), let status = document["status"] {
+            let conditions = (status["conditions"]?.array ?? []).filter { $0["status"] == "True" }.map { $0["type"] }
+            isFinished = (conditions + [status["phase"]]).contains {
+                ["Complete", "Failed", "Succeeded"].contains($0?.string ?? "")
+            }
+        }
+    }
+
+    /// Whether controllers create and delete objects of this resource in their usual work.
+    var isDerived: Bool { Self.derived.contains(key.qualifiedResource) }
+
+    /// Whether the object is a PersistentVolumeClaim.
+    var isClaim: Bool { key.isBuiltIn("persistentvolumeclaims") }
+
+    /// Whether all owners are missing among some uids; the uid of an encrypted one among `objects` is unknown.
+    func isOrphan(among uids: Set<String>, _ objects: [[UInt8]: ObjectTraits]) -> Bool {
+        !owners.isEmpty
+            && !owners.contains { owner in
+                uids.contains(owner.uid) || owner.keys.contains { objects[$0.bytes]?.encryption != nil }
+            }
     }
 
     /// The keys of the Namespace and the definition, without which the object cannot exist.
@@ -56,7 +98,22 @@ struct ObjectTraits: Sendable {
                     namespace: namespace, name: name)
             }
         }
-        return Owner(uid: reference["uid"]?.string ?? "", title: "\(kind) \(name)", keys: keys)
+        return Owner(
+            uid: reference["uid"]?.string ?? "", version: version(in: reference), title: "\(kind) \(name)", keys: keys)
+    }
+
+    private static func version(in document: Value) -> String {
+        String(document["apiVersion"]?.string?.split(separator: "/").last ?? "")
+    }
+
+    /// A reference without a uid only reserves the volume.
+    private static func claim(in spec: Value, of key: KubernetesKey) -> Claim? {
+        guard let reference = spec["claimRef"], let uid = reference["uid"]?.string, !uid.isEmpty else { return nil }
+        return Claim(
+            key: KubernetesKey(
+                registry: key.registry, resource: "persistentvolumeclaims",
+                namespace: reference["namespace"]?.string ?? "", name: reference["name"]?.string ?? ""), uid: uid,
+            isErasing: ["Delete", "Recycle"].contains(spec["persistentVolumeReclaimPolicy"]?.string ?? ""))
     }
 
     private static func addresses(in spec: Value) -> [String] {

@@ -29,7 +29,7 @@ package struct RestorePlanner: Sendable {
     /// The Namespaces and definitions that selected objects need, and that a selection of objects includes if they are
     /// missing.
     package var parents: [[UInt8]] {
-        guard request.kubernetes.isGiven else { return [] }
+        guard request.kubernetes.isGiven || request.cascades else { return [] }
         let parents = Set(items.flatMap { $0.object?.parents ?? [] }).map(\.bytes)
         return Array(Set(parents).subtracting(items.map(\.stored.key)))
     }
@@ -43,9 +43,10 @@ package struct RestorePlanner: Sendable {
     package var neededKeys: [[UInt8]] {
         let objects = items.compactMap(\.object)
         let uids = Set(objects.map(\.uid))
-        let related = objects.flatMap { object in
-            object.parents + object.owners.filter { !uids.contains($0.uid) }.flatMap(\.keys)
-                + (object.volume.map { [$0] } ?? [])
+        let related = objects.flatMap { object -> [KubernetesKey] in
+            let owners = object.owners.filter { !uids.contains($0.uid) }.flatMap(\.keys)
+            let storage: [KubernetesKey?] = [object.volume, object.claim?.key]
+            return object.parents + owners + owners.compactMap(\.definitionKey) + storage.compactMap(\.self)
         }
         return Array(Set(items.map(\.stored.key)).union(Set(related).map(\.bytes)))
     }
@@ -96,14 +97,34 @@ package struct RestorePlanner: Sendable {
                 chosen.append(item)
             }
         }
-        var after = living
-        for item in chosen { after[item.stored.key] = item.object }
-        let warnings = RestoreWarnings(after: after, present: present)
-        plan.writes = RestoreOrder.positions(of: chosen.map(\.object)).map { position in
-            write(chosen[position], present, living, warnings)
+        var hazards = RestoreHazards(living: living)
+        var harmful: [Int: RestoreHazards.Hazard] = [:]
+        for position in RestoreOrder.positions(of: chosen.map(\.object), followsOwners: { _ in true }) {
+            harmful[position] = chosen[position].object.flatMap { hazards.admit($0) }
         }
-        let leased = chosen.count { $0.stored.lease != 0 }
-        warnings.note(chosen.compactMap(\.object), leased: leased, request.leases, in: &plan)
+        let admitted = chosen.indices.filter { harmful[$0] == nil }.map { chosen[$0] }
+        let warnings = RestoreWarnings(after: hazards.after, present: present)
+        let memory = OwnerMemory(living: living, after: hazards.after, present: present)
+        let claims = Set(admitted.compactMap(\.object).filter(\.isClaim).map(\.key))
+        plan.writes = RestoreOrder.positions(of: admitted.map(\.object)) { !$0.isClaim }.map { position in
+            let item = admitted[position]
+            var write = write(item, present, living, warnings)
+            guard let object = item.object else { return write }
+            memory.protect(&write, of: object, item.stored)
+            if let claim = object.claim, claim.isErasing, claims.contains(claim.key) { write.claim = claim.key.bytes }
+            return write
+        }
+        let leased = admitted.count { $0.stored.lease != 0 }
+        warnings.note(admitted.compactMap(\.object), leased: leased, request.leases, in: &plan)
+        // These share their reasons with other keys, so they are added after the notes that count by reason.
+        for (position, hazard) in harmful.sorted(by: { $0.key < $1.key }) {
+            let item = chosen[position]
+            plan.left.append(
+                KeyRestoreEntry(item.stored.key, item.object?.key, .leave, hazard.kind.reason, hazard.detail))
+        }
+        for kind in RestoreHazards.Kind.allCases {
+            plan.note(harmful.values.count { $0.kind == kind }, kind.note.subject, kind.note.text)
+        }
         return plan
     }
 
@@ -141,7 +162,9 @@ package struct RestorePlanner: Sendable {
         }
         if living[stored.key]?.deletion != nil { return (.terminating, "it is being deleted now") }
         if now?.value == stored.value { return (.same, "it has this value") }
-        if now != nil, !request.overwrites { return (.differs, "it exists with another value") }
+        if let now, !request.overwrites, !OwnerMemory.awaitsOwners(now, stored) {
+            return (.differs, "it exists with another value")
+        }
         switch request.leases {
         case .skip where stored.lease != 0: return (.leased, "it had a lease")
         case .skip where now?.lease ?? 0 != 0: return (.leased, "it has a lease now")

@@ -14,9 +14,13 @@ struct RestoreWarnings {
 
     /// The warnings about an object that is written.
     func details(of object: ObjectTraits) -> [String] {
-        object.parents.filter(isMissing).map { "\($0.title) is missing" }
-            + (isOrphan(object) ? object.owners.map { "its owner \($0.title) is missing" } : [])
-            + (object.volume.flatMap { isMissing($0) ? ["its PersistentVolume \($0.name) is missing"] : nil } ?? [])
+        var missing: [String] = object.parents.filter(isMissing).map(\.title)
+        if isOrphan(object) { missing += object.owners.map { "its owner \($0.title)" } }
+        if let volume = object.volume, isMissing(volume) { missing.append("its PersistentVolume \(volume.name)") }
+        if let claim = object.claim?.key, isMissing(claim) {
+            missing.append("its claim \(claim.namespace)/\(claim.name)")
+        }
+        return missing.map { "\($0) is missing" }
     }
 
     /// Adds the notes about the keys that are left, and about the objects and the keys with leases that are written.
@@ -39,7 +43,11 @@ struct RestoreWarnings {
             "the garbage collector will delete them. Restore the owner too, or apply the output of -o yaml.")
         plan.note(
             written.count { $0.volume.map(isMissing) ?? false }, "Claims without their PersistentVolume",
-            "they will be Lost. If the disk still exists, restore the volume with --kind pv --name NAME.")
+            "they will be Lost. If the disk still exists, restore the volume after the claim, with --kind pv --name NAME."
+        )
+        plan.note(
+            plan.writes.count { $0.owned != nil }, "Objects whose owner was deleted",
+            "they get their owner references some seconds later, so that the garbage collector keeps them.")
         plan.note(
             written.count { !$0.addresses.isEmpty }, "Services",
             "they keep their IP addresses and node ports. The API server reserves these again within 3 minutes.")
@@ -74,11 +82,5 @@ struct RestoreWarnings {
 
     private func isMissing(_ key: KubernetesKey) -> Bool { after[key.bytes] == nil && present.keys[key.bytes] == nil }
 
-    /// Whether all owners are missing; the uid of an encrypted one is unknown.
-    private func isOrphan(_ object: ObjectTraits) -> Bool {
-        !object.owners.isEmpty
-            && !object.owners.contains { owner in
-                uids.contains(owner.uid) || owner.keys.contains { after[$0.bytes]?.encryption != nil }
-            }
-    }
+    private func isOrphan(_ object: ObjectTraits) -> Bool { object.isOrphan(among: uids, after) }
 }

@@ -61,7 +61,34 @@ package struct UndoPlanner: Sendable {
         plan.note(
             plan.writes.count { $0.value == nil && !$0.entry.resource.isEmpty }, "Kubernetes objects",
             "they are deleted in etcd, so their finalizers do not run.")
+        noteRemains(in: &plan, present)
         return plan
+    }
+
+    /// Says which namespaces keep only a part of their objects, and which objects lose their owner.
+    private func noteRemains(in plan: inout KeyWritePlan, _ present: PresentKeys) {
+        let deleted = plan.writes.filter { $0.value == nil }
+        let gone = Set(deleted.map(\.entry.key.bytes))
+        let left = plan.left.filter { $0.reason != .same }.compactMap { present.keys[$0.key.bytes] }
+        let staying = Set(present.inhabitants + left.map(\.key)).subtracting(gone)
+            .compactMap { KubernetesKey($0, registry: registry) }
+        for (name, lost) in Dictionary(grouping: deleted, by: \.entry.namespace).sorted(by: { $0.key < $1.key }) {
+            let kept = staying.filter { $0.namespace == name }
+            guard !name.isEmpty, let example = kept.map({ EtcdKey($0.bytes).description }).min() else { continue }
+            let isCreated = parents.contains { $0.isBuiltIn("namespaces") && $0.name == name }
+            let shown = EtcdKey(Array(name.utf8))
+            plan.notes.append(
+                "Namespace \(shown) stays incomplete: the undo deletes \(lost.count) of its objects and leaves "
+                    + "\(kept.count), such as \(example), which may need them. "
+                    + (isCreated
+                        ? "To remove all, run \"kubectl delete namespace \(shown)\" instead."
+                        : "To set back all restored objects, add --overwrite."))
+        }
+        let uids = Set(
+            deleted.compactMap(\.present).compactMap { ObjectTraits($0.key, $0.value, registry: registry)?.uid })
+        plan.note(
+            left.count { StoredOwners.uids(in: $0.value).contains(where: uids.contains) },
+            "Left objects whose owner is deleted", "the garbage collector will delete them too.")
     }
 
     private func homes(of key: [UInt8]) -> [KubernetesKey] {

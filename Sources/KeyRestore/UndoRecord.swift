@@ -38,6 +38,17 @@ package struct UndoRecord: Sendable, Equatable {
         }
     }
 
+    /// Takes a second write of a key, which directly followed the first one.
+    package mutating func amend(by writes: [(write: KeyWritePlan.Write, revision: Int64)]) {
+        let positions = Dictionary(items.indices.map { (items[$0].key, $0) }) { first, _ in first }
+        for (write, revision) in writes {
+            guard let index = positions[write.entry.key.bytes], items[index].revision == write.present?.modRevision
+            else { continue }
+            (items[index].digest, items[index].revision) = (write.value.map(SHA256.hash) ?? [], revision)
+            items[index].formerVersion += 1
+        }
+    }
+
     /// Takes the result of each write, and forgets those that did not happen.
     package mutating func finish(_ results: [(outcome: KeyRestoreEntry.Outcome, revision: Int64)]) {
         items = zip(items, results).compactMap { item, result in

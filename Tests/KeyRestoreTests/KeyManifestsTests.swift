@@ -25,7 +25,7 @@ struct KeyManifestsTests {
             Keys.object("secrets/a/shown", metadata: Keys.owned(by: "Deployment", "web")),
         ]
         let manifests = KeyManifests(of: keys, registry: nil) { $0.keyText.hasSuffix("hidden") }
-        #expect(manifests.objects.map { $0["metadata"] } == [["name": "known"], ["name": "web"], ["name": "shown"]])
+        #expect(manifests.objects.map { $0["metadata"] } == [["name": "known"], ["name": "shown"], ["name": "web"]])
         #expect(
             manifests.omitted.map { "\($0.reason?.rawValue ?? "") \($0.name)" } == [
                 "Undecodable newer", "Undecodable strange", "Secret hidden", "Undecodable sealed", "Undecodable ",

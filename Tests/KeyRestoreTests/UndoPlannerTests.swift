@@ -41,6 +41,9 @@ struct UndoPlannerTests {
         let record = Self.record(Keys.plan(past: past))
         #expect(Self.undo(record, past + [Keys.object("events/shop/e")]).summary == ["Delete c", "Delete shop"])
         #expect(Self.undo(record, past + [Keys.object("pods/shop/new")]).summary == ["Delete c", "InUse shop"])
+        let notes = Self.undo(record, past + [Keys.object("pods/shop/new")]).notes
+        #expect(notes.contains { $0.hasPrefix("Namespace shop stays incomplete") && $0.contains("pods/shop/new") })
+        #expect(!Self.undo(record, past).notes.contains { $0.contains("incomplete") })
     }
 
     @Test("A former value whose lease has ended does not return")

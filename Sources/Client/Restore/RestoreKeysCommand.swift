@@ -41,11 +41,13 @@ struct RestoreKeysCommand: Command {
 
         Select keys by PREFIX or --key, and Kubernetes objects by --kubernetes-namespace, --kind and --name. A key must
         match each of these three that you give. A missing Namespace or CustomResourceDefinition of such objects is
-        restored too. Owners are written before their dependents. Running API servers and watchers see the objects, but
-        admission checks do not run.
+        restored too. --cascade adds all that Kubernetes deletes together with the selected objects. Running API servers
+        and watchers see the objects, but admission checks do not run. The command then watches the objects for some
+        seconds, and fails if Kubernetes deletes them again.
 
         The command leaves keys with a lease, Events, objects that were or are being deleted, and Services whose IP
-        address or node port is taken. Encrypted objects are written as they were stored.
+        address or node port is taken. It also leaves volumes that Kubernetes would erase, and objects in a version that
+        their definition has dropped. Encrypted objects are written as they were stored.
 
         Each restore prints an ID for --undo. The former values are kept for 30 days beside the backups, and are
         encrypted like them. An undo leaves keys that have changed since the restore, unless you add --overwrite.
@@ -74,6 +76,9 @@ struct RestoreKeysCommand: Command {
         CommandOption(
             "kubernetes-prefix", \.request.kubernetes.prefix, placeholder: "PREFIX",
             "The --etcd-prefix of the API server, if it is not /registry"),
+        CommandOption(
+            "cascade", \.request.cascades,
+            "Also select the dependents of the objects, and the objects of a Namespace or CustomResourceDefinition"),
         CommandOption("overwrite", \.request.overwrites, "Also change keys that have another value now"),
         CommandOption(
             "leases", \.request.leases,
@@ -94,6 +99,9 @@ struct RestoreKeysCommand: Command {
             "lodestone restore keys prod --at-time 2026-11-21T14:00:00Z --kubernetes-namespace shop",
             "Restore a deleted namespace with its objects."),
         CommandExample(
+            "lodestone restore keys prod --at-time 10m --kind crd --name databases.example.com --cascade",
+            "Restore everything that the deletion of a CustomResourceDefinition removed."),
+        CommandExample(
             "lodestone restore keys orders /app/config/ --at-time 10m --overwrite",
             "Set the keys below a prefix back by ten minutes."),
         CommandExample(
@@ -108,7 +116,7 @@ struct RestoreKeysCommand: Command {
         if reveals, output != .yaml { return "\"--reveal\" needs \"-o yaml\"" }
         let selects = !prefixes.isEmpty || !keys.isEmpty || request.kubernetes.isGiven
         if request.undo != nil {
-            let isAlone = !selects && past.point == nil && output != .yaml
+            let isAlone = !selects && !request.cascades && past.point == nil && output != .yaml
             return isAlone ? nil : "\"--undo\" takes no point in time, no selection of keys and no \"-o yaml\""
         }
         if past.point == nil { return "name the state with \"--at-time\", \"--at-revision\" or \"--from-backup\"" }
@@ -179,8 +187,9 @@ struct RestoreKeysCommand: Command {
                 "to undo it, run \(connection.command("restore keys \(cluster) --undo \(result.undo)"))")
         }
         guard result.failure.isEmpty else {
-            throw CommandFailure(
-                "not all keys were written; run the command again to write the rest: \(result.failure)")
+            let isPartial = result.entries.contains { $0.outcome == .notWritten || $0.outcome == .unknown }
+            let advice = isPartial ? "not all keys were written; run the command again to write the rest: " : ""
+            throw CommandFailure(advice + result.failure)
         }
         return Self.code(of: result.entries)
     }

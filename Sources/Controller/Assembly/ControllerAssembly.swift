@@ -319,6 +319,9 @@ public struct ControllerAssembly: Sendable {
                 chores: chores, logs: logs, events: events, wakeups: wakeups))
     }
 
+    /// The adviser of clients that delete backups.
+    package var retention: RetentionAdviser { RetentionAdviser(store: store, access: access, archives: archives) }
+
     /// Creates the reconciler of backups, with the one limit of their verifications.
     func makeBackupReconciler() -> BackupReconciler {
         let boards = BackupBoards(transfers: jobs, checks: presence, chores: chores)
@@ -453,7 +456,11 @@ public struct ControllerAssembly: Sendable {
     /// Creates a restorer of keys, which reads the past through a browser.
     package func makeKeyRestorer(_ browser: KeyBrowser) -> KeyRestorer {
         let undo = UndoArchives(store: store, access: access, archives: archives)
-        return KeyRestorer(store: store, browser: browser, events: events) { try await undo.archive(of: $0) }
+        return KeyRestorer(store: store, browser: browser, events: events) {
+            try await undo.archive(of: $0)
+        } formerArchives: {
+            await undo.formerArchives(of: $0)
+        }
     }
 
     /// Creates a reader of logs, which counts its clients.

@@ -14,6 +14,8 @@ struct GuardedWriter {
     private(set) var results: [(outcome: KeyRestoreEntry.Outcome, revision: Int64)]
     /// The last error; nil if there was none.
     private(set) var failure: EtcdError?
+    /// Whether an error ended the writing.
+    private(set) var isStopped: Bool = false
     private let writes: [KeyWritePlan.Write]
     private let members: EtcdEndpoints
 
@@ -41,7 +43,7 @@ struct GuardedWriter {
                 guard [.tooManyOperations, .requestTooLarge, .resourceExhausted, .leaseNotFound].contains(error.code)
                 else {
                     if !error.hadNoEffect { for index in batch { results[index].outcome = .unknown } }
-                    failure = error
+                    (failure, isStopped) = (error, true)
                     return
                 }
                 if batch.count == 1 {

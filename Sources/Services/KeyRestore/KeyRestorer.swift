@@ -32,13 +32,17 @@ package struct KeyRestorer: Sendable {
     private let browser: KeyBrowser
     private let events: EventRecorder
     private let archive: @Sendable (EtcdCluster) async throws -> UndoArchive
+    private let formerArchives: @Sendable (EtcdCluster) async -> [UndoArchive]
     private let turns: Limiter = Limiter(limit: 2, waiting: 2)
 
-    /// Creates a restorer; `archive` opens the undo records of a cluster.
+    /// Creates a restorer; `archive` opens the undo records of a cluster, and `formerArchives` those that a change
+    /// of its storage may have left elsewhere.
     package init(
         store: RecordStore, browser: KeyBrowser, events: EventRecorder,
-        archive: @escaping @Sendable (EtcdCluster) async throws -> UndoArchive
+        archive: @escaping @Sendable (EtcdCluster) async throws -> UndoArchive,
+        formerArchives: @escaping @Sendable (EtcdCluster) async -> [UndoArchive]
     ) {
+        self.formerArchives = formerArchives
         (self.store, self.browser, self.events, self.archive) = (store, browser, events, archive)
     }
 
@@ -46,19 +50,46 @@ package struct KeyRestorer: Sendable {
     package func content(
         of request: KeyRestoreRequest, at point: PastPoint, cluster: String, in namespace: String, limit: Int
     ) async throws(KeyReadingError) -> (source: PastSource, keys: [KeyValue]) {
+        let content = try await selection(of: request, at: point, cluster: cluster, in: namespace, limit: limit)
+        return (content.source, content.keys)
+    }
+
+    /// Reads the selected keys and searches their dependents; without `cascade`, only the direct ones, for a note.
+    private func selection(
+        of request: KeyRestoreRequest, at point: PastPoint, cluster: String, in namespace: String, limit: Int
+    ) async throws(KeyReadingError) -> (source: PastSource, keys: [KeyValue], search: DependentSearch) {
         let content = try await browser.past.content(
             of: request.ranges, cluster: cluster, in: namespace, at: point, limit: limit, where: request.selects)
-        guard content.keys.count <= Self.mostKeys else {
-            throw KeyReadingError(
-                .invalid, "\(content.keys.count) keys are selected, but the limit is \(Self.mostKeys); select fewer")
-        }
         guard !content.keys.isEmpty else {
             throw KeyReadingError(
                 .notFound,
                 "no key of EtcdCluster \"\(cluster)\" matches at revision \(content.source.revision) "
                     + "(\(request.selection)); check the names, or choose an earlier time")
         }
-        return (content.source, content.keys)
+        var (keys, search) = (content.keys, DependentSearch(from: content.keys, registry: request.kubernetes.registry))
+        // A whole namespace contains the dependents of its objects.
+        let isWhole = request.kubernetes.isGiven && request.kubernetes.kinds.isEmpty && request.kubernetes.names.isEmpty
+        while !search.ranges.isEmpty, request.cascades || !isWhole {
+            let room = limit - keys.reduce(0) { $0 + $1.value.count }
+            do throws(KeyReadingError) {
+                let pass = search
+                let found = try await browser.past.content(
+                    of: pass.ranges, cluster: cluster, in: namespace, at: content.source.point,
+                    limit: request.cascades ? max(room, 1) : Self.mostBytes, where: { pass.reads($0) },
+                    keeping: { pass.kept(of: $0) })
+                search.add(found.keys)
+            } catch {
+                // Dependents that are too large for a note must not prevent the restore.
+                if request.cascades || error.reason != .invalid { throw error }
+            }
+            guard request.cascades else { break }
+            keys = content.keys + search.found
+        }
+        guard keys.count <= Self.mostKeys else {
+            throw KeyReadingError(
+                .invalid, "\(keys.count) keys are selected, but the limit is \(Self.mostKeys); select fewer")
+        }
+        return (content.source, keys, search)
     }
 
     /// Returns the plan for a request, and carries it out if the request confirms it.
@@ -124,7 +155,8 @@ package struct KeyRestorer: Sendable {
         _ request: KeyRestoreRequest, at point: PastPoint, _ cluster: EtcdCluster
     ) async throws -> Subject {
         let (name, namespace, past) = (cluster.metadata.name, cluster.metadata.namespace, browser.past)
-        let content = try await content(of: request, at: point, cluster: name, in: namespace, limit: Self.mostBytes)
+        let content = try await self.selection(
+            of: request, at: point, cluster: name, in: namespace, limit: Self.mostBytes)
         let (source, selection) = (content.source, RestorePlanner(request, selected: content.keys))
         let title = "restored keys of revision \(source.revision) (\(request.selection.prefix(400)))"
         var subject = Subject(point: source.point, registry: request.kubernetes.registry, title: title) { reader in
@@ -136,7 +168,10 @@ package struct KeyRestorer: Sendable {
                 let found = try await past.content(of: ranges, cluster: name, in: namespace, at: source.point)
                 planner.add(parents: found.keys)
             }
-            return planner.plan(try await reader.read(for: planner))
+            var plan = planner.plan(try await reader.read(for: planner))
+            let existing = Set(try await reader.values(of: content.search.keys, content: .keysOnly).map(\.key))
+            plan.notes += content.search.notes(existing: existing, isRestored: request.cascades)
+            return plan
         }
         (subject.report.source, subject.report.revision) = (source, source.revision)
         if !source.warning.isEmpty { subject.report.notes = [source.warning] }
@@ -144,9 +179,16 @@ package struct KeyRestorer: Sendable {
     }
 
     private func undo(_ wanted: String, _ request: KeyRestoreRequest, _ cluster: EtcdCluster) async throws -> Subject {
-        let archive = try await archive(cluster)
-        let ids = try await archive.ids()
-        guard let id = wanted == "latest" ? ids.last : wanted, let bytes = try await archive.read(id) else {
+        let present = try await archive(cluster)
+        var places = Dictionary(try await present.ids().map { ($0, present) }) { first, _ in first }
+        // A former storage has only earlier records.
+        if wanted == "latest" ? places.isEmpty : places[wanted] == nil {
+            for former in await formerArchives(cluster) {
+                for id in (try? await former.ids()) ?? [] where places[id] == nil { places[id] = former }
+            }
+        }
+        let ids = places.keys.sorted()
+        guard let id = wanted == "latest" ? ids.last : wanted, let bytes = try await places[id]?.read(id) else {
             let known = ids.isEmpty ? "it has none" : "the latest are \(ids.suffix(5).joined(separator: ", "))"
             throw KeyReadingError(
                 .notFound,
@@ -243,10 +285,14 @@ package struct KeyRestorer: Sendable {
                 throw KeyReadingError(.unavailable, "nothing was written, because no undo can be stored: \(error)")
             }
         }
-        var writer = GuardedWriter(writes, to: members)
-        await writer.run()
+        var writer = RestoreWriter(writes, to: members)
+        await writer.write()
+        await writer.watch(registry: stamp?.registry) { keys in
+            try await Self.reader(members, at: try await revision(of: cluster, members)).values(of: keys)
+        }
         if case (var record, let archive)? = undo {
             record.finish(writer.results)
+            record.amend(by: writer.attached)
             // Without the revisions, an undo recognizes the writes by their values and versions.
             try? await archive.store(record.bytes, as: report.undo, isFinished: true, clusterID: clusterID)
         }
@@ -256,7 +302,7 @@ package struct KeyRestorer: Sendable {
             report.entries[index].outcome = outcomes[report.entries[index].key] ?? .conflict
         }
         if !outcomes.values.contains(where: { $0 == .written || $0 == .unknown }) { report.undo = "" }
-        (report.isApplied, report.failure) = (true, writer.failure?.description ?? "")
+        (report.isApplied, report.failure) = (true, writer.failures.joined(separator: "; "))
         report.notes += plan.notes
     }
 

@@ -56,10 +56,11 @@ struct PresentKeyReader: Sendable {
     /// The keys that exist, with their values.
     ///
     /// - Throws: `EtcdError`, or `KeyReadingError` if the values are too large.
-    func values(of keys: [[UInt8]]) async throws -> [KeyValue] {
+    func values(of keys: [[UInt8]], content: RangeRequest.Content = .keyValues) async throws -> [KeyValue] {
         var (rest, step, found, size) = (keys[...], Self.step, [KeyValue](), 0)
         while !rest.isEmpty {
-            let reads = Transaction(then: rest.prefix(step).map { .range(RangeRequest(.key($0), revision: revision)) })
+            let reads = Transaction(
+                then: rest.prefix(step).map { .range(RangeRequest(.key($0), content: content, revision: revision)) })
             do throws(EtcdError) {
                 let answer = try await members.perform(rounds: 2) { (client) throws(EtcdError) in
                     try await client.commit(reads)
