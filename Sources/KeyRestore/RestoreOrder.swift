@@ -10,7 +10,9 @@ enum RestoreOrder {
         "roles", "secrets", "serviceaccounts", "services",
     ]
 
-    /// The positions of the objects in order; other keys keep theirs. Objects that `followsOwners` come after these.
+    /// The positions of the objects in order; other keys keep theirs.
+    ///
+    /// `followsOwners` selects the objects that come after their owners.
     static func positions(of objects: [ObjectTraits?], followsOwners: (ObjectTraits) -> Bool) -> [Int] {
         var byUID: [String: Int] = [:]
         for (index, object) in objects.enumerated() {

@@ -56,7 +56,7 @@ package struct RequestedRetention: Sendable {
 
     /// The good backups that are newer than a scheduled one which is deleted with its files, newest first.
     ///
-    /// Whoever deletes such a backup relies on them. The list is empty for any other backup.
+    /// A user who deletes such a backup relies on them. The list is empty for any other backup.
     package static func successors(of backup: EtcdBackup, among all: [EtcdBackup], at now: Timestamp) -> [EtcdBackup] {
         guard backup.metadata.labels[EtcdBackup.scheduledLabel] == "true", backup.spec.deletionPolicy == .delete
         else { return [] }
