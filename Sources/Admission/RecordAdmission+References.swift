@@ -10,9 +10,10 @@ extension RecordAdmission {
         var problems: [FieldProblem] = []
         for (field, kind) in Self.references(in: new, kind) {
             let name = field.split(separator: ".").reduce(new as Value?) { $0?[String($1)] }?["name"]?.string ?? ""
-            guard !name.isEmpty else { continue }
+            let id = RecordID(kind, namespace: namespace, name: name)
+            guard !name.isEmpty, PrecedingRecords.find(id) == nil else { continue }
             do throws(StoreError) {
-                _ = try await store.get(RecordID(kind, namespace: namespace, name: name))
+                _ = try await store.get(id)
             } catch {
                 guard case .notFound = error else { throw error }
                 problems.append(

@@ -322,7 +322,9 @@ public final class RecordStore: Sendable {
         _ body: @Sendable (RecordTransaction, RecordDraft) throws(StoreError) -> Record
     ) async throws(StoreError) -> Record {
         let draft = try RecordDraft(document, kind: kind)
+        let preceding = isTrial ? try PrecedingRecords.drafts(before: draft.id) : []
         return try await writer.write(keep: !isTrial, term: term) { (transaction) throws(StoreError) in
+            for earlier in preceding { _ = try transaction.apply(earlier) }
             let record = try body(transaction, draft)
             try condition?.check(record.id, in: transaction)
             return record

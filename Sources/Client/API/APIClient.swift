@@ -27,6 +27,8 @@ struct APIClient: Sendable {
     private var warn: @Sendable (String) throws -> Void
     /// Takes the records that this client writes; nil if the command does not print them.
     var result: CommandResult?
+    /// The records that a dry run takes as written.
+    var preceding: [Value] = []
 
     /// Creates a client.
     ///
@@ -111,14 +113,14 @@ struct APIClient: Sendable {
 
     /// Creates a record.
     func create(_ document: Value, _ query: RecordQuery, dryRun: Bool = false) async throws -> Value {
-        try await json("POST", query.collectionPath, writing(dryRun), body: document)
+        try await write("POST", query.collectionPath, writing(dryRun), body: document)
     }
 
     /// Replaces a record.
     ///
     /// The server rejects the request if the record has changed since `document` was read.
     func replace(_ document: Value, _ query: RecordQuery, dryRun: Bool = false) async throws -> Value {
-        try await json("PUT", query.path, writing(dryRun), body: document)
+        try await write("PUT", query.path, writing(dryRun), body: document)
     }
 
     /// Changes some fields of a record with a merge patch (RFC 7396).
@@ -141,7 +143,7 @@ struct APIClient: Sendable {
     func apply(
         _ document: Value, _ query: RecordQuery, as manager: String, force: Bool, dryRun: Bool
     ) async throws -> Value {
-        try await json(
+        try await write(
             "PATCH", query.path, writing(dryRun, as: manager) + [("force", String(force))], body: document,
             type: "application/apply-patch+yaml")
     }
@@ -171,6 +173,23 @@ struct APIClient: Sendable {
             "PUT", path, [("offset", "\(offset)")], accept: .records, body: bytes,
             type: "application/octet-stream")
         return Int((try? Value(json: answer))?["received"]?.integer ?? Int64(offset + bytes.count))
+    }
+
+    /// Sends a whole record, with the records that precede a dry run.
+    private func write(
+        _ method: String, _ path: String, _ parameters: [(String, String)], body: Value,
+        type: String = "application/json"
+    ) async throws -> Value {
+        if !preceding.isEmpty {
+            var whole = body
+            whole["precededBy"] = .array(preceding)
+            do {
+                return try await json(method, path, parameters + [("precededBy", "true")], body: whole, type: type)
+            } catch APIError.refused(let status) where status.message.contains("precededBy") {
+                // An earlier controller does not know the field, and judges the record alone.
+            }
+        }
+        return try await json(method, path, parameters, body: body, type: type)
     }
 
     private func writing(_ dryRun: Bool, as manager: String = "lodestone") -> [(String, String)] {

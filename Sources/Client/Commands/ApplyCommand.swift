@@ -95,12 +95,18 @@ struct ApplyCommand: Command {
         let pruning = selector.flatMap { Pruning(selector: $0, manager: isServerSide ? manager : "lodestone") }
         var problems = pruning?.problems(manifests) ?? []
         guard problems.isEmpty else { throw ManifestError(problems) }
-        if dryRun == .none { try await createNamespaces(of: manifests, connection.client, session.console) }
+        var rehearsal = Rehearsal(connection.client)
+        let suffix = dryRun == .server ? " (dry run)" : ""
+        for created in try await Self.createNamespaces(of: manifests, connection.client, dryRun: dryRun == .server) {
+            if dryRun == .server { rehearsal.add(created, .created) }
+            try session.console.print("\(created.reference) created\(suffix)")
+        }
         for manifest in Self.ordered(manifests) {
             do {
-                let applied = try await apply(manifest, connection.client)
+                let client = await rehearsal.next(for: manifest)
+                let applied = try await apply(manifest, client)
                 session.result?.track(applied.record)
-                let suffix = dryRun == .server ? " (dry run)" : ""
+                if dryRun == .server { rehearsal.add(applied.record, applied.outcome) }
                 try session.console.print("\(applied.record.reference) \(applied.outcome.rawValue)\(suffix)")
             } catch APIError.refused(let status) where status.code != 401 {
                 problems += manifest.problems(status)
@@ -116,19 +122,21 @@ struct ApplyCommand: Command {
     }
 
     /// Creates the missing namespaces of converted records, which another installation has created for them.
-    private func createNamespaces(of manifests: [Manifest], _ client: APIClient, _ console: Console) async throws {
+    static func createNamespaces(of manifests: [Manifest], _ client: APIClient, dryRun: Bool) async throws -> [Value] {
+        var created: [Value] = []
         let listed = manifests.filter { $0.kind.kind == Namespace.kind }.map(\.name)
         for name in Set(manifests.filter(\.isConverted).map(\.namespace)).subtracting(listed).sorted() {
             var namespace = Namespace()
             namespace.metadata.name = name
             do {
-                let created = try await client.create(namespace.document, RecordQuery(Namespace.kind, namespace: nil))
-                try console.print("\(created.reference) created")
+                let query = RecordQuery(Namespace.kind, namespace: nil)
+                created.append(try await client.create(namespace.document, query, dryRun: dryRun))
             } catch APIError.refused {
                 // It exists, or the user may not create it; in that case the records say that it is missing.
                 continue
             }
         }
+        return created
     }
 
     private func apply(

@@ -56,11 +56,17 @@ struct DiffCommand: Command {
         // The records of the dry runs are no result, because they contain the values of Secrets.
         defer { session.result?.add(["differences": .array(differences)]) }
         let manifests = try await ApplyCommand.records(in: sources, self.connection, for: connection, session)
-        for manifest in manifests {
+        var rehearsal = Rehearsal(connection.client)
+        for created in try await ApplyCommand.createNamespaces(of: manifests, connection.client, dryRun: true) {
+            rehearsal.add(created, .created)
+        }
+        for manifest in ApplyCommand.ordered(manifests) {
             do {
                 let query = RecordQuery(manifest.kind.kind, namespace: manifest.namespace, name: manifest.name)
                 let present = manifest.name.isEmpty ? nil : try await connection.client.find(query)
-                let future = try await Application(manifest: manifest, client: connection.client).perform(dryRun: true)
+                let client = await rehearsal.next(for: manifest)
+                let future = try await Application(manifest: manifest, client: client).perform(dryRun: true)
+                rehearsal.add(future.record, future.outcome)
                 let (old, new) = DiffText.shown(present, future.record)
                 let lines = LineDifference.unified(old, new)
                 guard !lines.isEmpty else { continue }
