@@ -56,8 +56,8 @@ extension Int: OptionValue {
 }
 
 extension Timestamp: OptionValue {
-    /// Reads a time in the format of RFC 3339.
-    public init?(argument: String) { self.init(argument) }
+    /// Reads a time in the format of RFC 3339, or as the dashboard shows it.
+    public init?(argument: String) { self.init(printed: argument, at: .now) }
     /// A time.
     public static var expectation: String { "a time such as 2026-11-21T14:00:00Z" }
     /// The word for a time.

@@ -6,7 +6,7 @@ import Transport
 struct DiagnoseCommand: Command {
     var cluster: String = ""
     var file: String?
-    var since: Duration?
+    var since: PastTime?
     var skipsProfiles: Bool = false
     var connection: ConnectionOptions = ConnectionOptions()
 
@@ -28,7 +28,8 @@ struct DiagnoseCommand: Command {
     ]
     static let options: [CommandOption<DiagnoseCommand>] =
         [
-            CommandOption("since", \.since, "Greatest age of a log line, such as 2h; without it, up to 8 MiB a member"),
+            CommandOption(
+                "since", \.since, "Time or age of the oldest log line, such as 2h; without it, up to 8 MiB a member"),
             CommandOption("no-profiles", \.skipsProfiles, "Do not ask the members for new profiles"),
         ] + ConnectionOptions.options.map { $0.within(\.connection) }
     static let examples: [CommandExample] = [
@@ -38,7 +39,7 @@ struct DiagnoseCommand: Command {
     static let exitCodes: [ExitCode] = [.unreachable]
 
     func complaint() -> String? {
-        if let since, since < .seconds(1) { return "--since: use a time of at least 1s, such as 2h" }
+        if let since, since.age < .seconds(1) { return "--since: use a time of at least 1s ago, such as 2h" }
         return nil
     }
 
@@ -55,7 +56,8 @@ struct DiagnoseCommand: Command {
         let document = try await connection.client.get(
             RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster))
         let archive = await TicketCollector(
-            client: connection.client, document: document, cluster: try EtcdCluster(answer: document), since: since,
+            client: connection.client, document: document, cluster: try EtcdCluster(answer: document),
+            since: since?.age,
             takesProfiles: !skipsProfiles, now: now
         ).archive(in: directory)
         try Task.checkCancellation()

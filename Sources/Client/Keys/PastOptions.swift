@@ -43,26 +43,6 @@ struct PastOptions {
     }
 }
 
-/// A time on the command line: in the format of RFC 3339, or as the duration since then.
-struct PastTime: OptionValue {
-    let time: Timestamp
-
-    static let expectation: String = "a time such as 2026-11-21T14:00:00Z, or a duration such as 10m"
-    static let placeholder: String = "TIME"
-
-    init?(argument: String) {
-        if let time = Timestamp(argument) {
-            self.time = time
-        } else if let age = Duration(goText: argument), age >= .zero, age <= .seconds(50 * 365 * 86_400) {
-            time = Timestamp.now - age
-        } else {
-            return nil
-        }
-    }
-
-    var argument: String { time.description }
-}
-
 extension PastPoint {
     /// The parameters of a request for this state.
     var parameters: [(String, String?)] {

@@ -7,7 +7,7 @@ struct LogsCommand: Command {
     var member: String?
     var gateway: String?
     var follows = false
-    var since: Duration?
+    var since: PastTime?
     var tail: Int?
     var isRaw = false
     var connection = ConnectionOptions()
@@ -29,7 +29,7 @@ struct LogsCommand: Command {
                 "gateway", \.gateway, placeholder: "NAME", "Show the logs of this gateway's instances, not the members'"
             ),
             CommandOption("follow", short: "f", \.follows, "Show new lines until interrupted"),
-            CommandOption("since", \.since, "Greatest age of a line, such as 10m"),
+            CommandOption("since", \.since, "Time of the oldest line, or its age, such as 10m"),
             CommandOption("tail", \.tail, placeholder: "NUMBER", "Number of newest lines; all if not given"),
             CommandOption("raw", \.isRaw, "Print the lines as etcd wrote them"),
         ] + ConnectionOptions.options.map { $0.within(\.connection) }
@@ -42,7 +42,7 @@ struct LogsCommand: Command {
 
     func complaint() -> String? {
         if let tail, tail < 0 { return "--tail: \(tail) is not a number of lines" }
-        if let since, since < .seconds(1) { return "--since: use a time of at least 1s, such as 10m" }
+        if let since, since.age < .seconds(1) { return "--since: use a time of at least 1s ago, such as 10m" }
         return nil
     }
 
@@ -52,7 +52,7 @@ struct LogsCommand: Command {
         let parameters: [(String, String?)] = [
             ("member", member), ("gateway", gateway), ("follow", follows ? "true" : nil),
             ("tailLines", tail.map { "\($0)" }),
-            ("sinceSeconds", since.map { "\($0.components.seconds)" }),
+            ("sinceSeconds", since.map { "\($0.age.components.seconds)" }),
         ]
         let stream = try await connection.client.open(
             query.path + "/log", parameters.compactMap { name, value in value.map { (name, $0) } })
