@@ -133,16 +133,16 @@ struct Comparison {
         guard isConfirmed else {
             return [
                 Finding(
-                    code, .warning, members: minority ?? everyone, "\(difference); seen once, not confirmed yet",
+                    code, .warning, members: minority ?? everyone,
+                    "\(Majority.headline(minority, isConfirmed: false)): \(difference); seen once, not confirmed yet",
                     remedy: "Wait for the next inspection, which compares again at another revision.")
             ]
         }
-        let culprit =
-            minority.map { ": \($0.listed) \($0.count == 1 ? "differs" : "differ") from the majority" }
-            ?? "; no majority shows which is right"
+        let doubt = minority == nil ? "; no majority shows which is right" : ""
         return [
             Finding(
-                code, .critical, members: minority ?? everyone, "\(difference), seen twice\(culprit)",
+                code, .critical, members: minority ?? everyone,
+                "\(Majority.headline(minority)): \(difference), seen twice\(doubt)",
                 remedy: majority.remedy(remedies))
         ]
     }

@@ -24,7 +24,10 @@ public struct ConsistencyInspector: Inspector {
     /// Judges an observation.
     public func inspect(_ observation: ConsistencyObservation) -> Judgement {
         let remedies = Remedies(
-            cluster: cluster, members: observation.members.map { .init(name: $0.name, endpoint: $0.endpoint) })
+            cluster: cluster,
+            members: observation.members.map {
+                .init(name: $0.name, endpoint: $0.endpoint, id: $0.id, peerURLs: $0.peerURLs)
+            })
         guard !observation.members.isEmpty else {
             return .unobserved(
                 observation.membershipProblem?.message ?? "no member is known",

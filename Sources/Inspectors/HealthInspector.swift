@@ -28,7 +28,9 @@ public struct HealthInspector: Inspector {
         var observation = observation
         observation.members.removeAll { seen in joining.contains { $0.name == seen.name && !seen.isPromotion(of: $0) } }
         let members = observation.members
-        let remedies = Remedies(cluster: cluster, members: members.map { .init(name: $0.name, endpoint: $0.endpoint) })
+        let remedies = Remedies(
+            cluster: cluster,
+            members: members.map { .init(name: $0.name, endpoint: $0.endpoint, id: $0.id, peerURLs: $0.peerURLs) })
         let results = members.map { ProbeResult(of: $0, in: observation, thresholds: thresholds) }
         let voters = zip(members, results).filter { !$0.0.isLearner }
         guard !voters.isEmpty else {
@@ -52,11 +54,16 @@ public struct HealthInspector: Inspector {
         findings += cluster.map { LearnerJudge(observation, of: $0).findings } ?? []
         let verdict: Verdict =
             observation.isUndecided ? .unknown : verdict(voters, serving: serving, findings: findings)
+        var evidence = zip(members, results).map { $1.evidence(of: $0, remedies: remedies) }
+        // Only the members show the quota of an Imported cluster, and its checkup may be switched off.
+        if cluster?.spec.provider == .imported, let quota = observation.quota, quota.bytes > 0 {
+            for index in evidence.indices { evidence[index].figures["quota"] = quota.description }
+        }
         return Judgement(
             verdict: verdict,
             message: message(verdict, serving: serving, voters: voters.count, findings: findings),
             findings: findings.sorted { $1.severity < $0.severity },
-            evidence: zip(members, results).map { $1.evidence(of: $0, remedies: remedies) })
+            evidence: evidence)
     }
 
     /// Whether the reads timed out while most voters know a leader, which proves no loss of quorum.
@@ -245,7 +252,7 @@ public struct HealthInspector: Inspector {
                     Finding(
                         .quotaNearlyUsed,
                         sample.urgency(atQuota: Double(quota.bytes), wasCritical: wasCritical), members: [member.name],
-                        "the database of \(member.name) has \(ByteCount(sample.dbSize).rounded), \(percent) % of its "
+                        "the database of \(member.name) is nearly full: it has \(ByteCount(sample.dbSize).rounded), \(percent) % of its "
                             + "quota of \(quota.rounded); at 100 % the cluster rejects all writes",
                         remedy: remedies.freeSpace(compactingTo: revision, clearingAlarms: false)))
             }

@@ -26,7 +26,7 @@ struct IdentityJudge {
         return remedies.removeStrays(among: names).map { removal in
             Finding(
                 .unplannedMembers, .warning, members: names,
-                "\(voters.count) members vote, but the controller neither restarts nor repairs \(names.listed)",
+                "the cluster has members that were added by hand: \(voters.count) members vote, but the controller neither restarts nor repairs \(names.listed)",
                 remedy: removal)
         }
     }
@@ -44,7 +44,7 @@ struct IdentityJudge {
         let (own, other) = (String(expected, radix: 16), String(found, radix: 16))
         return Finding(
             .clusterReplaced, .critical,
-            "the members belong to cluster \(other); this record is for cluster \(own)",
+            "another cluster answers: the members belong to cluster \(other); this record is for cluster \(own)",
             remedy:
                 "\(remedies.correctEndpoints) If the cluster was created again, set the record's annotation "
                 + "\(EtcdCluster.acceptedClusterID) to \"\(other)\".")

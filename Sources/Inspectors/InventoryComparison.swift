@@ -27,16 +27,16 @@ struct InventoryComparison {
         let differences = observation.inventories.differences
         return [
             finding(
-                .usersDiffer, differences.filter { !$0.key.isLease }, "the users or auth revisions differ",
+                .usersDiffer, differences.filter { !$0.key.isLease }, in: "users or auth revisions",
                 effect: "a member with other users drops writes that the others apply"),
             finding(
-                .leasesDiffer, differences.filter(\.key.isLease), "the leases differ",
+                .leasesDiffer, differences.filter(\.key.isLease), in: "leases",
                 effect: "a member that lacks a lease keeps its keys and locks for ever"),
         ].compactMap(\.self)
     }
 
     private func finding(
-        _ code: FindingCode, _ differences: [InventoryItem: Set<Int>], _ problem: String, effect: String
+        _ code: FindingCode, _ differences: [InventoryItem: Set<Int>], in what: String, effect: String
     ) -> Finding? {
         guard !differences.isEmpty else { return nil }
         func names(_ indices: some Sequence<Int>) -> [String] { indices.map { observation.members[$0].name }.sorted() }
@@ -45,9 +45,11 @@ struct InventoryComparison {
         let minority = Majority(of: groups.mapValues(names)).minority
         var shown = differences.sorted { $0.key < $1.key }.prefix(4).map { "\(names($1).listed): \($0.text)" }
         if differences.count > shown.count { shown.append("\(differences.count - shown.count) more") }
-        let difference = "\(problem) (\(shown.joined(separator: "; ")))"
+        let isConfirmed = observation.inventories.count >= InventoryRound.confirmations
+        let headline = Majority.headline(minority, in: what, isConfirmed: isConfirmed)
+        let difference = "\(headline) (\(shown.joined(separator: "; ")))"
         let members = minority ?? names(compared)
-        guard observation.inventories.count >= InventoryRound.confirmations else {
+        guard isConfirmed else {
             return Finding(
                 code, .warning, members: members, "\(difference); not confirmed yet",
                 remedy: "Wait for the next inspection. It confirms the difference or clears it.")
@@ -58,9 +60,8 @@ struct InventoryComparison {
                 remedy: "Do not remove a member or its data. Start all members, so that a majority can show which "
                     + "one is wrong.")
         }
-        let culprit = "\(minority.listed) \(minority.count == 1 ? "differs" : "differ") from the majority"
         return Finding(
-            code, .critical, members: members, "\(difference): \(culprit); \(effect)",
+            code, .critical, members: members, "\(difference); \(effect)",
             remedy: remedies.replace(minority))
     }
 }

@@ -142,7 +142,7 @@ struct ProbeResult {
         case .slow(let duration, let limit):
             return Finding(
                 .slowProbe, .warning, members: [name],
-                "\(name) took \(duration.figure) for a linearizable read; the limit is \(limit.figure)",
+                "\(name) is slow: it took \(duration.figure) for a linearizable read; the limit is \(limit.figure)",
                 remedy: remedies.checkDisk(of: [name]))
         case .notProbed:
             return Finding(

@@ -8,6 +8,8 @@ struct Remedies {
     struct Member {
         var name: String
         var endpoint: String
+        var id: UInt64?
+        var peerURLs: [String] = []
     }
 
     /// The cluster's record; nil if the cluster is checked without a record.
@@ -184,10 +186,12 @@ struct Remedies {
             ?? "Defragment one member after the other: \(etcdctl("defrag \(Self.patience)"))."
     }
 
-    /// For members that should run another version.
-    func upgrade(to version: EtcdVersion) -> Remedy {
+    /// For members that should run another version; `additions` are the commands that install it, if it is missing.
+    func upgrade(to version: EtcdVersion, after additions: [ShellCommand] = []) -> Remedy {
         if isLocal, let upgrade = onMembers("upgrade", ["--to", "\(version)"]) {
-            return "Run \(upgrade) to upgrade one member after the other."
+            guard !additions.isEmpty else { return "Run \(upgrade) to upgrade one member after the other." }
+            return "Add etcd \(version) as an administrator: \(Remedy(inOrder: additions)). Then run \(upgrade) to "
+                + "upgrade one member after the other."
         }
         return "Upgrade one member after the other to etcd \(version)."
     }
@@ -237,14 +241,17 @@ struct Remedies {
 
     /// For members that hold other data than the majority, or whose database is damaged.
     func replace(_ names: [String]) -> Remedy {
-        let replacement = "replace \(names.listed) with an empty member and keep the old data directory."
+        guard isLocal || members.count > 1 else {
+            return
+                "No other member has the data. Stop \(names.listed), keep its data directory, and restore it from a backup."
+        }
         guard let cluster else {
             let healthy = members.first { !names.contains($0.name) }?.endpoint ?? "URL"
-            return "Save the data of another member: \(save("backup.db", of: healthy)). Then \(replacement)"
+            return "Save the data of another member: \(save("backup.db", of: healthy)). \(rejoin(names))"
         }
         let name = cluster.metadata.name
         let backup = cluster.metadata.command("backup \(name)")
-        guard isLocal else { return "Run \(backup) to back up a healthy member. Then \(replacement)" }
+        guard isLocal else { return "Run \(backup) to back up a healthy member. \(rejoin(names))" }
         guard members.count > 1 else {
             let restore = cluster.metadata.command("restore \(name)-restored --source-cluster \(name) --latest")
             return "Run \(restore). Connect the clients to the new cluster \(name)-restored."
@@ -253,6 +260,24 @@ struct Remedies {
         guard cluster.spec.repair == .manual else { return "The controller \(replaced)." }
         let edit = cluster.metadata.command("edit ec \(name)")
         return "Run \(edit) and set spec.repair to Automatic: the controller then \(replaced)."
+    }
+
+    /// The steps that replace members which Lodestone does not run, as in "Replace a failed machine" of etcd's manual.
+    private func rejoin(_ names: [String]) -> Remedy {
+        // A member with wrong data may not serve, and one that is removed cannot answer.
+        let urls = members.filter { !names.contains($0.name) }.map(\.endpoint).filter { !$0.isEmpty }
+        guard let member = members.first(where: { names.contains($0.name) }), let id = member.id, !urls.isEmpty,
+            !member.peerURLs.isEmpty
+        else { return "Then replace \(names.listed) with an empty member and keep the old data directory." }
+        let (name, peers) = (member.name, member.peerURLs.joined(separator: ","))
+        let removal = etcdctl("member remove \(String(id, radix: 16))", at: urls)
+        let addition = etcdctl("member add \(name) --peer-urls=\(peers)", at: urls)
+        var steps: Remedy = "Then replace \(name). 1. Stop etcd on \(name), and rename its data directory. "
+        steps += "2. Run \(removal). 3. Run \(addition); while etcd answers \"unhealthy cluster\", retry. "
+        steps +=
+            "4. Start etcd on \(name) with --initial-cluster-state=existing and the --initial-cluster that step 3 prints."
+        let others = names.filter { $0 != name }
+        return others.isEmpty ? steps : "\(steps) When \(name) serves, replace \(others.listed) in the same way."
     }
 
     /// For members that differ while no majority shows which of them is right; `examples` hold different data.

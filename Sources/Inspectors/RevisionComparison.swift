@@ -26,11 +26,12 @@ struct RevisionComparison {
             guard violations.count >= 2, violations.suffix(2).allSatisfy({ $0 != nil }) else {
                 return Finding(
                     .revisionOutOfBracket, .warning, members: [name],
-                    "\(name) \(violation); seen once, not confirmed yet",
+                    "\(Majority.headline([name], isConfirmed: false)): it \(violation); seen once, not confirmed yet",
                     remedy: "Wait for the next inspection. It confirms the difference or clears it.")
             }
             return Finding(
-                .revisionOutOfBracket, .critical, members: [name], "\(name) \(violation); seen twice",
+                .revisionOutOfBracket, .critical, members: [name],
+                "\(Majority.headline([name])): it \(violation); seen twice",
                 remedy: remedies.replace([name]))
         }
     }
@@ -69,7 +70,7 @@ struct RevisionComparison {
             let shown = members.map { "\($0.name): \($0.revision)" }.joined(separator: "; ")
             return Finding(
                 .revisionsDiffer, .critical, members: majority.minority ?? members.map(\.name),
-                "the members hold different revisions at the same applied raft index \(applied) (\(shown))"
+                "\(Majority.headline(majority.minority)): the revisions differ at the same applied raft index \(applied) (\(shown))"
                     + (majority.minority == nil ? "; no majority shows which is right" : ""),
                 remedy: majority.remedy(remedies))
         }
@@ -88,6 +89,12 @@ struct Majority {
         let winner = groups.first { $0.value.count * 2 > total && $0.value.count >= 2 }
         minority = winner.map { winner in groups.filter { $0.key != winner.key }.flatMap(\.value).sorted() }
         examples = groups.values.compactMap { $0.min() }.sorted()
+    }
+
+    /// The beginning of a finding about members that differ from the majority, or about all if there is none.
+    static func headline(_ minority: [String]?, in what: String = "data", isConfirmed: Bool = true) -> String {
+        let verb = !isConfirmed ? "may hold" : minority?.count == 1 ? "holds" : "hold"
+        return "\(minority?.listed ?? "the members") \(verb) different \(what)"
     }
 
     /// What to do about the members that differ.

@@ -40,7 +40,9 @@ public struct ConsistencyObserver: Sendable {
         var observation = ConsistencyObservation(
             takenAt: .now,
             members: membership.members.map {
-                ConsistencyMember(name: $0.name, id: $0.id, endpoint: $0.endpoint, isLearner: $0.isLearner)
+                var member = ConsistencyMember(name: $0.name, id: $0.id, endpoint: $0.endpoint, isLearner: $0.isLearner)
+                member.peerURLs = $0.peerURLs
+                return member
             }, membershipProblem: membership.problem)
         await sample(&observation, probe)
         // If no member answers, further requests would only take time.

@@ -109,6 +109,7 @@ public struct HealthObserver: Sendable {
     private func climb(_ member: DialledMember, in clusterID: UInt64?, rung: Duration) async -> MemberHealth {
         var health = MemberHealth(
             name: member.name, id: member.id, endpoint: member.endpoint, isLearner: member.isLearner)
+        health.peerURLs = member.peerURLs
         guard let client = member.client else {
             let reason =
                 member.endpoint.isEmpty

@@ -1,5 +1,5 @@
 import Etcd
-
+import Glibc
 import Model
 import TestSupport
 import Testing
@@ -63,6 +63,69 @@ struct PastedRemedyTests {
                 }
             }
         }
+    }
+
+    @Test("The steps for a differing member of an Imported cluster replace it")
+    func differingMember() async throws {
+        try await withRealEtcd(members: 3) { etcd in
+            _ = try await etcd.etcdctl("put", "key", "needle-in-the-haystack")
+            try await eventually("the last member has the key") {
+                try await etcd.etcdctl("get", "key", endpoint: 2).contains("needle")
+            }
+            let wrong = etcd.members[2]
+            try await etcd.stop(2)
+            #expect(try damage(wrong.dataDirectory + "/member/snap/db", at: "needle-in") > 0)
+            try await etcd.restart(2)
+            try await ControllerFixture.run { fixture, _ in
+                try await fixture.apply(
+                    """
+                    apiVersion: lodestone.dev/v1alpha1
+                    kind: EtcdCluster
+                    metadata: {name: orders}
+                    spec:
+                      provider: Imported
+                      endpoints: ["\(etcd.endpoints.joined(separator: "\", \""))"]
+                      inspections: {health: {interval: 2s}, consistency: {interval: 3s}}
+                    """)
+                let found = try await fixture.wait(for: EtcdInspection.self, "orders-consistency", until: "finds it") {
+                    $0.status.verdict == .diverged
+                }
+                let finding = try #require(found.status.findings.first)
+                #expect(finding.message.hasPrefix("\(wrong.name) holds different data: "))
+                let commands = finding.remedySteps.commands.map(\.arguments)
+                try #require(commands.count == 3, "\(finding.remedy)")
+                try await Self.run(commands[0], fixture)
+                try await etcd.stop(2)
+                try #require(rename(wrong.dataDirectory, wrong.dataDirectory + ".old") == 0)
+                var printed = ""
+                for command in commands.dropFirst() { printed = try await Self.runWhenHealthy(command) }
+                let peers = try #require(printed.firstMatch(of: /ETCD_INITIAL_CLUSTER="(.*)"/)).1
+                let new = try await ChildProcess.start(
+                    "\(try #require(etcd.version.directory))/etcd",
+                    [
+                        "--name", wrong.name, "--data-dir", wrong.dataDirectory, "--listen-client-urls",
+                        wrong.clientURL,
+                        "--advertise-client-urls", wrong.clientURL, "--listen-peer-urls", wrong.peerURL,
+                        "--initial-advertise-peer-urls", wrong.peerURL, "--initial-cluster", String(peers),
+                        "--initial-cluster-state=existing",
+                    ], output: wrong.logFile)
+                defer { new.signal(SIGKILL) }
+                try await fixture.wait(for: EtcdInspection.self, "orders-consistency", until: "finds 3 that agree") {
+                    $0.status.verdict == .consistent && $0.status.evidence.count == 3
+                }
+            }
+        }
+    }
+
+    /// Runs a command of etcdctl as the remedy says: again while etcd answers "unhealthy cluster".
+    private static func runWhenHealthy(_ command: [String]) async throws -> String {
+        let tools = try #require(RealEtcd.Version.v3_5_30.directory)
+        let result = try await eventually("etcd takes the change", timeout: .seconds(60), poll: .seconds(1)) {
+            let result = try await ChildProcess.run("\(tools)/etcdctl", Array(command.dropFirst()))
+            return result.status != 0 && result.errors.contains("unhealthy cluster") ? nil : result
+        }
+        try #require(result.status == 0, "\(command): \(result.errors)")
+        return result.output
     }
 
     @Test("The commands of a refused downgrade and of a migration that was created again copy the data")

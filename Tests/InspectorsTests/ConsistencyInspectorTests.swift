@@ -94,6 +94,22 @@ struct ConsistencyInspectorTests {
         #expect(judgement.evidence.map(\.verdict) == [.consistent, .diverged, .consistent])
     }
 
+    @Test("A difference begins with the member, and its remedy replaces the member by way of the others")
+    func replacement() throws {
+        var observation = Self.observation()
+        (observation.members[2].id, observation.members[2].peerURLs) = (0xab, ["http://p3:2380"])
+        observation.rounds = [Self.round(50, hashes: [9, 9, 8])]
+        #expect(Self.judge(observation).message.hasPrefix("m3 may hold different data: "))
+        observation.rounds.append(Self.round(60, hashes: [7, 7, 6]))
+        let finding = try #require(Self.judge(observation).findings.first)
+        #expect(finding.message.hasPrefix("m3 holds different data: the hash differs at revision 60"))
+        let others = ["etcdctl", "--endpoints=http://127.0.0.1:1,http://127.0.0.1:2", "member"]
+        #expect(
+            finding.remedySteps.commands.dropFirst().map(\.arguments) == [
+                others + ["remove", "ab"], others + ["add", "m3", "--peer-urls=http://p3:2380"],
+            ])
+    }
+
     @Test("A hash that differs once accuses no member")
     func hashOnce() {
         var observation = Self.observation()

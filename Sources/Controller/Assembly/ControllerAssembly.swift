@@ -349,7 +349,8 @@ public struct ControllerAssembly: Sendable {
         let boards = ReadingBoards(snapshots: readings, watches: watches)
         return InspectionReconciler(
             reader: InspectionReader(
-                store: store, access: access, observer: observing, boards: boards, traffic: traffic),
+                store: store, access: access, observer: observing, boards: boards, traffic: traffic, etcd: installedEtcd
+            ),
             executor: InspectionExecutor(
                 observations: observations, boards: boards, origins: origins, scratch: archives.scratchDirectory),
             leaks: leaks, events: events)

@@ -1,6 +1,7 @@
 import Archive
 import ControllerRuntime
 import Inspectors
+import Members
 import Model
 import Observers
 import Plans
@@ -14,6 +15,7 @@ struct InspectionReader: Sendable {
     let observer: ClusterObserver
     let boards: ReadingBoards
     let traffic: TrafficReader
+    let etcd: InstalledEtcd
 
     /// Takes the results of the jobs that have ended; those of a suspended inspection stay.
     func endedReadings(of inspection: EtcdInspection) async -> EndedReadings {
@@ -141,6 +143,13 @@ struct InspectionReader: Sendable {
         if inspection.status.keyspace != nil {
             evidence.gateways = await traffic.reads(
                 of: inspection.spec.clusterRef.name, in: inspection.metadata.namespace)
+        }
+        if let cluster, cluster.spec.provider == .local {
+            let hosts = await etcd.versions(for: cluster)
+            let lists = hosts.byHost.values.map { Set($0.compactMap { EtcdVersion($0) }) }
+            evidence.installedVersions = lists.first.map { first in lists.reduce(first) { $0.intersection($1) }.sorted()
+            }
+            evidence.architectures = Set(hosts.architectures.values).subtracting([""]).sorted()
         }
         if let cluster, cluster.spec.provider == .imported,
             let target = try? await access.target(for: cluster)

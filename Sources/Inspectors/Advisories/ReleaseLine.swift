@@ -25,6 +25,14 @@ public struct ReleaseLine: Sendable, Equatable {
         return all.first { $0.isSupported && $0.newest > version }
     }
 
+    /// The commands that add the official archives of a release to the controller.
+    static func additions(of version: String, for architectures: [String]) -> [ShellCommand] {
+        let place = "https://github.com/etcd-io/etcd/releases/download/v\(version)"
+        return architectures.map {
+            "lodestone etcd add \(place)/etcd-v\(version)-linux-\($0).tar.gz --sums \(place)/SHA256SUMS"
+        }
+    }
+
     /// The minor version of a release; nil if it is not known.
     public static func of(_ version: EtcdVersion) -> ReleaseLine? { all.first { $0.newest.line == version.line } }
 }

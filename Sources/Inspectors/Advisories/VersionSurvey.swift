@@ -110,11 +110,7 @@ public struct VersionSurvey: Sendable {
     /// What gets the release and shows the plan for a first cluster; nothing if others run all members.
     private func commands(for upgrade: SuggestedUpgrade, of clusters: [EtcdCluster]) -> [ShellCommand] {
         guard let first = clusters.first(where: { $0.spec.provider == .local })?.metadata else { return [] }
-        let place = "https://github.com/etcd-io/etcd/releases/download/v\(upgrade.to)"
-        let additions: [ShellCommand] = architectures.map {
-            "lodestone etcd add \(place)/etcd-v\(upgrade.to)-linux-\($0).tar.gz --sums \(place)/SHA256SUMS"
-        }
-        return (upgrade.isAvailable ? [] : additions)
+        return (upgrade.isAvailable ? [] : ReleaseLine.additions(of: upgrade.to, for: architectures))
             + [first.command("upgrade \(first.name) --to \(upgrade.to) --dry-run")]
     }
 

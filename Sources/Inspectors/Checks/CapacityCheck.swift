@@ -70,7 +70,8 @@ struct CapacityCheck: Check {
                     + "\(tightest.name) accepts \(Int64(tightest.limit))"
             findings.insert(
                 Finding(
-                    .capacityShort, .warning, members: [tightest.name], problem,
+                    .capacityShort, .warning, members: [tightest.name],
+                    "the limit of open files is too low: \(problem)",
                     remedy: "Raise the limit of open files (ulimit -n) of the etcd processes."), at: 0)
         }
         return CheckOpinion(message, findings)
@@ -110,7 +111,8 @@ struct CapacityCheck: Check {
         let (figure, limit) = ("\(Int64(rate)) requests a second", limits["requestsPerSecond"])
         guard rate > evidence.edge(limit, of: .capacityRequestsShort) else { return (figure, nil) }
         let finding = Finding(
-            .capacityRequestsShort, .info, "\(subject) \(figure); the limit of this check is \(Int64(limit))",
+            .capacityRequestsShort, .info,
+            "the load is high: \(subject) \(figure); the limit of this check is \(Int64(limit))",
             remedy: """
                 If most requests are reads, add members. Otherwise move a part of the keys to another cluster. If you \
                 have measured that a member answers more, raise the limit requestsPerSecond of the check capacity.
@@ -136,7 +138,7 @@ struct CapacityCheck: Check {
         // A machine that is busy for a while is no fault of the cluster's settings.
         let finding = Finding(
             .capacityCPUShort, limit == nil ? .info : severity(evidence),
-            "\(subject) \(figure) in use; requests then wait",
+            "CPU time is short: \(subject) \(figure) in use; requests then wait",
             remedy: raise.map { "Run \($0)." } ?? "Give the members more processors, or reduce the requests.")
         return (figure, finding)
     }
@@ -151,7 +153,8 @@ struct CapacityCheck: Check {
         else { return (figure, nil) }
         let raise = evidence.remedies.patch(["resources": ["memory": ByteCount.step(above: bytes * 1.5).encoded]])
         let finding = Finding(
-            .capacityMemoryShort, severity(evidence), "\(subject) \(figure) in use; at an enforced limit, it is killed",
+            .capacityMemoryShort, severity(evidence),
+            "memory is short: \(subject) \(figure) in use; at an enforced limit, it is killed",
             remedy: raise.map { "Run \($0)." } ?? "Give the members more memory.")
         return (figure, finding)
     }

@@ -42,7 +42,7 @@ struct ConfigurationCheck: Check {
             findings.append(
                 Finding(
                     .quotasDiffer, .warning, members: [least.0],
-                    "\(least.0) has a quota of \(ByteCount(Int64(least.1)).rounded), other members \(largest); the "
+                    "the members have different quotas: \(least.0) has a quota of \(ByteCount(Int64(least.1)).rounded), other members \(largest); the "
                         + "smallest quota stops the writes of the whole cluster",
                     remedy: Self.alignQuotas(evidence, least.0)))
         }
@@ -74,7 +74,7 @@ struct ConfigurationCheck: Check {
         return [
             Finding(
                 .quotaVeryLarge, .info,
-                "the quota is \(ByteCount(quota).rounded), and the database has \(ByteCount(size).rounded); above "
+                "the database is very large: the quota is \(ByteCount(quota).rounded), and the database has \(ByteCount(size).rounded); above "
                     + "\(most.rounded), starts, defragmentations and new members take minutes",
                 remedy: size < most.bytes / 2 ? lower : split)
         ]

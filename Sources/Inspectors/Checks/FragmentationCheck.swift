@@ -38,7 +38,7 @@ struct FragmentationCheck: Check {
             [
                 Finding(
                     .databaseHollow, .warning, members: hollow.map(\.name),
-                    "the database file of \(worst.name) has \(ByteCount(worst.status.dbSize).rounded), of which "
+                    "free space uses up the quota: the database file of \(worst.name) has \(ByteCount(worst.status.dbSize).rounded), of which "
                         + "\(Int64(free(worst.status))) % are free; etcd counts the whole file against the quota of "
                         + "\(ByteCount(Int64(quota)).rounded)",
                     remedy: evidence.remedies.defragment)

@@ -93,7 +93,7 @@ public struct KeyspaceCheck: Check {
         let others = found.count > 1 ? "; \(found.count - 1) more are above the limit" : ""
         return Finding(
             .valueNearLimit, .warning,
-            "the key \"\(largest.key.inert)\" has \(largest.bytes.rounded); etcd rejects requests above \(request.rounded)"
+            "a value is close to the size limit: the key \"\(largest.key.inert)\" has \(largest.bytes.rounded); etcd rejects requests above \(request.rounded)"
                 + (request == Self.largestRequest ? " unless --max-request-bytes is higher" : "") + others,
             remedy: "Split the value into several keys, or store it outside of etcd and keep only a reference.")
     }
@@ -106,7 +106,7 @@ public struct KeyspaceCheck: Check {
         guard let found else { return nil }
         return Finding(
             .prefixCrowded, .info,
-            "\(found.label) has \(found.keys) of \(report.keys) keys; lists of it are slow and use much memory",
+            "one prefix has very many keys: \(found.label) has \(found.keys) of \(report.keys) keys; lists of it are slow and use much memory",
             remedy: "Delete the keys that are not needed any more, and let their client remove old ones by itself.")
     }
 
@@ -121,7 +121,7 @@ public struct KeyspaceCheck: Check {
         guard let most = rates.max(by: { $0.rate < $1.rate }), most.rate > limits["writesPerMinute"] else { return nil }
         return Finding(
             .keyHot, .info,
-            "the key \"\(most.key.key.inert)\" was written \(most.key.previousWrites == nil ? "at least " : "")"
+            "one key is written very often: the key \"\(most.key.key.inert)\" was written \(most.key.previousWrites == nil ? "at least " : "")"
                 + "\(Int64(most.rate)) times a minute since \(previous.time); every write stores a new version",
             remedy: "Find the client that writes the key, and let it write only changed values or less often.")
     }
@@ -131,7 +131,7 @@ public struct KeyspaceCheck: Check {
         guard Double(leases.largestKeys) > limits["leaseKeys"] else { return nil }
         return Finding(
             .leaseCrowded, .info,
-            "lease \(leases.largest) has \(leases.largestKeys) keys; when it ends, etcd deletes all of them at once and "
+            "one lease has very many keys: lease \(leases.largest) has \(leases.largestKeys) keys; when it ends, etcd deletes all of them at once and "
                 + "other requests wait",
             remedy: "Let the client create a lease for every few hundred keys.")
     }
@@ -141,7 +141,7 @@ public struct KeyspaceCheck: Check {
         let place = cold.largestPrefix.isEmpty ? "" : ", most of it in \"\(cold.largestPrefix.inert)\""
         return Finding(
             .dataCold, .info,
-            "\(cold.keys) keys with \(cold.bytes.rounded) were not written since \(cold.since)\(place)",
+            "much data is old: \(cold.keys) keys with \(cold.bytes.rounded) were not written since \(cold.since)\(place)",
             remedy: "Check whether the keys are still needed, and delete those that are not.")
     }
 
@@ -153,7 +153,7 @@ public struct KeyspaceCheck: Check {
         else { return nil }
         return Finding(
             .dataUnread, .info,
-            "\(found.reduce(0) { $0 + $1.keys }) keys with \(bytes.rounded) were neither read nor watched through the "
+            "much data is unused: \(found.reduce(0) { $0 + $1.keys }) keys with \(bytes.rounded) were neither read nor watched through the "
                 + "gateway for \(reads.coldAfter.ageText), \(found.count == 1 ? "all" : "most") of it in \(largest.label)",
             remedy: """
                 Ask the owners whether the keys are still needed; rare reads directly from members are not noticed. \

@@ -150,7 +150,7 @@ struct LatencyCheck: Check {
         return [
             Finding(
                 .heartbeatUnfit, .info, members: far.map(\.name),
-                "most round trips to other voting members take more than \(trip.secondsFigure), but the heartbeat "
+                "the election timeout is too short for the network: most round trips to other voting members take more than \(trip.secondsFigure), but the heartbeat "
                     + "interval is \(beat.secondsFigure) and the election timeout \((timeout ?? 1).secondsFigure)"
                     + (isAssumed ? ", unless the environment or a file sets them" : "")
                     + "; a few lost messages cause an election",

@@ -38,7 +38,7 @@ struct MembershipCheck: Check {
             findings.append(
                 Finding(
                     .votersEven, .info,
-                    "\(voters) members vote; the cluster tolerates no more failures than with \(voters - 1)",
+                    "the number of voting members is even: \(voters) members vote; the cluster tolerates no more failures than with \(voters - 1)",
                     remedy: "Add or remove one member."))
         }
         let learners = list.count - voters

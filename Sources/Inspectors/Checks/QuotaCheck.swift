@@ -73,7 +73,7 @@ struct QuotaCheck: Check {
             .quotaNearlyUsed,
             full.map { $0.status.urgency(atQuota: quota, wasCritical: wasCritical) }.max() ?? .warning,
             members: full.map(\.name),
-            "the database of \(worst.name) has \(ByteCount(worst.status.dbSize).rounded), "
+            "the database of \(worst.name) is nearly full: it has \(ByteCount(worst.status.dbSize).rounded), "
                 + "\(Int64(percent(worst.status))) % of its quota of \(ByteCount(Int64(quota)).rounded); at 100 % the "
                 + "cluster rejects all writes",
             remedy: evidence.remedies.freeSpace(compactingTo: evidence.revision, clearingAlarms: false))
@@ -118,7 +118,7 @@ struct QuotaCheck: Check {
         let when = evidence.observation.takenAt + .seconds(Int64(hours * 3600))
         return Finding(
             .quotaFillsUp, severity, members: [largest.name],
-            "the data of \(largest.name) grows by \(ByteCount(Int64(growth)).rounded) an hour and reaches the "
+            "the database of \(largest.name) fills up: its data grows by \(ByteCount(Int64(growth)).rounded) an hour and reaches the "
                 + "quota of \(ByteCount(Int64(quota)).rounded) at about \(when.wholeSeconds); the cluster then "
                 + "rejects all writes",
             remedy: evidence.remedies.freeSpace(compactingTo: evidence.revision, clearingAlarms: false))

@@ -82,7 +82,7 @@ public struct RequestCheck: Check {
         guard let worst = busy.max(by: { $0.perMinute < $1.perMinute }) else { return nil }
         return Finding(
             .loginsCostly, .info, members: busy.map(\.name),
-            "\(worst.name) checks \(Int64(worst.perMinute)) passwords a minute; by default, each check takes about "
+            "clients log in very often: \(worst.name) checks \(Int64(worst.perMinute)) passwords a minute; by default, each check takes about "
                 + "60 ms of CPU time, which other requests lack",
             remedy: """
                 Let the clients keep their connection and their token instead of logging in for each request, or give \
@@ -96,7 +96,7 @@ public struct RequestCheck: Check {
         else { return nil }
         return Finding(
             .prefixHot, .info,
-            "\(most.label) gets \(Int64(report.rate(of: most.writes))) writes a second, "
+            "one prefix gets most writes: \(most.label) gets \(Int64(report.rate(of: most.writes))) writes a second, "
                 + "\(report.percent(of: most)) % of all; every write stores a new version",
             remedy: "Find the client that writes these keys, and let it write only changed values or less often.")
     }

@@ -109,7 +109,7 @@ struct SkewCheck: Check {
             [
                 Finding(
                     .loadUneven, .info, members: members,
-                    problems.map(\.text).joined(separator: "; ") + (isByClients ? cause : ""),
+                    "the load is uneven: " + problems.map(\.text).joined(separator: "; ") + (isByClients ? cause : ""),
                     remedy: isByClients
                         ? spread
                         : "Find the clients of \(members.listed) that open many watches or read many keys at once, and "

@@ -50,7 +50,7 @@ struct VersionCheck: Check {
                 Finding(
                     .versionsDiffer, isLocal ? .warning : .info, members: old,
                     "\(old.listed) \(old.count == 1 ? "runs" : "run") an older version than etcd \(newest)",
-                    remedy: evidence.remedies.upgrade(to: target)))
+                    remedy: Self.upgrade(to: target, from: versions, evidence)))
         }
         let ended = members.filter { ReleaseLine.supported(after: $0.version) != nil }
         if let oldest = ended.map(\.version).min(), let supported = ReleaseLine.supported(after: oldest) {
@@ -59,8 +59,8 @@ struct VersionCheck: Check {
                     .versionUnsupported, .warning, members: ended.map(\.name),
                     "etcd \(oldest.line) gets no fixes any more, not even for vulnerabilities; "
                         + "\(supported.newest) is the nearest supported version",
-                    remedy: evidence.remedies.upgrade(to: ended.count < members.count ? fixed : Self.step(from: oldest))
-                ))
+                    remedy: Self.upgrade(
+                        to: ended.count < members.count ? fixed : Self.step(from: oldest), from: versions, evidence)))
         }
         let severities = defective.flatMap { one in one.defects.compactMap { Self.severity(of: $0, in: one.version) } }
         if let severity = severities.max(), let first = defective.first {
@@ -71,9 +71,33 @@ struct VersionCheck: Check {
             findings.append(
                 Finding(
                     .versionDefective, severity, members: names, defective.map(Self.problem).joined(separator: " "),
-                    remedy: "\(evidence.remedies.upgrade(to: fixed)) To read about all defects, run \(list)."))
+                    remedy:
+                        "\(Self.upgrade(to: fixed, from: versions, evidence)) To read about all defects, run \(list)."))
         }
         return CheckOpinion(known.map { Self.describe($0, $1) }.joined(separator: "; "), findings)
+    }
+
+    /// The remedy that upgrades to a version.
+    ///
+    /// If that is not installed, an installed one that has no finding takes its place, or else the remedy adds it.
+    private static func upgrade(to wanted: EtcdVersion, from running: [EtcdVersion], _ evidence: CheckupEvidence)
+        -> Remedy
+    {
+        guard let installed = evidence.installedVersions, !installed.contains(wanted), let oldest = running.min(),
+            let newest = running.max()
+        else { return evidence.remedies.upgrade(to: wanted) }
+        // A minor version without fixes must be left in any case.
+        let isEnded = ReleaseLine.supported(after: newest) != nil && oldest.line == newest.line
+        let lines = [wanted.line] + (isEnded ? [step(from: newest).line] : [])
+        let use = evidence.advisoryUse
+        let sound = installed.filter { version in
+            version > newest && lines.contains(version.line)
+                && AdvisoryTable.defects(of: version, in: use).allSatisfy { severity(of: $0, in: version) == nil }
+        }
+        if let best = sound.max() { return evidence.remedies.upgrade(to: best) }
+        let architectures = evidence.architectures.isEmpty ? ["amd64"] : evidence.architectures
+        return evidence.remedies.upgrade(
+            to: wanted, after: ReleaseLine.additions(of: wanted.description, for: architectures))
     }
 
     /// The newest release of the next minor version; etcd cannot skip one.

@@ -15,6 +15,10 @@ public struct CheckupEvidence: Sendable {
     public var backups: [EtcdBackup]?
     /// The machines that run members; nil if they are unknown.
     public var hosts: [EtcdHost]?
+    /// The versions of etcd that each machine of a Local cluster has or can fetch; nil if they are unknown.
+    public var installedVersions: [EtcdVersion]?
+    /// The architectures of those machines.
+    public var architectures: [String] = []
     /// The certificates with which the controller connects to an Imported cluster, by their names in the Secret.
     public var secretCertificates: [String: ServedCertificate] = [:]
     /// What fills the database, from the newest snapshot that was read for this purpose.

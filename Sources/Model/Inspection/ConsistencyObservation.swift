@@ -44,6 +44,8 @@ public struct ConsistencyMember: Sendable, Equatable {
     public var id: UInt64?
     /// The URL that the controller connects to.
     public var endpoint: String
+    /// The URLs at which the other members reach it; none if they are unknown.
+    public var peerURLs: [String] = []
     /// Whether the member is a learner, which does not vote.
     public var isLearner: Bool
     /// Two Status answers, about a second apart, because etcd does not read all fields of one answer at the same time.

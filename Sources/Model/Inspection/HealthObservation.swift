@@ -110,6 +110,8 @@ public struct MemberHealth: Sendable, Equatable {
     public var linearizableRead: Evidence<Duration>
     /// How many connections the member has ended so far; each restart ends one.
     public var lostConnections = 0
+    /// The URLs at which the other members reach it; none if they are unknown.
+    public var peerURLs: [String] = []
 
     /// Whether a member that joins has its vote; the quorum then counts it, even if it has never served.
     ///

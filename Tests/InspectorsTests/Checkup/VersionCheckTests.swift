@@ -38,6 +38,31 @@ struct VersionCheckTests {
         #expect(found == expected)
     }
 
+    @Test(
+        "A remedy for a Local cluster leads to an installed version without a finding, or adds one first",
+        arguments: [
+            ("3.4.23", ["3.5.16", "3.5.30"], ["3.5.30", "3.5.30"]),
+            ("3.4.23", ["3.4.45", "3.5.33"], ["3.5.33", "3.4.45"]),
+            ("3.4.23", ["3.5.16"], ["add 3.5.33", "add 3.4.45"]), ("3.5.16", ["3.5.30", "3.6.14"], ["3.5.30"]),
+            ("3.5.16", ["3.6.14"], ["add 3.5.33"]),
+        ] as [(String, [String], [String])])
+    func installed(running: String, others: [String], expected: [String]) {
+        var cluster = SimulatedCluster(version: running)
+        cluster.record = EtcdCluster()
+        cluster.record?.spec.provider = .local
+        var (evidence, memory) = (cluster.evidence, CheckupMemory())
+        evidence.installedVersions = ([running] + others).compactMap { EtcdVersion($0) }
+        evidence.architectures = ["arm64"]
+        let findings = CheckupInspector(catalogue: [VersionCheck()]).inspect(evidence, &memory, isRequested: true)
+            .findings
+        let targets = findings.map { finding -> String in
+            let commands = finding.remedySteps.commands
+            let target = commands.first { $0.arguments[1] == "upgrade" }?.arguments.last ?? "none"
+            return commands[0].line.contains("/etcd-v\(target)-linux-arm64.tar.gz") ? "add \(target)" : target
+        }
+        #expect(targets == expected)
+    }
+
     @Test("The finding names every grave defect, and its remedy lists the others")
     func named() throws {
         let finding = try #require(Self.judge(["3.5.16", "3.5.16", "3.5.16"]).findings.first)
