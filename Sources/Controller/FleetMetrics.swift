@@ -1,13 +1,18 @@
-import Model
+public import Model
+import Plans
 import Report
 public import Store
 public import Telemetry
 
 /// Metrics of the fleet for Prometheus, computed from the records at each scrape, so that both always agree.
 public enum FleetMetrics {
-    /// A collector that reads the records of a store.
-    public static func collector(of store: RecordStore) -> MetricsRegistry.Collector {
-        let findings = ReportFindings(store)
+    /// A collector that reads the records of a store; `findings` returns those of the report that belong to no record.
+    ///
+    /// Problems need all records of the fleet, so they are as old as those of notifiers: 10 seconds, or up to a minute.
+    public static func collector(
+        of store: RecordStore, findings: @escaping @Sendable () async -> [Finding] = { [] }
+    ) -> MetricsRegistry.Collector {
+        let board = ProblemBoard(store: store, findings: findings, unknown: { [] })
         return {
             // If the store cannot be read, the readiness probe fails and these series are missing. One record that
             // cannot be read must not hide the others.
@@ -19,8 +24,9 @@ public enum FleetMetrics {
             let gateways = (try? await store.readable(EtcdGateway.self).objects) ?? []
             let budget = try? await store.readable(EtcdDisruptionBudget.self).objects.first
             let shown = clusters.filter { !$0.isDrill }
-            let reports = await findings.reports(shown, inspections)
-            return families(clusters: shown, inspections: inspections, reports: reports, at: .now)
+            let problems = (try? await board.current())?.problems ?? []
+            let reports = await board.reports
+            return families(clusters: shown, inspections: inspections, reports: reports, problems: problems, at: .now)
                 + MigrationMetrics.families(migrations) + NotifierMetrics.families(notifiers)
                 + TrafficBoard.families(gateways, at: .now)
                 + WaveMetrics.families((try? await store.readable(EtcdRollout.self).objects) ?? [])
@@ -32,7 +38,8 @@ public enum FleetMetrics {
     ///
     /// A state that was not confirmed recently is `Unknown`, as in the report.
     static func families(
-        clusters: [EtcdCluster], inspections: [EtcdInspection], reports: [ClusterReport] = [], at now: Timestamp
+        clusters: [EtcdCluster], inspections: [EtcdInspection], reports: [ClusterReport] = [],
+        problems: [Problem] = [], at now: Timestamp
     ) -> [MetricFamily] {
         // Nothing about clusters that are hibernated or being deleted is missing or overdue, so alerts must not find
         // them. An inspection that a user created outlives its cluster.
@@ -40,9 +47,16 @@ public enum FleetMetrics {
         let names = Set(awake.map { [$0.metadata.namespace, $0.metadata.name] })
         let inspected = inspections.filter { names.contains([$0.metadata.namespace, $0.spec.clusterRef.name]) }
         let reported = reports.filter { names.contains([$0.namespace, $0.name]) }
+        let open = problems.filter {
+            $0.id.cluster.isEmpty || $0.id.code == .migrationProblem
+                || names.contains([$0.id.namespace, $0.id.cluster])
+        }
+        let last: [MetricFamily] = [
+            quotaFamily(awake, inspected), findingFamily(inspected, reported), problemFamily(open),
+        ]
         return [phaseFamily(clusters, at: now)] + clusterFamilies(awake) + servingFamilies(awake, at: now)
             + backupFamilies(awake) + drillFamilies(awake) + inspectionFamilies(inspected, at: now)
-            + LearnerMetrics.families(awake, at: now) + [findingFamily(inspected, reported)]
+            + LearnerMetrics.families(awake, at: now) + last
     }
 
     private static func phaseFamily(_ clusters: [EtcdCluster], at now: Timestamp) -> MetricFamily {
@@ -108,10 +122,6 @@ public enum FleetMetrics {
                 "lodestone_member_last_defragmentation_timestamp_seconds",
                 "When Lodestone last defragmented a member's database.", clusters
             ) { $0.defragmentationTime.map { Double($0.secondsSinceEpoch) } },
-            // The quota of members that other systems run is unknown.
-            perMember(
-                "lodestone_member_quota_bytes", "The database size at which a member rejects writes.", clusters
-            ) { $0.settings.map { Double(($0.quota ?? .gibibytes(2)).bytes) } },
             perMember(
                 "lodestone_member_lag_entries",
                 "Raft entries that a member has not applied yet, but the newest one has.", in: clusters
@@ -124,6 +134,20 @@ public enum FleetMetrics {
                 "lodestone_member_restarts", "Restarts of a member after its process ended unexpectedly.", clusters
             ) { $0.settings == nil ? nil : Double($0.restarts) },
         ]
+    }
+
+    /// The quotas with which members were started, or for an Imported cluster the one that its members show.
+    private static func quotaFamily(_ clusters: [EtcdCluster], _ inspections: [EtcdInspection]) -> MetricFamily {
+        let byCluster = Dictionary(grouping: inspections) { [$0.metadata.namespace, $0.spec.clusterRef.name] }
+        return perMember(
+            "lodestone_member_quota_bytes", "The database size at which a member rejects writes.", in: clusters
+        ) { cluster, member in
+            guard cluster.spec.provider == .imported else {
+                return member.settings.map { Double(($0.quota ?? .gibibytes(2)).bytes) }
+            }
+            let own = byCluster[[cluster.metadata.namespace, cluster.metadata.name]] ?? []
+            return cluster.quota(seenBy: own).map { Double($0.bytes) }
+        }
     }
 
     /// What is known about members that serve; nothing about clusters that were not observed recently.
@@ -299,9 +323,30 @@ public enum FleetMetrics {
         Dictionary(grouping: findings, by: \.code).sorted { $0.key.rawValue < $1.key.rawValue }.map { code, findings in
             let worst = findings.map(\.severity).max() ?? .info
             return MetricSample(
-                Double((Severity.allCases.firstIndex(of: worst) ?? 0) + 1),
+                level(of: worst),
                 ["namespace": namespace, "cluster": cluster, "inspection": inspection, "code": code.rawValue])
         }
+    }
+
+    /// The problems that notifiers get, with the labels of their alerts; Prometheus drops those that are empty.
+    private static func problemFamily(_ problems: [Problem]) -> MetricFamily {
+        MetricFamily(
+            "lodestone_problem",
+            "The findings of the report, without consequences: 1 for information, 2 for a warning, 3 if critical.",
+            samples: problems.map { problem in
+                let (id, isMigration) = (problem.id, problem.id.code == .migrationProblem)
+                return MetricSample(
+                    level(of: problem.finding.severity),
+                    [
+                        "namespace": id.namespace, "cluster": id.cluster, "code": id.code.rawValue,
+                        "migration": isMigration ? id.object : "", "host": isMigration ? "" : id.object,
+                        "planned": problem.work == nil ? "" : "true",
+                    ])
+            })
+    }
+
+    private static func level(of severity: Severity) -> Double {
+        Double((Severity.allCases.firstIndex(of: severity) ?? 0) + 1)
     }
 
     /// The verdict of an inspection; if it is suspended or overdue, only a bad verdict remains valid.

@@ -26,7 +26,7 @@ public struct ClusterReport: Structure {
     public var revision: Int64?
     /// The size of the largest database of its members.
     public var dbSize: ByteCount?
-    /// The size at which a Local cluster rejects writes; nil for an Imported cluster, whose quota is not known.
+    /// The size at which the cluster rejects writes; nil if the members of an Imported cluster do not show it.
     public var quota: ByteCount?
     /// The number of voting members.
     public var votingMembers = 0
@@ -71,7 +71,7 @@ public struct ClusterReport: Structure {
         Field("leader", \.leader, "The member that is the leader."),
         Field("revision", \.revision, "The newest revision observed."),
         Field("dbSize", \.dbSize, "The size of the largest database of its members."),
-        Field("quota", \.quota, "The size at which a Local cluster rejects writes; missing for an Imported cluster."),
+        Field("quota", \.quota, "The size at which the cluster rejects writes; missing if it is unknown."),
         Field("votingMembers", \.votingMembers, "The number of voting members."),
         Field("readyMembers", \.readyMembers, "The number of voting members that served requests when last observed."),
         Field("observedTime", \.observedTime, "When the members were last observed."),

@@ -24,6 +24,8 @@ public struct MigrationReport: Structure {
     public var comparedTime: Timestamp?
     /// The progress, or what delays it.
     public var message = ""
+    /// The problem of the migration; nil if it has none.
+    public var finding: ReportedFinding?
 
     /// Creates an empty report.
     public init() {}
@@ -46,6 +48,7 @@ public struct MigrationReport: Structure {
         if let wayBack = Self.troubledWayBack(migration) { message = "the way back is not in step: \(wayBack.message)" }
         if let late = Self.lateWrites(migration) { message = late.message }
         state = Self.state(migration)
+        finding = MigrationFinding.finding(of: migration, self, at: now).map { ReportedFinding($0) }
     }
 
     /// The overall state: different data is critical unless the spec accepts it; a migration that is neither proven nor
@@ -106,6 +109,7 @@ public struct MigrationReport: Structure {
         Field("verdict", \.verdict, "The verdict of the last comparison of source and destination."),
         Field("comparedTime", \.comparedTime, "When source and destination were last compared."),
         Field("message", \.message, "The progress, or what delays it."),
+        Field("finding", \.finding, "The problem of the migration, with its remedy; missing if it has none."),
     ]
 
     /// Whether the report shows the migration: it is under way, or it ended with a problem.

@@ -39,11 +39,12 @@ public struct ReportBuilder: Sendable {
         .sorted { left, right in
             (left.state.rank, left.namespace, left.name) < (right.state.rank, right.namespace, right.name)
         }
-        report.migrations = migrations.map { MigrationReport($0, at: now) }.filter(\.isNews).sorted { left, right in
+        let news = migrations.map { MigrationReport($0, at: now) }.filter(\.isNews)
+        report.migrations = news.map { MigrationFinding.explaining($0, by: report.clusters) }.sorted { left, right in
             (left.state.rank, left.namespace, left.name) < (right.state.rank, right.namespace, right.name)
         }
         report.findings = findings
-        report.summary = FleetSummary(report.clusters, findings)
+        report.summary = FleetSummary(report.clusters, report.migrations, findings)
         return report
     }
 
@@ -62,7 +63,7 @@ public struct ReportBuilder: Sendable {
         report.leader = status.leader
         report.revision = status.revision
         report.dbSize = status.members.compactMap(\.dbSize).max()
-        report.quota = cluster.spec.provider == .local ? cluster.appliedSpec.storage.quota ?? .gibibytes(2) : nil
+        report.quota = cluster.quota(seenBy: inspections)
         report.votingMembers = status.members.count(where: \.isVoter)
         report.readyMembers = status.readyMembers
         report.observedTime = status.observedTime
@@ -90,7 +91,7 @@ public struct ReportBuilder: Sendable {
             + SourceFindings.findings(of: cluster) + SharedNode.findings(of: cluster)
         let ofGateways = gateways.flatMap { GatewaySummary.findings(of: $0, at: now) }
         let all = (own + ofGateways + ofRollouts).map { ReportedFinding($0) } + inspected.flatMap(\.findings)
-        report.findings = Self.inOrder(Self.withoutDuplicates(all))
+        report.findings = Symptoms.explaining(Self.withoutDuplicates(all))
         report.state = Self.state(report)
         return report
     }
@@ -109,39 +110,26 @@ public struct ReportBuilder: Sendable {
         return report
     }
 
-    /// Removes duplicates: two inspections report the same finding when a password is wrong or a Secret is missing.
-    private static func withoutDuplicates(_ findings: [ReportedFinding]) -> [ReportedFinding] {
+    /// Removes duplicates: several inspections can report one problem, each with its own figures.
+    private static func withoutDuplicates(_ all: [ReportedFinding]) -> [ReportedFinding] {
+        // The health inspection has newer figures of a database than the checkup.
+        let hasNewer = all.contains { $0.finding.code == .quotaNearlyUsed && $0.finding.check.isEmpty }
+        let findings = all.filter { !hasNewer || $0.finding.code != .quotaNearlyUsed || $0.finding.check.isEmpty }
         var unique: [ReportedFinding] = []
         for reported in findings {
-            let isDuplicate = unique.contains {
-                $0.finding.code == reported.finding.code && $0.finding.members == reported.finding.members
-                    && $0.finding.message == reported.finding.message
+            func isAlike(_ other: ReportedFinding) -> Bool {
+                other.finding.code == reported.finding.code && other.finding.members == reported.finding.members
             }
-            // The health inspection has newer figures of a database than the checkup.
-            let isOlder =
-                reported.finding.code == .quotaNearlyUsed && !reported.finding.check.isEmpty
-                && findings.contains { $0.finding.code == .quotaNearlyUsed && $0.finding.check.isEmpty }
-            if !isDuplicate, !isOlder { unique.append(reported) }
+            // Each inspection that is overdue is a problem of its own.
+            if !reported.inspection.isEmpty, reported.finding.code != .inspectionStale {
+                let worst = findings.filter { isAlike($0) && !$0.inspection.isEmpty }.max { $0.severity < $1.severity }
+                guard worst?.inspection == reported.inspection else { continue }
+            }
+            if !unique.contains(where: { isAlike($0) && $0.finding.message == reported.finding.message }) {
+                unique.append(reported)
+            }
         }
         return unique
-    }
-
-    /// Sorts findings by severity, and those that another one explains after the others.
-    private static func inOrder(_ findings: [ReportedFinding]) -> [ReportedFinding] {
-        let bare = findings.map(\.finding)
-        let explained = findings.map { reported in
-            var reported = reported
-            reported.cause = Symptoms.cause(of: reported.finding, among: bare)
-            return reported
-        }
-        func place(_ offset: Int, _ reported: ReportedFinding) -> (Int, Int) {
-            (reported.cause == nil ? 0 : 1, offset)
-        }
-        return explained.enumerated().sorted { left, right in
-            left.element.severity == right.element.severity
-                ? place(left.offset, left.element) < place(right.offset, right.element)
-                : left.element.severity > right.element.severity
-        }.map(\.element)
     }
 
     /// The overall state: the worst of the phase, the verdicts and the findings.

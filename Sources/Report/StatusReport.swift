@@ -87,9 +87,12 @@ public struct FleetSummary: Structure {
     /// Creates an empty summary.
     public init() {}
 
-    /// Creates the summary of clusters and of findings that belong to no cluster.
-    init(_ reports: [ClusterReport], _ others: [Finding]) {
-        let findings = reports.flatMap(\.findings) + others.map { ReportedFinding($0) }
+    /// Creates the summary of clusters, of migrations and of findings that belong to neither.
+    ///
+    /// A finding that another one explains is not counted.
+    init(_ reports: [ClusterReport], _ migrations: [MigrationReport], _ others: [Finding]) {
+        let all: [ReportedFinding] = reports.flatMap(\.findings) + migrations.compactMap(\.finding)
+        let findings = all.filter { $0.cause == nil } + others.map { ReportedFinding($0) }
         clusters = reports.count
         ok = reports.count { $0.state == .ok }
         attention = reports.count { $0.state == .attention }
@@ -115,8 +118,11 @@ public struct FleetSummary: Structure {
         Field(
             "serving", \.serving,
             "The number of voting members that serve requests; members with a stale status do not count."),
-        Field("criticalFindings", \.criticalFindings, "The number of findings that need action now."),
-        Field("warningFindings", \.warningFindings, "The number of findings that need attention."),
+        Field(
+            "criticalFindings", \.criticalFindings, "The number of findings that need action now, without consequences."
+        ),
+        Field(
+            "warningFindings", \.warningFindings, "The number of findings that need attention, without consequences."),
         Field("infoFindings", \.infoFindings, "The number of findings for information."),
     ]
 }

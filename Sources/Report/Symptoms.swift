@@ -17,16 +17,61 @@ package enum Symptoms {
         .quorumLost: ofMissingMembers.union(ofMissingReads),
         .clusterUnreachable: ofMissingMembers.union(ofMissingReads),
         .clusterDegraded: ofMissingMembers,
+        .memberUnreachable: [.quorumAtRisk, .notCompared],
+        .memberSilent: [.quorumAtRisk, .notCompared],
         .statusStale: [.inspectionStale, .gatewayUnknown],
         .alarmNoSpace: [.quotaNearlyUsed, "QuotaFillsUp"],
         .quotaNearlyUsed: ["QuotaFillsUp"],
         "LogDiskSlow": ["LeaderChanges", "ProposalsPending", "ProposalsFailed", .slowProbe],
-        .hashesDiffer: [.revisionsDiffer, .revisionOutOfBracket],
-        .revisionsDiffer: [.revisionOutOfBracket],
+        .hashesDiffer: [.revisionsDiffer, .revisionOutOfBracket, .keyCountsDiffer],
+        .revisionsDiffer: [.revisionOutOfBracket, .keyCountsDiffer],
         .backupFailing: [.backupFailed, .backupOverdue],
         .backupFailed: [.backupOverdue, .noBackup],
         .backupLost: [.noBackup],
     ]
+
+    /// Sets the causes of findings, and sorts them by severity; those that another one explains follow the others.
+    package static func explaining(_ findings: [ReportedFinding]) -> [ReportedFinding] {
+        let bare = findings.map(\.finding)
+        let explained = findings.map { reported in
+            var reported = reported
+            reported.cause = cause(of: reported.finding, among: bare)
+            return reported
+        }
+        func place(_ offset: Int, _ reported: ReportedFinding) -> (Int, Int) {
+            (reported.cause == nil ? 0 : 1, offset)
+        }
+        return explained.enumerated().sorted { left, right in
+            left.element.severity == right.element.severity
+                ? place(left.offset, left.element) < place(right.offset, right.element)
+                : left.element.severity > right.element.severity
+        }.map(\.element)
+    }
+
+    /// Groups the findings of a report: each one that stands for itself, with all that follow from it.
+    package static func grouping(
+        _ findings: [ReportedFinding]
+    ) -> [(cause: ReportedFinding, consequences: [ReportedFinding])] {
+        func root(of start: Int) -> Int {
+            var index = start
+            // A cause can have a cause itself.
+            for _ in findings.indices {
+                guard let code = findings[index].cause else { return index }
+                let causes = findings.indices.filter { findings[$0].finding.code == code }
+                let members = Set(findings[index].finding.members)
+                guard
+                    let next = causes.first(where: { !members.isDisjoint(with: findings[$0].finding.members) })
+                        ?? causes.first
+                else { break }
+                index = next
+            }
+            return start
+        }
+        let roots = findings.indices.map(root)
+        return findings.indices.filter { roots[$0] == $0 }.map { index in
+            (findings[index], findings.indices.filter { $0 != index && roots[$0] == index }.map { findings[$0] })
+        }
+    }
 
     /// The findings that no other finding explains.
     package static func causes(of findings: [Finding]) -> [Finding] {

@@ -95,7 +95,6 @@ struct ControllerService {
         }
         let metrics = MetricsRegistry()
         metrics.addCollector(ProcessMetrics.collector)
-        metrics.addCollector(FleetMetrics.collector(of: store))
         metrics.addCollector(StoreMetrics.collector(of: store))
         let engine = HTTPEngine(name: "members")
         defer { engine.shutdown() }
@@ -130,6 +129,7 @@ struct ControllerService {
         let machines = await machines(basis.hosts, store)
         let watch = election.map { ControllerWatch($0, basis) }
         let server = try api(basis, current, watch, audit, machines, credentials)
+        metrics.addCollector(FleetMetrics.collector(of: store, findings: server.findings))
         let parts: [any Component] =
             watch.map {
                 [

@@ -1,4 +1,5 @@
 import Model
+import Plans
 import Report
 import Testing
 
@@ -134,6 +135,66 @@ struct FleetMetricsTests {
         func count(_ name: String) -> Int { families.first { $0.name == name }?.samples.count ?? 0 }
         #expect(count("lodestone_backup_recoverable_to_timestamp_seconds") == series)
         #expect(count("lodestone_backup_last_success_timestamp_seconds") == 1)
+    }
+
+    @Test("Each problem that notifiers get is one series, and its consequences have none")
+    func problems() {
+        var cluster = EtcdCluster()
+        cluster.metadata = ObjectMeta(name: "orders")
+        (cluster.status.phase, cluster.status.observedTime) = (.running, Self.now)
+        let inspections = ["daily", "strict"].map { name -> EtcdInspection in
+            var inspection = EtcdInspection()
+            inspection.metadata = ObjectMeta(name: name)
+            (inspection.spec.type, inspection.spec.clusterRef.name) = (.consistency, "orders")
+            inspection.status.lastRunTime = Self.now
+            inspection.status.findings = [FindingCode.hashesDiffer, .keyCountsDiffer, "NewCode"].map {
+                Finding($0, .critical, members: ["m3"], "\($0.rawValue) by \(name)", remedy: "")
+            }
+            return inspection
+        }
+        var migration = EtcdMigration()
+        migration.metadata = ObjectMeta(name: "move")
+        (migration.spec.sourceRef.name, migration.status.phase) = ("orders", .failed)
+        let silent = Finding(.hostSilent, .warning, "machine \"b\" does not answer", remedy: "")
+        let records = FleetRecords(
+            clusters: [cluster], inspections: inspections, migrations: [migration], findings: [silent])
+        let families = FleetMetrics.families(
+            clusters: [cluster], inspections: inspections,
+            problems: ReportedProblems.collect(records, at: Self.now).problems, at: Self.now)
+        let samples = families.first { $0.name == "lodestone_problem" }?.samples.filter { $0.value > 1 } ?? []
+        let series = samples.map { sample in
+            sample.labels.filter { !$0.value.isEmpty }.map { "\($0.name)=\($0.value) " }.joined()
+                + "\(Int(sample.value))"
+        }
+        #expect(
+            series == [
+                "code=HostSilent host=b 2", "namespace=default cluster=orders code=HashesDiffer 3",
+                "namespace=default cluster=orders code=NewCode 3",
+                "namespace=default cluster=orders code=MigrationProblem migration=move 2",
+            ])
+    }
+
+    @Test("An Imported cluster has the quota that its members showed last, and none before they did")
+    func importedQuota() {
+        var (cluster, member) = (EtcdCluster(), MemberStatus())
+        member.name = "p1"
+        cluster.metadata = ObjectMeta(name: "orders")
+        cluster.spec.provider = .imported
+        cluster.status.members = [member]
+        func quota(_ seen: [(age: Int64, quota: String)]) -> [Double] {
+            let inspections = seen.map { one -> EtcdInspection in
+                var (inspection, evidence) = (EtcdInspection(), MemberEvidence())
+                inspection.metadata = ObjectMeta(name: "seen-\(one.age)")
+                inspection.spec.clusterRef.name = "orders"
+                evidence.figures["quota"] = one.quota
+                (inspection.status.evidence, inspection.status.lastRunTime) = ([evidence], Self.now - .seconds(one.age))
+                return inspection
+            }
+            let families = FleetMetrics.families(clusters: [cluster], inspections: inspections, at: Self.now)
+            return families.first { $0.name == "lodestone_member_quota_bytes" }?.samples.map(\.value) ?? []
+        }
+        #expect(quota([]) == [])
+        #expect(quota([(300, "1Mi"), (5, "8Mi")]) == [8_388_608])
     }
 
     @Test("Findings of the report have series too")

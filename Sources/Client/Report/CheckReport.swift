@@ -70,7 +70,7 @@ struct CheckReport: Structure {
                     "\(paint(.bold, inspection.type.rawValue))  "
                     + "\(paint(inspection.verdict.style, inspection.verdict.rawValue))  "
                     + inspection.message.printable
-                let findings = text.findings(inspection.findings.map { ReportedFinding($0) })
+                let findings = text.findings(Symptoms.explaining(inspection.findings.map { ReportedFinding($0) }))
                 return [head] + (inspection.table(paint) + findings + inspection.details(paint)).map { "  \($0)" }
             }
         return Array(all.joined(separator: [""]))

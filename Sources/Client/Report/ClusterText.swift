@@ -51,8 +51,10 @@ struct ClusterText {
     func facts(_ cluster: ClusterReport) -> [String] {
         var table = TextTable(["", "", "", ""])
         for inspection in cluster.inspections {
+            let isOnly = cluster.inspections.count { $0.type == inspection.type } == 1
             table.add([
-                .init(inspection.type.rawValue, .bold), .init(inspection.verdict.rawValue, inspection.verdict.style),
+                .init(inspection.type.rawValue + (isOnly ? "" : " (\(inspection.name))"), .bold),
+                .init(inspection.verdict.rawValue, inspection.verdict.style),
                 .init(inspection.age.map { "\($0.ageText) ago" } ?? "never"), .init(inspection.message),
             ])
         }
@@ -142,23 +144,33 @@ struct ClusterText {
         return parts.joined(separator: "; ")
     }
 
-    /// Returns the findings with their remedies.
+    /// Returns the findings with their consequences and remedies.
     func findings(_ findings: [ReportedFinding]) -> [String] {
         guard !findings.isEmpty else { return [paint(.bold, "Findings") + "      none"] }
         var lines = [paint(.bold, "Findings")]
         let width = findings.map(\.severity.rawValue.count).max() ?? 0
-        for reported in findings {
+        let indent = String(repeating: " ", count: width + 4)
+        func title(_ finding: Finding) -> String {
+            let members = finding.members.joined(separator: ", ").printable
+            return finding.code.rawValue + (members.isEmpty ? "" : " (\(members))")
+        }
+        for (reported, consequences) in Symptoms.grouping(findings) {
             let finding = reported.finding
             let label = finding.severity.rawValue.uppercased()
             let padding = String(repeating: " ", count: width - label.count)
-            let members = finding.members.isEmpty ? "" : " (\(finding.members.joined(separator: ", ").printable))"
             let since = finding.since.map { ", for \(max(.zero, now - $0).ageText)" } ?? ""
             lines.append(
-                "  \(paint(finding.severity.style, label))\(padding)  \(finding.code.rawValue)\(members)\(since): "
+                "  \(paint(finding.severity.style, label))\(padding)  \(title(finding))\(since): "
                     + finding.message.printable)
-            if !finding.remedy.isEmpty {
-                lines.append("  " + String(repeating: " ", count: width + 2) + "Remedy: \(finding.remedy.printable)")
+            var remedies = [finding.remedy]
+            for other in consequences.map(\.finding) {
+                let message = other.message == finding.message ? "" : ": \(other.message.printable)"
+                lines.append("\(indent)Consequence: \(title(other))\(message)")
+                // The remedy of the cause does not cover another member.
+                let isElsewhere = !other.members.isEmpty && Set(other.members).isDisjoint(with: finding.members)
+                if isElsewhere, !remedies.contains(other.remedy) { remedies.append(other.remedy) }
             }
+            lines += remedies.filter { !$0.isEmpty }.map { "\(indent)Remedy: \($0.printable)" }
         }
         return lines
     }

@@ -33,6 +33,8 @@ struct ReportText {
             lines += [""] + text.findings(report.findings.map { ReportedFinding($0) })
         }
         lines += migrations(report.migrations)
+        let ofMigrations = report.migrations.compactMap(\.finding).filter { $0.cause == nil }
+        if !ofMigrations.isEmpty { lines += ClusterText(paint: paint, now: report.time).findings(ofMigrations) }
         guard !report.clusters.isEmpty else { return lines }
         let isBrief = detail == .brief || detail == .auto && report.clusters.count > Self.manyClusters
         var table = TextTable(["CLUSTER", "STATE", "PHASE", "MEMBERS", "VERSION", "REVISION", "LAST BACKUP"])

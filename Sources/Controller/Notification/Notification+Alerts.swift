@@ -92,6 +92,7 @@ extension Notification {
         var alert = Self.alert(
             Self.labels(of: item), Self.summary(of: item), item.finding?.remedy ?? "", from: item.alert.since ?? time,
             until: end, status: status)
+        alert["annotations"]?["runbook_url"] = .string("docs/reference.md#\(item.alert.code.rawValue.lowercased())")
         if let dashboard { alert["generatorURL"] = .string(dashboard.page(of: [item.alert.id])) }
         return alert
     }

@@ -3,7 +3,7 @@ import Plans
 import Report
 import Store
 
-/// The open problems of the fleet, collected once for all notifiers.
+/// The open problems of the fleet, collected from its report for notifiers and metrics.
 actor ProblemBoard {
     /// How long the collection is used.
     static let interval = Duration.seconds(10)
@@ -13,6 +13,10 @@ actor ProblemBoard {
     private let unknown: @Sendable () -> [FindingCode]
     private var fleet: FleetProblems?
     private var end = ContinuousClock.now
+    /// The clusters of the last report that have findings of the report itself, such as a lost backup.
+    ///
+    /// The reports of thousands of other clusters would only use memory.
+    private(set) var reports: [ClusterReport] = []
 
     /// Creates a board that has not read the fleet yet.
     ///
@@ -45,7 +49,10 @@ actor ProblemBoard {
             backups: backups.objects, migrations: migrations.objects, gateways: gateways.objects,
             findings: await findings()
         ).with(try await store.readable(EtcdRollout.self).objects)
-        var collected = ReportedProblems.collect(records, at: .now)
+        let now = Timestamp.now
+        let report = records.report(at: now)
+        reports = report.clusters.filter { $0.findings.contains(where: \.inspection.isEmpty) }.map(\.brief)
+        var collected = ReportedProblems.collect(report, of: records, at: now)
         if let fleet { collected.follow(fleet) }
         let machines = try await store.readable(EtcdHost.self)
         collected.inventory?.machines = Set(machines.objects.map(\.metadata.name) + machines.unreadable.map(\.id.name))

@@ -8,10 +8,14 @@ enum ReportedProblems {
 
     /// Collects the problems that the report of the fleet shows.
     static func collect(_ records: FleetRecords, at now: Timestamp) -> FleetProblems {
+        collect(records.report(at: now), of: records, at: now)
+    }
+
+    /// Collects the problems of a report that was built from `records`.
+    static func collect(_ report: StatusReport, of records: FleetRecords, at now: Timestamp) -> FleetProblems {
         var fleet = FleetProblems(at: now)
         fleet.inventory = FleetInventory(
             clusters: records.clusters, inspections: records.inspections, migrations: records.migrations)
-        let report = records.report(at: now)
         let clusters = Dictionary(
             records.clusters.map { (Cluster(namespace: $0.metadata.namespace, name: $0.metadata.name), $0) },
             uniquingKeysWith: { first, _ in first })
@@ -35,7 +39,12 @@ enum ReportedProblems {
                 problem.work = work.flatMap { $0.disturbs(problem) ? $0.name : nil }
             }
         }
+        let explained = Set(report.migrations.filter { $0.finding?.cause != nil }.map { [$0.namespace, $0.name] })
         for migration in records.migrations {
+            guard !explained.contains([migration.metadata.namespace, migration.metadata.name]) else {
+                fleet.explained.insert(Problem.ID(of: migration))
+                continue
+            }
             guard var problem = problem(of: migration, at: now) else {
                 // A comparison that was not possible does not show that the ends are equal now.
                 if !migration.status.phase.isOver, migration.status.proof?.verdict == .unknown {
@@ -108,33 +117,6 @@ enum ReportedProblems {
 
     /// The problem of a migration; nil if the report shows none.
     static func problem(of migration: EtcdMigration, at now: Timestamp) -> Problem? {
-        let report = MigrationReport(migration, at: now)
-        guard report.state == .critical || report.state == .attention else { return nil }
-        let (metadata, name) = (migration.metadata, migration.metadata.name)
-        var remedy: Remedy = "Run \(metadata.command("describe em \(name)")) to see its conditions and events."
-        if report.phase == .failed {
-            remedy += " If you do not need the migration any more, run \(metadata.command("delete em \(name)"))."
-        }
-        return Problem(
-            id: Problem.ID(of: migration),
-            finding: Finding(
-                .migrationProblem, report.state == .critical ? .critical : .warning,
-                "migration \(name) to \(report.destination): \(Self.trouble(of: migration, report))", remedy: remedy))
-    }
-
-    /// The conditions that are not met, or else the message of the report.
-    private static func trouble(of migration: EtcdMigration, _ report: MigrationReport) -> String {
-        let conditions = migration.status.conditions
-        let types: [ConditionType] = [.proven, .synced, .sourceFrozen, .steady, .wayBack]
-        let unmet: [Condition] = types.compactMap { type in
-            // A source that accepts writes is no problem by itself.
-            guard let condition = conditions[type], condition.status == .false, condition.reason != "NotFrozen",
-                type != .proven || !migration.hasAcceptedDifferences
-            else { return nil }
-            return condition
-        }
-        guard unmet.isEmpty else { return unmet.map(\.message).joined(separator: "; ") }
-        let failures = report.phase.isOver ? 0 : migration.status.cutoverFailures
-        return failures > 0 ? "failed cut-overs: \(failures); \(report.message)" : report.message
+        MigrationReport(migration, at: now).finding.map { Problem(id: Problem.ID(of: migration), finding: $0.finding) }
     }
 }

@@ -77,6 +77,8 @@ public struct FindingCode: OpenName {
     public static let frozenByMigration: FindingCode = "FrozenByMigration"
     /// A migration that has no record froze the cluster.
     public static let freezeUnaccounted: FindingCode = "FreezeUnaccounted"
+    /// A migration fails or is behind, or its destination lacks data of the source.
+    public static let migrationProblem: FindingCode = "MigrationProblem"
     /// A database is close to its quota.
     public static let quotaNearlyUsed: FindingCode = "QuotaNearlyUsed"
 

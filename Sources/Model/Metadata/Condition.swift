@@ -33,6 +33,8 @@ public struct ConditionType: OpenName {
     public static let proven: ConditionType = "Proven"
     /// The destination of a migration is not refilled repeatedly.
     public static let steady: ConditionType = "Steady"
+    /// The old source follows the destination, so that a rollback keeps all writes.
+    public static let wayBack: ConditionType = "WayBack"
     /// The migration has frozen its source, which rejects writes.
     public static let sourceFrozen: ConditionType = "SourceFrozen"
     /// Each member of a cluster runs on a machine of its own that may run it.

@@ -1,10 +1,5 @@
 package import Model
 
-extension ConditionType {
-    /// The old source follows the destination, so that a rollback keeps all writes.
-    package static let wayBack: ConditionType = "WayBack"
-}
-
 /// Shows the state of the way back in the status of the first migration.
 enum WayBackFigures {
     /// Takes the state from the record of the second migration.

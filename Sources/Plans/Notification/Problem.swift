@@ -36,11 +36,6 @@ package struct Problem: Sendable, Equatable {
     }
 }
 
-extension FindingCode {
-    /// A migration fails or is behind, or its destination lacks data of the source.
-    package static let migrationProblem: FindingCode = "MigrationProblem"
-}
-
 extension Problem.ID {
     /// Identifies the problem of a migration, which concerns the users of the source.
     package init(of migration: EtcdMigration) {

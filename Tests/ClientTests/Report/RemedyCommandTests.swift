@@ -57,6 +57,9 @@ struct RemedyCommandTests {
         pool.metadata.name = "kubernetes"
         pool.status.conditions = [Condition(.ready, .unknown, reason: "NoAnswer", message: "it is silent")]
         take([PoolStep.finding(of: pool)].compactMap(\.self))
+        var migration = EtcdMigration()
+        (migration.metadata.name, migration.status.phase) = ("move", .failed)
+        take([MigrationReport(migration, at: ReportFixtures.now).finding?.finding].compactMap(\.self))
         for report in Self.reports + Self.rolloutReports {
             take(report.clusters.flatMap { $0.findings.map(\.finding) })
         }

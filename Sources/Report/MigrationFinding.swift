@@ -1,0 +1,63 @@
+import Model
+
+/// The finding about a migration that fails, is behind, or has different data.
+enum MigrationFinding {
+    /// How long a destination that has caught up may stop following, as it does while the controller restarts.
+    private static let patience: Duration = .seconds(30)
+    /// The findings that say that a cluster does not serve.
+    private static let outages: Set<FindingCode> = [.clusterQuorumLost, .quorumLost, .clusterUnreachable]
+
+    /// The finding; nil if the migration has no problem.
+    static func finding(of migration: EtcdMigration, _ report: MigrationReport, at now: Timestamp) -> Finding? {
+        let stall = stall(of: migration, at: now)
+        guard report.state == .critical || report.state == .attention || stall != nil else { return nil }
+        let (metadata, name) = (migration.metadata, migration.metadata.name)
+        var remedy: Remedy = "Run \(metadata.command("describe em \(name)")) to see its conditions and events."
+        if report.phase == .failed {
+            remedy += " If you do not need the migration any more, run \(metadata.command("delete em \(name)"))."
+        }
+        var finding = Finding(
+            .migrationProblem, report.state == .critical ? .critical : .warning,
+            "migration \(name) to \(report.destination): \(trouble(of: migration, report, stall))", remedy: remedy)
+        finding.since = stall?.lastTransitionTime
+        return finding
+    }
+
+    /// The report with the cause of its finding, if that is an outage of the source or of the destination.
+    static func explaining(_ base: MigrationReport, by clusters: [ClusterReport]) -> MigrationReport {
+        guard base.finding?.severity == .warning, !base.phase.isOver else { return base }
+        let ends = clusters.filter {
+            $0.namespace == base.namespace && ($0.name == base.source || $0.name == base.destination)
+        }
+        var report = base
+        report.finding?.cause = ends.flatMap(\.findings).map(\.finding.code).first { outages.contains($0) }
+        return report
+    }
+
+    /// The condition Synced if the destination had caught up, and its lag has been unknown for too long.
+    private static func stall(of migration: EtcdMigration, at now: Timestamp) -> Condition? {
+        let status = migration.status
+        guard status.phase == .ready || status.phase == .replaying && status.proof != nil,
+            let synced = status.conditions[.synced], synced.status == .unknown, let since = synced.lastTransitionTime,
+            now - since >= patience
+        else { return nil }
+        return synced
+    }
+
+    /// The conditions that are not met, or else the message of the report.
+    private static func trouble(of migration: EtcdMigration, _ report: MigrationReport, _ stall: Condition?) -> String {
+        let conditions = migration.status.conditions
+        let types: [ConditionType] = [.proven, .synced, .sourceFrozen, .steady, .wayBack]
+        let unmet: [Condition] = types.compactMap { type in
+            // A source that accepts writes is no problem by itself.
+            guard let condition = conditions[type], condition.status == .false, condition.reason != "NotFrozen",
+                type != .proven || !migration.hasAcceptedDifferences
+            else { return nil }
+            return condition
+        }
+        guard unmet.isEmpty else { return unmet.map(\.message).joined(separator: "; ") }
+        if let stall { return "\(report.destination) does not get the changes of \(report.source): \(stall.message)" }
+        let failures = report.phase.isOver ? 0 : migration.status.cutoverFailures
+        return failures > 0 ? "failed cut-overs: \(failures); \(report.message)" : report.message
+    }
+}
