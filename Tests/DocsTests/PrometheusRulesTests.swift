@@ -41,6 +41,19 @@ struct PrometheusRulesTests {
         for code in Set(codes) { #expect(reference.contains("| `\(code)` |"), "\(code) is no finding") }
     }
 
+    @Test("Each alert links to an entry of the manual")
+    func links() throws {
+        let rules = try #require(readTextFile("\(Self.directory)/rules.yaml"))
+        let links = rules.matches(of: /runbook_url: "([^"#]+)#?([^"]*)"/)
+        #expect(links.count == rules.ranges(of: "- alert: ").count)
+        for link in links {
+            let page = try #require(readTextFile("\(ProjectFiles.root)/\(link.1)"), "\(link.0)")
+            let anchor = link.2.replacing("{{ $labels.code | toLower }}", with: "logbehind")
+            let hasAnchor = anchor.isEmpty || page.contains("<a id=\"\(anchor)\">")
+            #expect(hasAnchor, "\(link.0)")
+        }
+    }
+
     @Test("The board shows each cluster once, although every controller has the metrics of the whole fleet")
     func board() throws {
         let board = try #require(readTextFile("\(ProjectFiles.root)/manifests/grafana/fleet.json"))

@@ -1,3 +1,5 @@
+import Etcd
+import Glibc
 import Model
 import TestSupport
 import Testing
@@ -51,8 +53,111 @@ struct PrometheusEndToEndTests {
         }
     }
 
+    @Test(
+        "An Imported cluster near its quota has the alerts of a Local one, also without a checkup",
+        .enabled(if: MonitoringServer.areInstalled, "Prometheus is missing: run scripts/fetch-companions"))
+    func importedQuota() async throws {
+        try await withRealEtcd(quota: 4 << 20) { etcd in
+            let engine = HTTPEngine(name: "filler")
+            defer { engine.shutdown() }
+            let client = EtcdClient(engine: engine, endpoint: try Endpoint(url: etcd.endpoints[0]))
+            try await eventually(
+                "the database uses 86 % of its quota", timeout: .seconds(120), poll: .milliseconds(120)
+            ) {
+                try await client.put(Array("state".utf8), [UInt8](repeating: 7, count: 100_000))
+                return try await client.status().databaseSize > (4 << 20) * 86 / 100
+            }
+            try await ControllerFixture.run { fixture, _ in
+                try await fixture.apply(Self.cluster(at: etcd.endpoints, checkup: "{enabled: false}"))
+                let alert = try await Self.firing("EtcdQuotaAlmostFull", fixture) { $0["cluster"] == "orders" }
+                #expect(alert[path: "annotations", "runbook_url"] == "docs/reference.md#quotanearlyused")
+            }
+        }
+    }
+
+    @Test("A standby that hangs has an alert", .enabled(if: Soak.isLong, "only in make soak"))
+    func soakStandby() async throws {
+        try await ControllerFixture.run { fixture, _ in
+            try await fixture.apply(ControllerFixture.manifest("orders", size: 1, more: Self.withoutCheckup))
+            try await fixture.waitForCluster("orders")
+            try await fixture.succeed("migrate", "orders", "spare", "--standby", "--size", "1")
+            let pid = pid_t(
+                try #require(try await fixture.record(EtcdCluster.self, "spare")?.status.members.first?.pid))
+            kill(pid, SIGSTOP)
+            defer { kill(pid, SIGCONT) }
+            try await fixture.succeed("load", "orders", "--keys", "5")
+            try await Self.firing(nil, fixture) { $0["migration"] == "orders-to-spare" || $0["cluster"] == "spare" }
+        }
+    }
+
+    @Test("A change log that cannot be stored has an alert", .enabled(if: Soak.isLong, "only in make soak"))
+    func soakChangeLog() async throws {
+        try await ControllerFixture.run { fixture, _ in
+            let path = fixture.file("storage")
+            let backup = "  backup: {interval: 24h, log: {interval: 1s}, storage: {type: Directory, path: \"\(path)\"}}"
+            try await fixture.apply(
+                ControllerFixture.manifest("orders", size: 1, more: "\(Self.withoutCheckup)\n\(backup)"))
+            try await fixture.succeed("wait", "ec/orders", "--for", "condition=Logged", "--timeout", "100s")
+            // Permissions do not stop root, but a file in the place of the directory does.
+            try await eventually("the storage is a file") {
+                removeTree(path)
+                try writeTextFile(path, "")
+                return true
+            }
+            try await fixture.succeed("load", "orders", "--keys", "5")
+            let alert = try await Self.firing("EtcdWarningFinding", fixture) { $0["code"] == "LogBehind" }
+            #expect(alert[path: "annotations", "runbook_url"] == "docs/reference.md#logbehind")
+        }
+    }
+
+    @Test("A rollout that has stopped has an alert", .enabled(if: Soak.isLong, "only in make soak"))
+    func soakRollout() async throws {
+        try await ControllerFixture.run { fixture, _ in
+            try await fixture.apply(ControllerFixture.manifest("orders", size: 1, more: Self.withoutCheckup))
+            try await fixture.waitForCluster("orders")
+            // etcd does not start with this flag.
+            try await fixture.apply(
+                """
+                apiVersion: lodestone.dev/v1alpha1
+                kind: EtcdRollout
+                metadata: {name: bad}
+                spec: {change: {patch: {args: {election-timeout: "1"}}}}
+                """)
+            try await Self.firing("EtcdWarningFinding", fixture) { $0["code"] == "FleetRolloutStopped" }
+        }
+    }
+
+    private static let withoutCheckup = "  inspections: {health: {interval: 1s}, checkup: {enabled: false}}"
+
+    /// Starts Prometheus, and returns the first alert with these labels that fires.
+    @discardableResult
+    private static func firing(
+        _ name: String?, _ fixture: ControllerFixture, where matches: @escaping @Sendable (Value) -> Bool
+    ) async throws -> Value {
+        let prometheus = try await MonitoringServer.startPrometheus(configuration: try await configure(fixture, nil))
+        let alert = try await eventually("\(name ?? "an alert") fires", timeout: .seconds(300)) { () -> Value? in
+            let alerts = try await prometheus.get("/api/v1/alerts")[path: "data", "alerts"]?.array ?? []
+            let found = alerts.first { alert in
+                let labels = alert["labels"] ?? [:]
+                return alert["state"] == "firing" && matches(labels)
+                    && (name == nil || labels["alertname"]?.string == name)
+            }
+            guard let found else {
+                throw TestSupportError("The alerts are \(alerts.compactMap { $0["labels"]?.json })")
+            }
+            return found
+        }
+        try await prometheus.stop()
+        return alert
+    }
+
     /// The cluster, with inspections that run often enough for a test.
-    private static func cluster(at endpoints: [String]) -> String {
+    ///
+    /// The etcd of tests is old and does not wait for its disk, and each warning about that would be an alert.
+    private static func cluster(
+        at endpoints: [String],
+        checkup: String = "{interval: 10s, checks: {version: {enabled: false}, configuration: {enabled: false}}}"
+    ) -> String {
         """
         apiVersion: lodestone.dev/v1alpha1
         kind: EtcdCluster
@@ -63,7 +168,7 @@ struct PrometheusEndToEndTests {
           inspections:
             health: {interval: 1s, timeout: 2s}
             consistency: {interval: 10s}
-            checkup: {interval: 10s}
+            checkup: \(checkup)
         """
     }
 
@@ -71,7 +176,7 @@ struct PrometheusEndToEndTests {
 
     /// Follows the steps of `docs/monitoring.md`, with short times; returns the path of Prometheus' configuration.
     private static func configure(
-        _ fixture: ControllerFixture, _ alertmanager: MonitoringServer
+        _ fixture: ControllerFixture, _ alertmanager: MonitoringServer?
     ) async throws -> String {
         try await fixture.succeed("apply", "-f", "\(manifests)/access.yaml")
         let token = try await fixture.succeed(
@@ -95,12 +200,13 @@ struct PrometheusEndToEndTests {
                 "127.0.0.1:7420": String(fixture.url.dropFirst("https://".count)),
             ])
         let path = fixture.file("prometheus.yaml")
+        let receivers = alertmanager.map { "{static_configs: [{targets: [\"\($0.address)\"]}]}" } ?? ""
         try writeTextFile(
             path,
             """
             \(configuration)
             alerting:
-              alertmanagers: [{static_configs: [{targets: ["\(alertmanager.address)"]}]}]
+              alertmanagers: [\(receivers)]
 
             """)
         return path

@@ -15,7 +15,7 @@ tests:
       - {series: 'lodestone_inspection_verdict{namespace="a",cluster="good",type="Health",verdict="Healthy"}', values: "1x200"}
       - {series: 'lodestone_inspection_verdict{namespace="a",cluster="good",type="Consistency",verdict="Consistent"}', values: "1x200"}
       - {series: 'lodestone_inspection_verdict{namespace="a",cluster="good",type="Checkup",verdict="Healthy"}', values: "1x200"}
-      - {series: 'lodestone_finding{namespace="a",cluster="good",inspection="good-checkup",code="QuotaFillsUp"}', values: "2x200"}
+      - {series: 'lodestone_problem{namespace="a",cluster="good",code="KeyHot"}', values: "1x200"}
       - {series: 'lodestone_member_db_size_bytes{namespace="a",cluster="good",member="good-0"}', values: "60x200"}
       - {series: 'lodestone_member_quota_bytes{namespace="a",cluster="good",member="good-0"}', values: "100x200"}
       - {series: 'lodestone_cluster_change_stopped{namespace="a",cluster="good"}', values: "0x200"}
@@ -26,13 +26,9 @@ tests:
       # No quorum. The inspections of such a cluster give no result.
       - {series: 'lodestone_cluster_phase{instance="one",namespace="a",cluster="lost",phase="QuorumLost"}', values: "1x200"}
       - {series: 'lodestone_cluster_phase{instance="two",namespace="a",cluster="lost",phase="QuorumLost"}', values: "1x200"}
-      - {series: 'lodestone_finding{namespace="a",cluster="lost",inspection="",code="ClusterQuorumLost"}', values: "3x200"}
+      - {series: 'lodestone_problem{namespace="a",cluster="lost",code="ClusterQuorumLost"}', values: "3x200"}
       - {series: 'lodestone_finding{namespace="a",cluster="lost",inspection="lost-health",code="QuorumLost"}', values: "3x200"}
       - {series: 'lodestone_finding{namespace="a",cluster="lost",inspection="lost-health",code="ReadsTimeOut"}', values: "3x200"}
-      - {series: 'lodestone_finding{namespace="a",cluster="lost",inspection="lost-health",code="MemberReadFails"}', values: "3x200"}
-      - {series: 'lodestone_finding{namespace="a",cluster="lost",inspection="lost-health",code="MemberSilent"}', values: "3x200"}
-      - {series: 'lodestone_finding{namespace="a",cluster="lost",inspection="lost-health",code="MemberUnreachable"}', values: "3x200"}
-      - {series: 'lodestone_finding{namespace="a",cluster="lost",inspection="lost-health",code="MemberWithoutQuorum"}', values: "3x200"}
       - {series: 'lodestone_cluster_members{namespace="a",cluster="lost"}', values: "3x200"}
       - {series: 'lodestone_cluster_members_ready{namespace="a",cluster="lost"}', values: "0x200"}
       - {series: 'lodestone_inspection_verdict{namespace="a",cluster="lost",type="Consistency",verdict="Unknown"}', values: "1x200"}
@@ -45,6 +41,7 @@ tests:
       - {series: 'lodestone_cluster_members_ready{instance="one",namespace="a",cluster="weak"}', values: "2x200"}
       - {series: 'lodestone_cluster_members_ready{instance="two",namespace="a",cluster="weak"}', values: "2x200"}
       - {series: 'lodestone_finding{namespace="a",cluster="weak",inspection="weak-health",code="QuorumAtRisk"}', values: "2x200"}
+      - {series: 'lodestone_problem{namespace="a",cluster="weak",code="ClusterDegraded"}', values: "2x200"}
       - {series: 'lodestone_inspection_verdict{namespace="a",cluster="weak",type="Consistency",verdict="Unknown"}', values: "1x200"}
       - {series: 'lodestone_inspection_verdict{namespace="a",cluster="weak",type="Checkup",verdict="Unknown"}', values: "1x200"}
       # Two of five members are down.
@@ -52,11 +49,15 @@ tests:
       - {series: 'lodestone_cluster_members{namespace="a",cluster="risk"}', values: "5x200"}
       - {series: 'lodestone_cluster_members_ready{namespace="a",cluster="risk"}', values: "3x200"}
       - {series: 'lodestone_finding{instance="one",namespace="a",cluster="risk",inspection="risk-health",code="QuorumAtRisk"}', values: "3x200"}
+      - {series: 'lodestone_problem{instance="one",namespace="a",cluster="risk",code="QuorumAtRisk"}', values: "3x200"}
       - {series: 'lodestone_finding{instance="two",namespace="a",cluster="risk",inspection="risk-health",code="QuorumAtRisk"}', values: "3x200"}
+      - {series: 'lodestone_problem{instance="two",namespace="a",cluster="risk",code="QuorumAtRisk"}', values: "3x200"}
       # No member of an Imported cluster answers.
       - {series: 'lodestone_cluster_phase{namespace="a",cluster="dead",phase="Unknown"}', values: "1x200"}
       - {series: 'lodestone_finding{instance="one",namespace="a",cluster="dead",inspection="dead-health",code="ClusterUnreachable"}', values: "3x200"}
+      - {series: 'lodestone_problem{instance="one",namespace="a",cluster="dead",code="ClusterUnreachable"}', values: "3x200"}
       - {series: 'lodestone_finding{instance="two",namespace="a",cluster="dead",inspection="dead-health",code="ClusterUnreachable"}', values: "3x200"}
+      - {series: 'lodestone_problem{instance="two",namespace="a",cluster="dead",code="ClusterUnreachable"}', values: "3x200"}
       - {series: 'lodestone_inspection_verdict{namespace="a",cluster="dead",type="Health",verdict="Unknown"}', values: "1x200"}
       - {series: 'lodestone_inspection_verdict{namespace="a",cluster="dead",type="Consistency",verdict="Unknown"}', values: "1x200"}
       - {series: 'lodestone_inspection_verdict{namespace="a",cluster="dead",type="Checkup",verdict="Unknown"}', values: "1x200"}
@@ -64,24 +65,25 @@ tests:
       - {series: 'lodestone_cluster_phase{namespace="a",cluster="full",phase="Degraded"}', values: "1x200"}
       - {series: 'lodestone_cluster_members{namespace="a",cluster="full"}', values: "3x200"}
       - {series: 'lodestone_cluster_members_ready{namespace="a",cluster="full"}', values: "3x200"}
-      - {series: 'lodestone_finding{instance="one",namespace="a",cluster="full",inspection="full-health",code="AlarmNoSpace"}', values: "3x200"}
-      - {series: 'lodestone_finding{instance="two",namespace="a",cluster="full",inspection="full-health",code="AlarmNoSpace"}', values: "3x200"}
+      - {series: 'lodestone_problem{instance="one",namespace="a",cluster="full",code="AlarmNoSpace"}', values: "3x200"}
+      - {series: 'lodestone_problem{instance="two",namespace="a",cluster="full",code="AlarmNoSpace"}', values: "3x200"}
       # A cluster could not be created.
       - {series: 'lodestone_cluster_phase{namespace="a",cluster="failed",phase="Failed"}', values: "1x200"}
-      - {series: 'lodestone_finding{instance="one",namespace="a",cluster="failed",inspection="",code="ClusterFailed"}', values: "3x200"}
-      - {series: 'lodestone_finding{instance="two",namespace="a",cluster="failed",inspection="",code="ClusterFailed"}', values: "3x200"}
+      - {series: 'lodestone_problem{instance="one",namespace="a",cluster="failed",code="ClusterFailed"}', values: "3x200"}
+      - {series: 'lodestone_problem{instance="two",namespace="a",cluster="failed",code="ClusterFailed"}', values: "3x200"}
       - {series: 'lodestone_finding{namespace="a",cluster="failed",inspection="failed-health",code="ClusterUnreachable"}', values: "3x200"}
+      - {series: 'lodestone_problem{namespace="a",cluster="failed",code="ClusterUnreachable"}', values: "3x200"}
       - {series: 'lodestone_inspection_verdict{namespace="a",cluster="failed",type="Health",verdict="Unknown"}', values: "1x200"}
       # Members hold different data. The other cluster only has an endpoint of a third one.
       - {series: 'lodestone_inspection_verdict{instance="one",namespace="a",cluster="diverged",type="Consistency",verdict="Diverged"}', values: "1x200"}
       - {series: 'lodestone_inspection_verdict{instance="two",namespace="a",cluster="diverged",type="Consistency",verdict="Diverged"}', values: "1x200"}
-      - {series: 'lodestone_finding{namespace="a",cluster="diverged",inspection="diverged-consistency",code="HashesDiffer"}', values: "3x200"}
-      - {series: 'lodestone_finding{namespace="a",cluster="diverged",inspection="diverged-consistency",code="KeyCountsDiffer"}', values: "3x200"}
-      - {series: 'lodestone_finding{namespace="a",cluster="diverged",inspection="diverged-consistency",code="RevisionOutOfBracket"}', values: "3x200"}
-      - {series: 'lodestone_finding{namespace="a",cluster="diverged",inspection="diverged-consistency",code="RevisionsDiffer"}', values: "3x200"}
+      - {series: 'lodestone_problem{namespace="a",cluster="diverged",code="HashesDiffer"}', values: "3x200"}
       - {series: 'lodestone_finding{namespace="a",cluster="diverged",inspection="diverged-consistency",code="DifferentClusters"}', values: "3x200"}
+      - {series: 'lodestone_problem{namespace="a",cluster="diverged",code="DifferentClusters"}', values: "3x200"}
       - {series: 'lodestone_finding{instance="one",namespace="a",cluster="mixed",inspection="mixed-health",code="DifferentClusters"}', values: "3x200"}
+      - {series: 'lodestone_problem{instance="one",namespace="a",cluster="mixed",code="DifferentClusters"}', values: "3x200"}
       - {series: 'lodestone_finding{instance="two",namespace="a",cluster="mixed",inspection="mixed-health",code="DifferentClusters"}', values: "3x200"}
+      - {series: 'lodestone_problem{instance="two",namespace="a",cluster="mixed",code="DifferentClusters"}', values: "3x200"}
       # Inspections without a result. One controller still knows the state of "known".
       - {series: 'lodestone_inspection_verdict{instance="one",namespace="a",cluster="unknown",type="Consistency",verdict="Unknown"}', values: "1x200"}
       - {series: 'lodestone_inspection_verdict{instance="two",namespace="a",cluster="unknown",type="Consistency",verdict="Unknown"}', values: "1x200"}
@@ -89,6 +91,7 @@ tests:
       - {series: 'lodestone_inspection_verdict{instance="two",namespace="a",cluster="unjudged",type="Checkup",verdict="Unknown"}', values: "1x200"}
       - {series: 'lodestone_inspection_verdict{namespace="a",cluster="frozen",type="Checkup",verdict="Unknown"}', values: "1x200"}
       - {series: 'lodestone_finding{namespace="a",cluster="frozen",inspection="frozen-health",code="FrozenByMigration"}', values: "2x200"}
+      - {series: 'lodestone_problem{namespace="a",cluster="frozen",planned="true",code="FrozenByMigration"}', values: "2x200"}
       - {series: 'lodestone_inspection_verdict{instance="one",namespace="a",cluster="known",type="Health",verdict="Healthy"}', values: "1x200"}
       - {series: 'lodestone_inspection_verdict{instance="two",namespace="a",cluster="known",type="Health",verdict="Unknown"}', values: "1x200"}
       - {series: 'lodestone_inspection_verdict{instance="one",namespace="a",cluster="known",type="Checkup",verdict="Healthy"}', values: "1x200"}
@@ -102,17 +105,20 @@ tests:
       - {series: 'lodestone_member_db_size_bytes{instance="two",namespace="a",cluster="huge",member="huge-0"}', values: "90x200"}
       - {series: 'lodestone_member_quota_bytes{instance="one",namespace="a",cluster="huge",member="huge-0"}', values: "100x200"}
       - {series: 'lodestone_member_quota_bytes{instance="two",namespace="a",cluster="huge",member="huge-0"}', values: "100x200"}
-      - {series: 'lodestone_finding{namespace="a",cluster="huge",inspection="huge-health",code="QuotaNearlyUsed"}', values: "3x200"}
-      - {series: 'lodestone_finding{instance="one",namespace="a",cluster="imported",inspection="imported-checkup",code="QuotaNearlyUsed"}', values: "3x200"}
-      - {series: 'lodestone_finding{instance="two",namespace="a",cluster="imported",inspection="imported-checkup",code="QuotaNearlyUsed"}', values: "3x200"}
+      - {series: 'lodestone_problem{namespace="a",cluster="huge",code="QuotaNearlyUsed"}', values: "3x200"}
+      - {series: 'lodestone_problem{instance="one",namespace="a",cluster="imported",code="QuotaNearlyUsed"}', values: "3x200"}
+      - {series: 'lodestone_problem{instance="two",namespace="a",cluster="imported",code="QuotaNearlyUsed"}', values: "3x200"}
       - {series: 'lodestone_cluster_change_stopped{instance="one",namespace="a",cluster="stopped"}', values: "1x200"}
       - {series: 'lodestone_cluster_change_stopped{instance="two",namespace="a",cluster="stopped"}', values: "1x200"}
       - {series: 'lodestone_member_certificate_not_after_timestamp_seconds{instance="one",namespace="a",cluster="expiring",member="expiring-0"}', values: "500000x200"}
       - {series: 'lodestone_member_certificate_not_after_timestamp_seconds{instance="two",namespace="a",cluster="expiring",member="expiring-0"}', values: "500000x200"}
       - {series: 'lodestone_finding{namespace="a",cluster="expiring",inspection="expiring-checkup",code="CertificateExpires"}', values: "3x200"}
+      - {series: 'lodestone_problem{namespace="a",cluster="expiring",code="CertificateExpires"}', values: "3x200"}
       - {series: 'lodestone_member_certificate_not_after_timestamp_seconds{namespace="a",cluster="daily",member="daily-0"}', values: "50000x200"}
       - {series: 'lodestone_finding{instance="one",namespace="a",cluster="client",inspection="client-checkup",code="CertificateExpires"}', values: "3x200"}
+      - {series: 'lodestone_problem{instance="one",namespace="a",cluster="client",code="CertificateExpires"}', values: "3x200"}
       - {series: 'lodestone_finding{instance="two",namespace="a",cluster="client",inspection="client-checkup",code="CertificateExpires"}', values: "3x200"}
+      - {series: 'lodestone_problem{instance="two",namespace="a",cluster="client",code="CertificateExpires"}', values: "3x200"}
       # Backups: a weekly one that is not due, one without a policy, a missing one, failed ones, and none at all.
       - {series: 'lodestone_backup_recoverable_to_timestamp_seconds{namespace="a",cluster="weekly"}', values: "-100000x200"}
       - {series: 'lodestone_backup_recoverable_to_timestamp_seconds{namespace="a",cluster="manual"}', values: "-100000x200"}
@@ -120,21 +126,27 @@ tests:
       - {series: 'lodestone_backup_recoverable_to_timestamp_seconds{instance="two",namespace="a",cluster="late"}', values: "-100000x200"}
       - {series: 'lodestone_backup_recoverable_to_timestamp_seconds{namespace="a",cluster="failing"}', values: "-100000x200"}
       - {series: 'lodestone_finding{instance="one",namespace="a",cluster="late",inspection="",code="BackupOverdue"}', values: "2x200"}
+      - {series: 'lodestone_problem{instance="one",namespace="a",cluster="late",code="BackupOverdue"}', values: "2x200"}
       - {series: 'lodestone_finding{instance="two",namespace="a",cluster="late",inspection="",code="BackupOverdue"}', values: "2x200"}
+      - {series: 'lodestone_problem{instance="two",namespace="a",cluster="late",code="BackupOverdue"}', values: "2x200"}
       - {series: 'lodestone_finding{instance="one",namespace="a",cluster="failing",inspection="",code="BackupFailing"}', values: "2x200"}
+      - {series: 'lodestone_problem{instance="one",namespace="a",cluster="failing",code="BackupFailing"}', values: "2x200"}
       - {series: 'lodestone_finding{instance="two",namespace="a",cluster="failing",inspection="",code="BackupFailing"}', values: "2x200"}
+      - {series: 'lodestone_problem{instance="two",namespace="a",cluster="failing",code="BackupFailing"}', values: "2x200"}
       - {series: 'lodestone_backup_failures{instance="one",namespace="a",cluster="failing"}', values: "2x200"}
       - {series: 'lodestone_backup_failures{instance="two",namespace="a",cluster="failing"}', values: "2x200"}
       - {series: 'lodestone_finding{namespace="a",cluster="never",inspection="",code="BackupOverdue"}', values: "2x200"}
       - {series: 'lodestone_finding{namespace="a",cluster="never",inspection="",code="BackupFailing"}', values: "2x200"}
-      # The change log is recent, so the missing backup can wait.
+      - {series: 'lodestone_problem{namespace="a",cluster="never",code="BackupFailing"}', values: "2x200"}
+      # The change log is recent, so the missing backup is only a warning.
       - {series: 'lodestone_finding{namespace="a",cluster="logged",inspection="",code="BackupOverdue"}', values: "2x200"}
+      - {series: 'lodestone_problem{namespace="a",cluster="logged",code="BackupOverdue"}', values: "2x200"}
       - {series: 'lodestone_backup_recoverable_to_timestamp_seconds{namespace="a",cluster="logged"}', values: "0x200"}
-      - {series: 'lodestone_finding{instance="one",namespace="a",cluster="damaged",inspection="",code="BackupLost"}', values: "3x200"}
-      - {series: 'lodestone_finding{instance="two",namespace="a",cluster="damaged",inspection="",code="BackupLost"}', values: "3x200"}
+      - {series: 'lodestone_problem{instance="one",namespace="a",cluster="damaged",code="BackupLost"}', values: "3x200"}
+      - {series: 'lodestone_problem{instance="two",namespace="a",cluster="damaged",code="BackupLost"}', values: "3x200"}
       - {series: 'lodestone_backup_drill_failed{instance="one",namespace="a",cluster="undrilled"}', values: "1x200"}
       - {series: 'lodestone_backup_drill_failed{instance="two",namespace="a",cluster="undrilled"}', values: "1x200"}
-      - {series: 'lodestone_finding{namespace="a",cluster="undrilled",inspection="",code="DrillFailed"}', values: "3x200"}
+      - {series: 'lodestone_problem{namespace="a",cluster="undrilled",code="DrillFailed"}', values: "3x200"}
       # Migrations.
       - {series: 'lodestone_migration_phase{namespace="a",migration="stuck",phase="CutOver"}', values: "1x200"}
       - {series: 'lodestone_migration_source_frozen{instance="one",namespace="a",migration="stuck"}', values: "1x200"}
@@ -191,6 +203,7 @@ tests:
           - {labels: '{alertname="EtcdBackupOld",cluster="late"}', value: 1}
           - {labels: '{alertname="EtcdBackupOld",cluster="failing"}', value: 1}
           - {labels: '{alertname="EtcdBackupOld",cluster="never"}', value: 1}
+          - {labels: '{alertname="EtcdWarningFinding",cluster="logged"}', value: 1}
           - {labels: '{alertname="EtcdBackupsFail",cluster="failing"}', value: 1}
           - {labels: '{alertname="EtcdTrialRestoreFailed",cluster="undrilled"}', value: 1}
           - {labels: '{alertname="EtcdSourceFrozen",migration="stuck"}', value: 1}
@@ -223,7 +236,9 @@ tests:
       - {series: 'lodestone_gateway_instances_ready{namespace="a",cluster="b",gateway="up"}', values: "1x200"}
       - {series: 'lodestone_gateway_instances_ready{namespace="a",cluster="asleep",gateway="idle"}', values: "0x200"}
       - {series: 'lodestone_finding{namespace="a",cluster="b",code="ClientBytesGrew"}', values: "2x200"}
+      - {series: 'lodestone_problem{namespace="a",cluster="b",code="ClientBytesGrew"}', values: "2x200"}
       - {series: 'lodestone_finding{namespace="a",cluster="b",code="ClientRequestsGrew"}', values: "2x200"}
+      - {series: 'lodestone_problem{namespace="a",cluster="b",code="ClientRequestsGrew"}', values: "2x200"}
       - {series: 'lodestone_gateway_rule_rejected_total{namespace="a",gateway="up",replica="0",policy="p",rule="r",mode="Enforce"}', values: "0+5x200"}
       - {series: 'lodestone_gateway_rule_rejected_total{namespace="a",gateway="up",replica="0",policy="p",rule="old",mode="Enforce"}', values: "7x200"}
       - {series: 'lodestone_gateway_rule_rejected_total{namespace="a",gateway="up",replica="0",policy="q",rule="r",mode="Observe"}', values: "0+5x200"}
@@ -235,6 +250,51 @@ tests:
           - {labels: '{alertname="EtcdGatewayDown",gateway="down"}', value: 1}
           - {labels: '{alertname="EtcdGatewayRejects",gateway="up"}', value: 1}
 
+  # Every problem of the report has one alert, also one that the rules do not name.
+  - interval: 30s
+    input_series:
+      - {series: 'up{job="lodestone"}', values: "1x60"}
+      - {series: 'lodestone_problem{instance="one",namespace="a",cluster="b",code="LogBehind"}', values: "2x60"}
+      - {series: 'lodestone_problem{instance="two",namespace="a",cluster="b",code="LogBehind"}', values: "2x60"}
+      - {series: 'lodestone_problem{namespace="a",cluster="b",code="FleetRolloutStopped"}', values: "2x60"}
+      - {series: 'lodestone_problem{namespace="a",cluster="b",code="MigrationProblem",migration="stalled"}', values: "2x60"}
+      - {series: 'lodestone_problem{namespace="a",cluster="b",code="MigrationProblem",migration="slow"}', values: "2x60"}
+      - {series: 'lodestone_migration_lag_seconds{namespace="a",migration="slow"}', values: "400x60"}
+      - {series: 'lodestone_migration_lag_seconds{namespace="a",migration="filling"}', values: "400x60"}
+      - {series: 'lodestone_problem{code="HostSilent",host="h"}', values: "2x60"}
+      - {series: 'lodestone_host_up{host="h"}', values: "0x60"}
+      - {series: 'lodestone_host_up{host="good"}', values: "1x60"}
+      - {series: 'lodestone_problem{code="RecordsFull"}', values: "3x60"}
+      # The alert EtcdChangeStopped is only a warning, so it does not stand for a critical problem.
+      - {series: 'lodestone_problem{namespace="a",cluster="b",code="ChangeFailing"}', values: "3x60"}
+      - {series: 'lodestone_cluster_change_stopped{namespace="a",cluster="b"}', values: "1x60"}
+    promql_expr_test:
+      - expr: count by (alertname, code, migration, host) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="EtcdWarningFinding",code="LogBehind"}', value: 1}
+          - {labels: '{alertname="EtcdWarningFinding",code="FleetRolloutStopped"}', value: 1}
+          - {labels: '{alertname="EtcdWarningFinding",code="MigrationProblem",migration="stalled"}', value: 1}
+          - {labels: '{alertname="EtcdMigrationLags",migration="slow"}', value: 1}
+          - {labels: '{alertname="EtcdHostDown",host="h"}', value: 1}
+          - {labels: '{alertname="EtcdCriticalFinding",code="RecordsFull"}', value: 1}
+          - {labels: '{alertname="EtcdCriticalFinding",code="ChangeFailing"}', value: 1}
+          - {labels: '{alertname="EtcdChangeStopped"}', value: 1}
+    alert_rule_test:
+      - alertname: EtcdCriticalFinding
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, code: RecordsFull}
+            exp_annotations:
+              summary: The controller has the critical finding RecordsFull.
+              remedy: Run `lodestone report`, which shows the details and the remedy.
+              runbook_url: "docs/reference.md#recordsfull"
+          - exp_labels: {severity: critical, namespace: a, cluster: b, code: ChangeFailing}
+            exp_annotations:
+              summary: a/b has the critical finding ChangeFailing.
+              remedy: Run `lodestone report -n a`, which shows the details and the remedy.
+              runbook_url: "docs/reference.md#changefailing"
+
   # No controller leads, so no state is known: that has one alert.
   - interval: 30s
     input_series:
@@ -242,6 +302,7 @@ tests:
       - {series: 'up{job="lodestone",instance="two"}', values: "1x200"}
       - {series: 'lodestone_leader{job="lodestone",instance="two"}', values: "0x200"}
       - {series: 'lodestone_leader{job="lodestone",instance="three"}', values: "0x200"}
+      - {series: 'lodestone_problem{job="lodestone",namespace="a",cluster="b",code="StatusStale"}', values: "2x200"}
       - {series: 'lodestone_store_age_seconds{job="lodestone",instance="two"}', values: "90x200"}
       - {series: 'lodestone_store_age_seconds{job="lodestone",instance="three"}', values: "4x200"}
       - {series: 'lodestone_inspection_verdict{job="lodestone",namespace="a",cluster="b",type="Health",verdict="Unknown"}', values: "1x200"}
