@@ -44,6 +44,17 @@ import Testing
         #expect(try messages("/v3/cluster/member/remove", Array(#"{"ID":18446744073709551615}"#.utf8)) == [largest])
     }
 
+    @Test func anEmptyRangeEndIsLeftOut() throws {
+        for (path, text) in [
+            ("/v3/kv/range", #"{"key":"YQ=="_}"#), ("/v3/kv/deleterange", #"{"key":"YQ=="_}"#),
+            ("/v3/watch", #"{"create_request":{"key":"YQ=="_}}"#),
+            ("/v3/kv/txn", #"{"compare":[{"key":"YQ=="_}],"success":[{"request_range":{"key":"YQ=="_}}]}"#),
+        ] {
+            let (empty, absent) = (text.replacing("_}", with: #","range_end":""}"#), text.replacing("_}", with: "}"))
+            #expect(try messages(path, Array(empty.utf8)) == messages(path, Array(absent.utf8)), "\(path)")
+        }
+    }
+
     @Test func aWrongRequestIsRejectedWithItsCause() {
         let cases = [
             (#"{"key":"f!o"}"#, "key must be a string in base64"), (#"{"limit":1.5}"#, "limit must be a whole number"),

@@ -54,6 +54,8 @@ final class Call {
     private(set) var bufferedBytes: Int = 0
     /// The number of the stream at the client's connection, and whether its headers were sent.
     var clientStream: (id: Int32, hasHeaders: Bool) = (0, false)
+    /// Whether the client uses the JSON API.
+    var isJSON: Bool = false
     var limitedFor: Int64 = 0
     var ticket: LimitTicket?
     var record: TrafficRecorder.Record = TrafficRecorder.Record()

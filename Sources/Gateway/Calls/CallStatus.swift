@@ -22,6 +22,12 @@ struct CallStatus: Equatable {
         "gateway: the connection to the member ended; the request may have been applied")
     static let stopping: CallStatus = .unavailable("gateway: the instance is stopping; connect again")
     static let movedAway: CallStatus = .unavailable("gateway: the call was cancelled for maintenance; repeat it")
+    /// etcd's own words, at which clients of the JSON API log in again.
+    static let invalidToken: CallStatus = CallStatus(16, "etcdserver: invalid auth token")
+    static let unknownName: CallStatus = CallStatus(
+        7,
+        "gateway: the members require a certificate, and the gateway has none with this client's common name; "
+            + "add one to spec.tls.clientSecretRefs of the EtcdGateway")
 
     static func unavailable(_ message: String) -> CallStatus { CallStatus(14, message) }
 

@@ -99,12 +99,12 @@ final class HTTP1Connection: ClientProtocol {
         let call = present.call
         if present.owesContinue { append("HTTP/1.1 100 Continue\r\n\r\n", to: &output) }
         exchange?.owesContinue = false
-        call.advance()
+        call.advance(completesAnswers: true)
         guard let head = call.head else { return false }
         let (isChunked, before) = (head.length == nil && !present.isOld, output.count)
         if !present.hasHead { append(text(of: head, isChunked: isChunked), to: &output) }
         exchange?.hasHead = true
-        call.takeText(upTo: .max) { bytes in
+        call.takeChunks { bytes in
             if isChunked { append(String(bytes.count, radix: 16) + "\r\n", to: &output) }
             output.append(bytes)
             if isChunked { append("\r\n", to: &output) }
@@ -120,8 +120,7 @@ final class HTTP1Connection: ClientProtocol {
     }
 
     private func text(of head: WebCall.Head, isChunked: Bool) -> String {
-        let reason = head.status == 200 ? "OK" : "Error"
-        return "HTTP/1.1 \(head.status) \(reason)\r\nContent-Type: \(head.contentType)\r\n"
+        "HTTP/1.1 \(head.status) \(head.reason)\r\nContent-Type: \(head.contentType)\r\n"
             + (head.length.map { "Content-Length: \($0)\r\n" } ?? "")
             + (isChunked ? "Transfer-Encoding: chunked\r\n" : "") + (isLast ? "Connection: close\r\n" : "") + "\r\n"
     }

@@ -13,6 +13,15 @@ final class WebCall: CallSink {
         var contentType: String = "application/json"
         /// The size of the body; nil if it is not known yet.
         var length: Int?
+
+        /// The words for the status, as in Go.
+        var reason: String { Self.reasons[status] ?? "Error" }
+
+        private static let reasons: [Int: String] = [
+            200: "OK", 400: "Bad Request", 401: "Unauthorized", 403: "Forbidden", 404: "Not Found",
+            405: "Method Not Allowed", 409: "Conflict", 429: "Too Many Requests", 500: "Internal Server Error",
+            501: "Not Implemented", 503: "Service Unavailable", 504: "Gateway Timeout",
+        ]
     }
 
     enum State {
@@ -29,6 +38,8 @@ final class WebCall: CallSink {
     private(set) var head: Head?
     private(set) var state: State = .open
     private var text: [UInt8] = []
+    /// The bytes at the start of `text` that are whole answers of a stream.
+    private var wholeBytes: Int = 0
     private var call: Call?
     private var translation: (reader: JSONRequestReader, writer: JSONAnswerWriter)?
     private var shape: TrafficMethod.Shape = .unary
@@ -63,7 +74,7 @@ final class WebCall: CallSink {
         }
         (translation, shape) = ((JSONRequestReader(route), JSONAnswerWriter(route)), route.method.shape)
         let call = loop.begin(peer: connection.peer, sink: self)
-        self.call = call
+        (self.call, call.isJSON) = (call, true)
         // With grpcgateway-accept, etcd takes no user from the certificate of the connection.
         var headers = HTTP2Headers([(":path", route.method.path), ("grpcgateway-accept", "*/*")])
         for name in ["authorization", "grpc-timeout"] {
@@ -109,18 +120,23 @@ final class WebCall: CallSink {
     }
 
     /// Translates more of the answer, unless enough text waits for the client; it can set `head` and `state`.
-    func advance() {
+    ///
+    /// With `completesAnswers`, it continues to the end of an answer of a stream, whatever its size.
+    func advance(completesAnswers: Bool = false) {
         guard let call else { return }
-        while text.count < Self.batch, !call.answer.isEmpty {
+        let completes = completesAnswers && shape != .unary
+        while text.count < Self.batch || (completes && wholeBytes == 0), !call.answer.isEmpty {
+            let start = text.count
             let bytes = UnsafeRawBufferPointer(rebasing: call.answer.bytes.prefix(Self.batch / 2))
             guard translation?.writer.write(bytes, to: &text) == true else {
                 return fail(CallStatus(13, "gateway: the answer of etcd cannot be translated to JSON"))
             }
+            if completes, let last = text[start...].lastIndex(of: 0x0a) { wholeBytes = last + 1 }
             call.answerTaken(bytes.count)
         }
         if let status = call.status, call.answer.isEmpty {
             guard status.code == 0, !call.isCut else { return fail(status.code == 0 ? .interrupted : status) }
-            head = head ?? Head(status: 200, length: text.count)
+            head = head ?? Head(status: 200, length: shape == .unary ? text.count : nil)
             end(.complete)
         } else if head == nil, text.count >= (shape == .unary ? Self.batch : 1) {
             head = Head(status: 200)
@@ -133,6 +149,21 @@ final class WebCall: CallSink {
         guard head != nil, count > 0 else { return }
         text.withUnsafeBytes { body(UnsafeRawBufferPointer(rebasing: $0[..<count])) }
         if count == text.count { text = [] } else { text.removeFirst(count) }
+    }
+
+    /// Removes the body in pieces, each of which is one whole answer if the call is a stream.
+    ///
+    /// etcd sends each answer as one chunk, and clients such as etcd3gw parse each chunk.
+    func takeChunks(_ body: (UnsafeRawBufferPointer) -> Void) {
+        guard shape != .unary else { return takeText(upTo: .max, body) }
+        takeText(upTo: state == .complete ? .max : wholeBytes) { bytes in
+            var rest = bytes[...]
+            while let last = rest.firstIndex(of: 0x0a) {
+                body(UnsafeRawBufferPointer(rebasing: rest[...last]))
+                rest = rest[(last + 1)...]
+            }
+        }
+        if head != nil { wholeBytes = 0 }
     }
 
     /// Ends the client's interest in the call.
@@ -174,11 +205,14 @@ final class WebCall: CallSink {
             return answer(Head(status: http), ["error": message, "code": code, "message": message])
         }
         let line: Value = [
-            "error": ["code": code, "grpc_code": code, "http_code": .integer(Int64(http)), "message": message]
+            "error": [
+                "code": code, "grpc_code": code, "http_code": .integer(Int64(http)),
+                "http_status": .string(Head(status: http).reason), "message": message,
+            ]
         ]
-        guard head != nil || !text.isEmpty else { return answer(Head(status: http), line) }
-        head = head ?? Head(status: 200)
-        guard translation?.writer.isBetweenMessages == true else { return end(.broken) }
+        let hasBegun = head != nil || !text.isEmpty
+        head = head ?? Head(status: hasBegun ? 200 : http)
+        guard !hasBegun || translation?.writer.isBetweenMessages == true else { return end(.broken) }
         text += line.jsonBytes + [0x0a]
         end(.complete)
     }

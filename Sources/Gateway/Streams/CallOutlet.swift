@@ -23,5 +23,8 @@ struct CallOutlet: StreamOutlet {
     func toClient(_ message: UnsafeRawBufferPointer) { call.toClient(message) }
     func beginAnswer(length: Int) { call.beginAnswer(length: length) }
     func continueAnswer(_ bytes: UnsafeRawBufferPointer) { call.continueAnswer(bytes) }
-    func finish(_ end: StreamEnd) { call.finish(CallStatus(end.code, end.message)) }
+
+    func finish(_ end: StreamEnd) {
+        call.finish(end == .loginNeeded && call.isJSON ? .invalidToken : CallStatus(end.code, end.message))
+    }
 }

@@ -17,6 +17,7 @@ final class WatchRelay: StreamRelay {
     func attached(_ call: Call) {
         let outlet = CallOutlet(call)
         stream.attach(at: outlet.place, now: call.loop.now, to: outlet)
+        endIfLost(call)
     }
 
     func fromClient(_ message: UnsafeRawBufferPointer, _ call: Call) {
@@ -31,6 +32,7 @@ final class WatchRelay: StreamRelay {
     func fromMember(part: UnsafeRawBufferPointer, remaining: Int, _ call: Call) {
         do {
             try stream.answer(part, remaining: remaining, now: call.loop.now, to: CallOutlet(call))
+            endIfLost(call)
             moveIfReady(call)
         } catch {
             finish(call, error)
@@ -60,6 +62,11 @@ final class WatchRelay: StreamRelay {
     func willEnd(_ call: Call) { stream.sendPositions(to: CallOutlet(call)) }
 
     func tick(_ call: Call) { stream.tick(now: call.loop.now, to: CallOutlet(call)) }
+
+    /// Clients of the JSON API, such as Patroni, ignore a cancellation and wait for the end of the answer.
+    private func endIfLost(_ call: Call) {
+        if call.isJSON, stream.hasLostWatch, !stream.isInsideAnswer { call.finish(.ok) }
+    }
 
     private func moveIfReady(_ call: Call) {
         guard let movesFrom, stream.isReadyToMove || movesFrom <= call.loop.now && !stream.isInsideAnswer else {

@@ -88,6 +88,9 @@ package struct JSONRequestReader {
     }
 
     /// Also writes zero values, because they select the case of a `oneof`.
+    ///
+    /// Empty bytes are left out, as in etcd's own translation. A member that reads an empty `range_end` checks the
+    /// permission for one key, and returns all later keys.
     private static func write(
         _ value: Value, as field: MessageLayout.Field, to writer: inout ProtobufWriter
     ) throws(WebRefusal) {
@@ -108,7 +111,7 @@ package struct JSONRequestReader {
             writer.bytes(field.number, [UInt8](text.utf8), isRequired: true)
         case .bytes:
             guard let bytes = value.string.flatMap(decode) else { throw mismatch("a string in base64") }
-            writer.bytes(field.number, bytes, isRequired: true)
+            writer.bytes(field.number, bytes)
         case .choice(let names):
             let named = value.string.flatMap { names.firstIndex(of: $0) }.map { Int64($0) }
             guard let number = named ?? value.integer else { throw mismatch("one of " + names.joined(separator: ", ")) }

@@ -32,6 +32,9 @@ package final class WatchStream {
     private var isBetweenFragments: Bool = false
     private var hasAskedForProgress: Bool = false
     private var awaitsProgress: Bool = false
+    private var hasMoved: Bool = false
+    /// Whether a move or a switch has ended a watch; at a member, the client would have lost its connection.
+    package private(set) var hasLostWatch: Bool = false
 
     /// Creates a stream without watches, for a client that knows the revisions of this history.
     package init(history: Int = 0) { self.history = history }
@@ -50,7 +53,8 @@ package final class WatchStream {
     /// Continues at a member, the first or a later one.
     package func attach(at next: StreamPlace, now: Int64, to outlet: some StreamOutlet) {
         let isOtherHistory = history != next.history
-        mayHaveOldToken = place != nil || next.hasForeignToken
+        hasMoved = place != nil
+        mayHaveOldToken = hasMoved || next.hasForeignToken
         (place, history, isAttached) = (next, next.history, true)
         progress.restart(now: now)
         let known = watches.sorted { $0.key < $1.key }.map(\.value).filter { !$0.isCompacted }
@@ -244,6 +248,7 @@ package final class WatchStream {
             stateBytes -= watch.size
         } else if !watch.isCancelled {
             watch.isCompacted = true
+            if hasMoved { hasLostWatch = true }
             // While the member keeps a compacted watch, it answers no progress request of the stream.
             removeFromMember(watch, to: outlet)
         }
@@ -277,7 +282,7 @@ package final class WatchStream {
     }
 
     private func endAsCompacted(_ watch: Watch, at revision: Int64, to outlet: some StreamOutlet) {
-        watch.isCompacted = true
+        (watch.isCompacted, hasLostWatch) = (true, true)
         removeFromMember(watch, to: outlet)
         var end = WatchHead(header: header, isCancelled: true, compactRevision: max(revision, 1))
         end.header.revision = 0
