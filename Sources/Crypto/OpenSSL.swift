@@ -209,7 +209,9 @@ final class OpenSSLCertificate {
 
     /// Whether the extensions allow use by a server and by a client.
     var servesBothSides: Bool {
-        [X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT].allSatisfy { X509_check_purpose(pointer, $0, 0) == 1 }
+        // Go reads only the extended key usage.
+        let uses = X509_get_extended_key_usage(pointer)
+        return [XKU_SSL_SERVER, XKU_SSL_CLIENT].allSatisfy { uses & UInt32($0 | XKU_ANYEKU) != 0 }
     }
 
     func belongs(to key: OpenSSLKey) -> Bool {

@@ -238,7 +238,7 @@ public final class TLSContext: @unchecked Sendable {
         if clients != .ignored {
             try context.trust(authority ?? "")
             let mode = SSL_VERIFY_PEER | (clients == .required ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0)
-            SSL_CTX_set_verify(context.pointer, mode, nil)
+            lodestone_tls_verify(context.pointer, mode)
         }
         SSL_CTX_set_alpn_select_cb(
             context.pointer,
@@ -273,11 +273,16 @@ public final class TLSContext: @unchecked Sendable {
                     SSL_CTX_load_verify_file(context.pointer, file)
                 }
             }
-            SSL_CTX_set_verify(context.pointer, SSL_VERIFY_PEER, nil)
+            lodestone_tls_verify(context.pointer, SSL_VERIFY_PEER)
         }
         SSL_CTX_set_alpn_protos(context.pointer, context.protocols, UInt32(context.protocols.count))
         ERR_clear_error()
         return context
+    }
+
+    /// Lets an `SSL_CTX` of another library accept the certificates that etcd accepts, as the contexts of this type do.
+    public static func shareRules(with context: OpaquePointer) {
+        lodestone_tls_verify(context, SSL_CTX_get_verify_mode(context))
     }
 
     private func choose(from offered: [UInt8]) -> Range<Int>? {

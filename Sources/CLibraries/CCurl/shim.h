@@ -51,6 +51,11 @@ static inline void lodestone_curl_set_tls(CURL *easy, int skips_verification, co
     // Without a text, libcurl 7.88 reads the passphrase of an encrypted key from NULL and crashes.
     curl_easy_setopt(easy, CURLOPT_KEYPASSWD, "");
 }
+/// Calls `prepare` with the SSL_CTX of each new connection, if libcurl uses OpenSSL.
+static inline void lodestone_curl_prepare_tls(CURL *easy, curl_ssl_ctx_callback prepare) {
+    const char *library = curl_version_info(CURLVERSION_NOW)->ssl_version;
+    if (library && strncmp(library, "OpenSSL/3", 9) == 0) curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, prepare);
+}
 /// Uses the proxy at `url`; NULL for the one that the environment names (`https_proxy`, `no_proxy`).
 static inline void lodestone_curl_use_proxy(CURL *easy, const char *url) {
     curl_easy_setopt(easy, CURLOPT_PROXY, url);

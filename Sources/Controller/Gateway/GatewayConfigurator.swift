@@ -98,8 +98,6 @@ struct GatewayConfigurator: Sendable {
         if let certificate = target.tls?.clientCertificate, let key = target.tls?.clientKey {
             let pair = IssuedCertificate(certificatePEM: certificate, privateKeyPEM: key)
             upstream.probe = GatewayCertificate(pair, trusting: authorities)
-            // The controller itself may log in by the name of its certificate.
-            if !pair.commonName.isEmpty { upstream.hasUsers = true }
         }
         return upstream
     }

@@ -145,9 +145,12 @@ final class Dispatcher {
             return true
         }
         let turn = kind == .watch ? turns.streams : turns.calls
-        guard let index = cluster.routes.member(for: kind, routing: routing, turn: turn),
-            let link = cluster.members[index].link(for: cluster.identity(of: call.peer), isStream: kind.isStream)
-        else { return false }
+        guard let index = cluster.routes.member(for: kind, routing: routing, turn: turn) else { return false }
+        let (member, identity) = (cluster.members[index], cluster.identity(of: call.peer))
+        guard let link = member.link(for: identity, isStream: kind.isStream) else {
+            if member.refuses(identity) { call.finish(.unknownName) }
+            return call.state == .finished
+        }
         if kind == .watch { turns.streams += 1 } else if kind == .range { turns.calls += 1 }
         if call.state == .waiting { stopWaiting(call) }
         if !call.send(on: link) { enqueue(call) }

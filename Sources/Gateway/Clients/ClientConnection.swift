@@ -78,6 +78,7 @@ final class ClientConnection: Link {
             speaker.closed()
         }
         account()
+        if let tlsFailure, tls?.isEstablished == false { loop.clients.noteFailure(tlsFailure, of: address) }
         loop.clients.remove(self)
     }
 

@@ -13,6 +13,9 @@ final class ClientTable {
     private var connections: [Int32: ClientConnection] = [:]
     private let limit: Int
     private var isRefusing: Bool = false
+    /// The failed handshakes that were logged since `loggedSince`; clients retry many times a second.
+    private var logged: Set<String> = []
+    private var loggedSince: Int64 = 0
 
     init(loop: GatewayLoop, listener: SharedListener) {
         (self.loop, shared) = (loop, listener)
@@ -66,6 +69,16 @@ final class ClientTable {
     }
 
     func remove(_ connection: ClientConnection) { connections[connection.descriptor] = nil }
+
+    /// Logs a failed handshake: each cause once a minute for each client, and at most 20 in a minute.
+    func noteFailure(_ failure: TLSFailure, of address: TrafficAddress) {
+        if loop.now - loggedSince > 60 * .second { (logged, loggedSince) = ([], loop.now) }
+        guard logged.count < 20, logged.insert("\(address) \(failure.detail)").inserted else { return }
+        loop.logger.warning(
+            failure.kind == .untrusted
+                ? "The gateway refuses the certificate of a client" : "The TLS handshake with a client failed",
+            ["client": .text("\(address)"), "reason": .text(failure.sentence)])
+    }
 
     func retire() {
         stopListening()

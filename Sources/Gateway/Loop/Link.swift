@@ -29,6 +29,8 @@ class Link {
     let tls: TLSSession?
     /// Why the connection ends; nil while it is open.
     private(set) final var endReason: String?
+    /// Why TLS has ended the connection; nil if it has not.
+    private(set) final var tlsFailure: TLSFailure?
     /// When bytes last arrived.
     private(set) final var heardAt: Int64
     /// When the socket last took bytes.
@@ -132,6 +134,7 @@ class Link {
             }
             if tls.isClosedByPeer { close("the other side closed the connection") }
         } catch {
+            tlsFailure = error
             close(error.sentence)
         }
     }

@@ -38,6 +38,8 @@ final class Member {
     private var places: [SocketAddress]
     /// The last connection for clients that failed while the member answered the gateway's own calls.
     private var rejected: (identity: Credentials.Identity, reason: String, at: Int64)?
+    /// When the member last refused a connection that had no certificate.
+    private var demandedCertificateAt: Int64?
     private let hasName: Bool
     private var resolvedAt: Int64?
     private var isResolving: Bool = false
@@ -56,10 +58,23 @@ final class Member {
     var connectionCount: Int { allPools.reduce(0) { $0 + $1.links.count } }
 
     /// Why clients could not connect in the last ten seconds, although the member answers.
+    ///
+    /// It is nil if the failure concerns only some clients.
     var rejection: String? {
-        rejected.flatMap {
-            loop.now - $0.at < 10 * .second ? "it rejects the connection for a client: \($0.reason)" : nil
-        }
+        guard let rejected, loop.now - rejected.at < 10 * .second, cluster?.isMain(rejected.identity) == true,
+            !identities.contains(where: { $0 != rejected.identity && isConnected(for: $0) })
+        else { return nil }
+        return "it rejects the connection for a client: \(rejected.reason)"
+    }
+
+    /// Whether the member requires a certificate that the gateway lacks for these clients, so that waiting cannot help.
+    func refuses(_ identity: Credentials.Identity) -> Bool {
+        cluster?.lacksCertificate(for: identity) == true
+            && demandedCertificateAt.map { loop.now - $0 < 10 * .second } == true
+    }
+
+    private func isConnected(for identity: Credentials.Identity) -> Bool {
+        pools[identity].map { ($0.calls.links + $0.streams.links).contains(where: \.isReady) } ?? false
     }
 
     private var allPools: [LinkPool] { pools.values.flatMap { [$0.calls, $0.streams] } + retired }
@@ -126,7 +141,10 @@ final class Member {
             tryNextPlace()
         } else {
             link.pool.notBefore = loop.now + 500 * .millisecond
-            if rejection == nil {
+            if link.tlsFailure?.kind == .rejected, cluster?.lacksCertificate(for: link.pool.identity) == true {
+                demandedCertificateAt = loop.now
+            }
+            if rejected.map({ loop.now - $0.at >= 10 * .second }) ?? true {
                 loop.logger.warning(
                     "The gateway cannot connect to the member for a client",
                     ["member": .text(name), "reason": .text(reason)])

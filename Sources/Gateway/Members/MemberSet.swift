@@ -37,6 +37,17 @@ final class MemberSet {
 
     func identity(of peer: Peer) -> Credentials.Identity { credentials.identity(for: peer.certificateName) }
 
+    /// Whether the gateway has no certificate for the connections of an identity.
+    func lacksCertificate(for identity: Credentials.Identity) -> Bool {
+        identity == .anonymous && settings.tls?.certificate.isEmpty ?? true
+    }
+
+    /// Whether an identity is that of the usual clients, without which the gateway does not serve.
+    func isMain(_ identity: Credentials.Identity) -> Bool {
+        guard lacksCertificate(for: .anonymous), !settings.users.isEmpty else { return identity == .anonymous }
+        return identity != .anonymous && settings.users.count == 1
+    }
+
     /// Connects to the members.
     func start() { update(settings, credentials) }
 

@@ -154,6 +154,10 @@ private func setTLS(on handle: CurlHandle, _ endpoint: Endpoint) {
         handle, options.skipsVerification ? 1 : 0, options.certificateAuthority,
         options.certificateAuthority == nil ? SystemAuthorities.file : nil, options.clientCertificate, options.clientKey
     )
+    lodestone_curl_prepare_tls(handle) { _, context, _ in
+        if let context { TLSContext.shareRules(with: OpaquePointer(context)) }
+        return CURLE_OK
+    }
 }
 
 /// Sends an e-mail, and blocks the thread until the server has accepted or refused it.
