@@ -217,7 +217,8 @@ struct ControllerService {
         options.quarantineAge = command.quarantineAge
         options.environment = session.environment
         services.hostCredentials = { try await machines.credentials(for: $0) }
-        return ControllerLoops.components(services, options: options, logger: logger, metrics: metrics) + [machines]
+        let loops = ControllerLoops.components(services, options: options, logger: logger, metrics: metrics)
+        return [services.endingCutOvers(loops + [machines], logger: logger)]
     }
 
     /// Creates the authority for machines, and gives its credentials to the connections.

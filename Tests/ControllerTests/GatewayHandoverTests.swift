@@ -83,6 +83,23 @@ struct GatewayHandoverTests {
         #expect(GatewayHandover.objection(migration, [])?.reason == "GatewayMissing")
     }
 
+    @Test("A cut-over turns TLS on for the clients of a gateway only if its user has accepted that")
+    func objectionToTLS() {
+        func reason(gateway scheme: String, cluster other: String, accepted: String? = nil) -> String? {
+            var (gateway, next, member) = (Self.gateway("front", of: "old"), EtcdCluster(), MemberStatus())
+            gateway.status.endpoints = ["\(scheme)://10.0.0.1:2379"]
+            gateway.metadata.annotations[EtcdGateway.acceptedAuthority] = accepted
+            (member.name, member.endpoint) = ("m", "\(other)://10.0.0.2:2379")
+            (next.metadata.name, next.spec.provider) = ("new", .imported)
+            (next.spec.endpoints, next.status.members) = ([member.endpoint], [member])
+            return GatewayHandover.objection(to: next, [gateway])?.reason
+        }
+        #expect(reason(gateway: "http", cluster: "https") == "GatewayWithoutTLS")
+        #expect(reason(gateway: "http", cluster: "https", accepted: "old") == "GatewayWithoutTLS")
+        #expect(reason(gateway: "http", cluster: "https", accepted: "new") == nil)
+        #expect(reason(gateway: "http", cluster: "http") == nil && reason(gateway: "https", cluster: "https") == nil)
+    }
+
     @Test("The pause includes the time until another controller has switched the gateways")
     func inheritedPause() {
         var migration = Self.migration(.exact, .completed)

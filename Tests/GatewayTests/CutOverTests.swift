@@ -82,6 +82,8 @@ import Transport
         #expect(await gateway.obey(.prepare) { $0.cluster = next }.refusal == "")
         #expect(await gateway.obey(.hold, "e").hold?.phase == .complete)
         #expect(await gateway.obey(.seal, "e").hold?.phase == .sealed)
+        let health = try await ChildProcess.run("/usr/bin/curl", ["-s", "--noproxy", "*", gateway.url + "/health"])
+        #expect(health.output.contains(#""health":"false""#) && health.output.contains("cut-over"))
 
         // The seal outlasts the process, and configurations of the old cluster.
         try await gateway.restart()

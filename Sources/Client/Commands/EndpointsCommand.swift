@@ -64,7 +64,10 @@ struct EndpointsCommand: Command {
         }
         let directory = certificates.map(session.path)
         var files: [String] = []
-        if let directory { files = try await writeCertificates(of: access, to: directory, connection) }
+        if let directory {
+            let authority = try await authority(of: gateway, connection)
+            files = try await writeCertificates(of: access, trusting: authority, to: directory, connection)
+        }
         if output.isDocument {
             try session.console.write(output.text(of: access.encoded))
         } else {
@@ -81,9 +84,20 @@ struct EndpointsCommand: Command {
         return .success
     }
 
-    /// Writes the files of the Secret, and returns their paths.
+    /// The authority that verifies a gateway, which after a migration can be that of a former cluster; empty if none.
+    private func authority(of gateway: EtcdGateway?, _ connection: Connection) async throws -> String {
+        guard let gateway, gateway.spec.tls?.secretRef == nil, gateway.status.route?.formerClusters.isEmpty == false
+        else { return "" }
+        let query = RecordQuery(Secret.kind, namespace: connection.namespace, name: gateway.certificateSecret)
+        guard let secret = try await connection.client.find(query).map({ try Secret(answer: $0) }) else { return "" }
+        // Without the authority's key, the gateway shows the certificate that members and clients share.
+        let shared = gateway.spec.tls?.clientCASecretRef == nil ? secret.text("clients.crt") : nil
+        return (secret.text("authority.crt") ?? shared).flatMap { $0.contains("-----BEGIN ") ? $0 : nil } ?? ""
+    }
+
+    /// Writes the files of the Secret, with a further authority in ca.crt, and returns their paths.
     private func writeCertificates(
-        of access: ClientAccess, to directory: String, _ connection: Connection
+        of access: ClientAccess, trusting authority: String, to directory: String, _ connection: Connection
     ) async throws -> [String] {
         guard !access.tlsSecret.isEmpty else {
             throw CommandFailure("etcdcluster/\(cluster) has no TLS; run the command without --certificates")
@@ -97,11 +111,14 @@ struct EndpointsCommand: Command {
         for variable in ClientAccess.variables {
             let name = variable.file
             // A cluster that asks clients for no certificate needs only the first file.
-            guard let text = secret.text(name) else { continue }
+            guard var text = secret.text(name) else { continue }
             guard text.contains("-----BEGIN ") else {
                 throw CommandFailure(
                     "\(name) in Secret \"\(access.tlsSecret)\" is hidden from you; ask an administrator for the right "
                         + "\"reveal\"")
+            }
+            if name == "ca.crt", !authority.isEmpty, !text.contains(authority) {
+                text += (text.hasSuffix("\n") ? "" : "\n") + authority
             }
             try OutputFile.writePrivate("\(directory)/\(name)", Array(text.utf8))
             written.append("\(directory)/\(name)")

@@ -374,7 +374,8 @@ public struct ControllerAssembly: Sendable {
                 ends: migrationEnds, jobs: migrations, board: migrationBoard, spools: spools, connections: connections,
                 hosts: local.hosts, staging: local.staging, events: events, scratch: archives.scratchDirectory,
                 gateways: MigrationGatewayAccess(
-                    store: store, instances: gatewayInstances, confirmation: gatewayBoard.switches.confirmation
+                    store: store, instances: gatewayInstances, seals: gatewayBoard.seals,
+                    confirmation: gatewayBoard.switches.confirmation
                 ) { [gatewayConfigurator] in
                     try await gatewayConfigurator.upstream($0, for: $1)
                 }))
@@ -405,6 +406,11 @@ public struct ControllerAssembly: Sendable {
             reader: GatewayReader(store: store, hosts: local.hosts, instances: gatewayInstances, board: gatewayBoard),
             configurator: gatewayConfigurator, instances: gatewayInstances, traffic: trafficBoard, events: events,
             policies: trafficPolicies)
+    }
+
+    /// Runs the loops, and lets them end a cut-over before they stop.
+    public func endingCutOvers(_ loops: [any Component], logger: Logger) -> any Component {
+        CutOverGrace(loops: loops, store: store, instances: gatewayInstances, seals: gatewayBoard.seals, logger: logger)
     }
 
     var trafficPolicyReconciler: TrafficPolicyReconciler {

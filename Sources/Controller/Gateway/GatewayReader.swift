@@ -74,6 +74,7 @@ final class GatewayBoard: Sendable {
     private let clusters: Mutex<[RecordID: Set<String>]> = Mutex([:])
     /// What the instances have confirmed.
     let switches: SwitchBoard = SwitchBoard()
+    let seals: SealGate = SealGate()
 
     /// Notes the names of the clusters on which a gateway depends now.
     func note(_ gateway: RecordID, serves names: Set<String>) {

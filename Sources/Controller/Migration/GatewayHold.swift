@@ -23,6 +23,10 @@ struct GatewayHold {
 
     /// Connects every instance to the next cluster, so that a silent or cut-off one is found before any client waits.
     func prepare(for next: EtcdCluster) async throws {
+        if work.migration.status.phase != .completed, let failure = GatewayHandover.objection(to: next, ballot.gateways)
+        {
+            throw failure
+        }
         for gateway in ballot.gateways {
             var order = GatewayOrder(.prepare)
             order.cluster = try await work.gateways.upstream(next, gateway)
@@ -51,6 +55,7 @@ struct GatewayHold {
     func seal() async throws {
         guard !ballot.gateways.isEmpty else { return }
         try Task.checkCancellation()
+        try work.gateways.seals.admit(ballot.gateways)
         try ballot.requireSealed(await votes(GatewayOrder(.seal, id: ballot.id), to: ballot.gateways))
     }
 

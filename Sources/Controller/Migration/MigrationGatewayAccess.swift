@@ -8,6 +8,7 @@ import Synchronization
 final class MigrationGatewayAccess: Sendable {
     let store: RecordStore
     let instances: GatewayInstances
+    let seals: SealGate
     /// Builds the settings with which a gateway would reach a cluster.
     let upstream: @Sendable (EtcdCluster, EtcdGateway) async throws -> GatewayCluster
     /// When writes began to wait, by the uid of the migration.
@@ -16,11 +17,12 @@ final class MigrationGatewayAccess: Sendable {
     let confirmation: @Sendable ([EtcdGateway]) -> ContinuousClock.Instant?
 
     init(
-        store: RecordStore, instances: GatewayInstances,
+        store: RecordStore, instances: GatewayInstances, seals: SealGate = SealGate(),
         confirmation: @escaping @Sendable ([EtcdGateway]) -> ContinuousClock.Instant?,
         upstream: @escaping @Sendable (EtcdCluster, EtcdGateway) async throws -> GatewayCluster
     ) {
         (self.store, self.instances, self.confirmation, self.upstream) = (store, instances, confirmation, upstream)
+        self.seals = seals
     }
 
     /// The gateways that a migration moves next.

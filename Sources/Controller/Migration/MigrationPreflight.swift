@@ -45,6 +45,11 @@ struct MigrationPreflight: MigrationJob {
                 "create the migration again with the source's value in spec.destination.args")
             return .fit(source: source.clusterID, destination: "")
         }
+        if migration.spec.cutover.mode != .never,
+            let failure = GatewayHandover.objection(to: record, try await work.gateways.moving(with: migration))
+        {
+            throw failure
+        }
         switch migration.spec.method {
         case .exact, .snapshot:
             try requireNew(record)

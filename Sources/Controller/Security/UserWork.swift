@@ -58,7 +58,7 @@ struct UserWork: Job {
                     + "spec.auth.roles")
         }
         let plan = UserPlan(wanted: wanted, book: book, users: present, roles: granted)
-        let steps = plan.steps
+        let steps = try await withoutValidPasswords(plan.steps, wanted, client)
         let expected = book.expecting(steps, wanted)
         if expected != book { try await expected.write(for: cluster, store) }
         // The own password comes last, because it ends the session.
@@ -72,6 +72,24 @@ struct UserWork: Job {
             ? "" : "; not in the record and left unchanged: \(strangers.prefix(10).joined(separator: ", "))"
         let enabled = isNew ? "authentication is enabled; " : ""
         return (book.applying(wanted), "\(enabled)\(wanted.summary) match the record\(left)")
+    }
+
+    /// Leaves out the passwords that are only unconfirmed and that etcd accepts, because setting one ends its tokens.
+    private func withoutValidPasswords(
+        _ steps: [UserPlan.Step], _ wanted: WantedUsers, _ client: EtcdClient
+    ) async throws(EtcdError) -> [UserPlan.Step] {
+        var needed: [UserPlan.Step] = []
+        for step in steps {
+            if case .setPassword(let user) = step,
+                user == "root" ? book.rootPassword == wanted.rootPassword : book.users[user] == UserBook.unconfirmed,
+                let password = user == "root" ? wanted.rootPassword : wanted.passwords[user] ?? nil,
+                try await EtcdCredentials(user: user, password: password).areValid(at: client)
+            {
+                continue
+            }
+            needed.append(step)
+        }
+        return needed
     }
 
     /// A client that may change users.

@@ -226,7 +226,7 @@ public struct EtcdClient: Sendable {
         throw failure
     }
 
-    private static func authenticate(
+    static func authenticate(
         _ credentials: EtcdCredentials, over channel: GRPCChannel, timeout: Duration
     ) async throws(EtcdError) -> String {
         var writer = ProtobufWriter()

@@ -24,3 +24,18 @@ public struct EtcdCredentials: Sendable, Hashable, CustomStringConvertible, Cust
     /// Only the user name, so that `dump` does not show the password.
     public var customMirror: Mirror { Mirror(self, children: ["user": user]) }
 }
+
+extension EtcdCredentials {
+    /// Whether the member of a client accepts the password now; false also if its authentication is disabled.
+    ///
+    /// - Throws: `EtcdError` if the member cannot answer.
+    public func areValid(at client: EtcdClient) async throws(EtcdError) -> Bool {
+        do {
+            _ = try await EtcdClient.authenticate(self, over: client.channel, timeout: client.timeout)
+            return true
+        } catch {
+            if error.isRetryable { throw error }
+            return false
+        }
+    }
+}

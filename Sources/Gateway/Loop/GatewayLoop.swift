@@ -136,9 +136,15 @@ final class GatewayLoop {
 
     /// The answer to `/health`, in the form of etcd's.
     func health() -> (isHealthy: Bool, body: String) {
-        let reason = isRetiring ? "the gateway is stopping" : "the gateway reaches no member with a leader"
-        let isHealthy = !isRetiring && cluster.members.contains { $0.view.serves }
-        return (isHealthy, #"{"health":"\#(isHealthy)","reason":"\#(isHealthy ? "" : reason)"}"#)
+        let reason =
+            if isRetiring {
+                "the gateway is stopping"
+            } else if dispatcher.hold?.phase == .sealed {
+                "the gateway serves no request until the controller ends the cut-over"
+            } else {
+                cluster.members.contains { $0.view.serves } ? "" : "the gateway reaches no member with a leader"
+            }
+        return (reason.isEmpty, #"{"health":"\#(reason.isEmpty)","reason":"\#(reason)"}"#)
     }
 
     /// The answer to `/metrics`.

@@ -5,9 +5,6 @@ extension EtcdGateway {
     /// The finalizer that keeps the record until all instances have ended.
     package static let finalizer: String = "lodestone.dev/gateway"
 
-    /// The Secret with the certificates that the controller keeps for the gateway.
-    package var certificateSecret: String { "\(metadata.name)-gateway" }
-
     /// The instances that are not being removed.
     package var stayingInstances: [GatewayInstanceStatus] { status.instances.filter(\.leaving.isEmpty) }
 

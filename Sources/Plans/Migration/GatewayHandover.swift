@@ -54,6 +54,22 @@ package enum GatewayHandover {
                 + "ones; create the migration again with --pad-revisions", .again)
     }
 
+    /// Why the gateways cannot move to this cluster: one would begin to require TLS, which its user has not accepted.
+    package static func objection(to next: EtcdCluster, _ gateways: [EtcdGateway]) -> MigrationFailure? {
+        let name = next.metadata.name
+        let plain = gateways.first { gateway in
+            gateway.status.endpoints.contains { $0.hasPrefix("http://") } && gateway.followsTLS(of: next)
+                && gateway.metadata.annotations[EtcdGateway.acceptedAuthority] != name
+        }
+        guard let plain, !next.gatewayMembers.isEmpty else { return nil }
+        return MigrationFailure(
+            "GatewayWithoutTLS",
+            "clients of gateway \(plain.metadata.name) connect without TLS, but \(name) has TLS, so the cut-over would "
+                + "lock them out; turn TLS on at \(plain.clusterName) first. To turn it on with the cut-over, run "
+                + "\(plain.metadata.command("edit eg \(plain.metadata.name)")) and set the annotation "
+                + "\(EtcdGateway.acceptedAuthority) to \"\(name)\"", .again)
+    }
+
     /// Whether a migration may hold or seal the instances of a cluster's gateways, so that none may be added or released.
     package static func isHeld(_ cluster: String, by migrations: [EtcdMigration]) -> Bool {
         migrations.contains {

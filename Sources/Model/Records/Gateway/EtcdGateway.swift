@@ -72,6 +72,9 @@ public struct EtcdGateway: SpecifiedResource {
         return asked.gatewayUID == metadata.uid ? asked : status.route
     }
 
+    /// The Secret with the certificates that the controller keeps for the gateway.
+    public var certificateSecret: String { "\(metadata.name)-gateway" }
+
     /// The gateway at which the clients of a cluster connect; nil if none has endpoints.
     ///
     /// That is its oldest gateway, or else the one that a migration has moved away from it together with the clients.
