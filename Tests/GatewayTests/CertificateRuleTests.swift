@@ -98,7 +98,8 @@ import Transport
                 configuration.cluster.users = ["app": certificate("usual")]
             } _: { gateway in
                 let (url, body) = (gateway.url + "/v3/kv/put", ["-d", #"{"key":"YQ=="}"#])
-                #expect(try await curl(url, as: "namesake", body).output.contains("spec.tls.clientSecretRefs"))
+                let refused = try await curl(url, as: "namesake", body)
+                #expect(refused.output.contains("spec.tls.clientSecretRefs"))
                 let report = await gateway.obey(.report)
                 #expect(report.reachesLeader && report.problems.isEmpty)
                 #expect(try await curl(url, as: "usual", body).output.contains("revision"))
