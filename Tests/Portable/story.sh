@@ -15,6 +15,8 @@ eventually() {
 
 has_value() { [ "$(etcdctl --endpoints "$1" get /app/limits --print-value-only)" = "$2" ]; }
 
+gateway_process() { ps -o pid,args | awk '/lib\/lodestone gatewa[y]/ { print $1 }'; }
+
 start_etcd() {
     etcd --name one --data-dir /var/lib/etcd --listen-client-urls https://127.0.0.1:2379 --advertise-client-urls $url \
         --cert-file /pki/tls.crt --key-file /pki/tls.key >>/tmp/etcd.log 2>&1 &
@@ -58,13 +60,13 @@ END
 lodestone wait eg/orders --timeout 2m
 gateway=$(lodestone endpoints orders)
 etcdctl --endpoints "$gateway" put /app/limits 100
-instance=$(pgrep -f 'lib/lodestone gateway')
+instance=$(gateway_process)
 kill "$controller"
 wait "$controller"
 start_controller
 lodestone wait eg/orders --timeout 2m
 has_value "$gateway" 100
-[ "$(pgrep -f 'lib/lodestone gateway')" = "$instance" ]
+[ "$(gateway_process)" = "$instance" ]
 kill -9 "$instance"
 eventually has_value "$gateway" 100
 echo "the archive works"
