@@ -23,10 +23,13 @@ let unoptimised: [SwiftSetting] =
     strict + [.unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"], .when(configuration: .release))]
 
 /// For the modules that touch every byte of a backup; every release build optimises them.
-let bytes: [SwiftSetting] = strict
+///
+/// Swift 6.3 crashes when this pass of LLVM merges a typed and an untyped error path of an async function.
+let bytes: [SwiftSetting] =
+    strict + [.unsafeFlags(["-Xllvm", "-simplifycfg-sink-common=false"], .when(configuration: .release))]
 
 /// For all that runs in a service.
-let service: [SwiftSetting] = isQuick ? unoptimised : strict
+let service: [SwiftSetting] = isQuick ? unoptimised : bytes
 
 /// For the modules on the path of each call through a gateway.
 ///
