@@ -102,10 +102,7 @@ struct BackupRemoval: Job {
     var name: String { Self.name }
     var retries: Backoff { .chores }
 
-    @concurrent func run(_ handle: JobHandle<Never>) async throws -> RetentionListing { try await listing() }
-
-    /// Lists the backups in the present storage and in the former ones.
-    @concurrent func listing() async throws -> RetentionListing {
+    @concurrent func run(_ handle: JobHandle<Never>) async throws -> RetentionListing {
         try await archives.archive(storage, with: secrets).delete(
             id, of: clusterID.isEmpty ? nil : clusterID, endsLog: endsLog)
         return RetentionListing()
@@ -128,7 +125,10 @@ struct RetentionSurvey: Job {
     var name: String { Self.name }
     var retries: Backoff { .chores }
 
-    @concurrent func run(_ handle: JobHandle<Never>) async throws -> RetentionListing {
+    @concurrent func run(_ handle: JobHandle<Never>) async throws -> RetentionListing { try await listing() }
+
+    /// Lists the backups in the present storage and in the former ones.
+    @concurrent func listing() async throws -> RetentionListing {
         let archive = try await archives.archive(present, with: secrets)
         try await archive.requireOwnership(of: incarnation, by: clusterID)
         var all = [archive]

@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// Shows the state of the way back in the status of the first migration.
 enum WayBackFigures {
