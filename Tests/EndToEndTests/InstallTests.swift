@@ -68,7 +68,7 @@ struct InstallTests {
                 let wrong = try await kubectl("lodestone", "get", "pods")
                 #expect(wrong.status == 2 && wrong.errors.contains("See \"kubectl lodestone get --help\"."), "\(wrong)")
                 let usage = try await kubectl("lodestone", "report", "--help")
-                #expect(usage.output.contains("Usage: kubectl lodestone report [options]"))
+                #expect(usage.output.contains("Usage: kubectl lodestone report [CLUSTER...] [options]"))
                 let words = try await kubectl("__complete", "lodestone", "get", "ns", "d")
                 #expect(words.output == "default\n:4\n", "\(words)")
             }
