@@ -17,7 +17,7 @@ written: list = []
 
 def connect() -> etcd3gw.Etcd3Client:
     """etcd3gw has no login of its own; its users set the header."""
-    client = etcd3gw.client(url.hostname, url.port, timeout=120, api_path="/v3/")
+    client = etcd3gw.Etcd3Client(url.hostname, url.port, timeout=120, api_path="/v3/")
     client.session.trust_env = False
     if password:
         answer = client.post(client.get_url("/auth/authenticate"), json={"name": "root", "password": password})

@@ -101,6 +101,8 @@ CALLS: list = [("kv/range", reading), ("kv/put", writing), ("kv/txn", transactio
 ]
 # Each is invalid for all methods and versions.
 DAMAGED: list = ['{"key":', "[1]", "nonsense", '{"key":"a","ID":"x","revision":[],"success":1,"role":1,"name":1,}']
+# The statuses that depend on the grpc-gateway in a build of etcd; the gateway gives those of the newer ones.
+NEWER: dict = {"405 Method Not Allowed": "501 Not Implemented", "412 Precondition Failed": "400 Bad Request"}
 
 
 class Side:
@@ -121,6 +123,7 @@ class Side:
             head += f"Content-Length: {len(body)}\r\n"
         self.socket.sendall(f"{head}\r\n{body}".encode())
         self.status = self.input.readline().decode().strip().split(" ", 1)[1]
+        self.status = NEWER.get(self.status, self.status)
         lines = iter(lambda: self.input.readline().decode().strip().lower(), "")
         self.headers = dict(line.split(": ", 1) for line in lines)
 
@@ -143,8 +146,12 @@ class Side:
     def call(self, method: str, path: str, body: str, user: str = "", is_chunked: bool = False) -> dict:
         self.send(method, path, body, user, is_chunked)
         chunks = list(self.chunks())
-        answer = {"status": self.status, "type": self.headers.get("content-type", "").split(";")[0]}
-        if path.endswith("keepalive") and self.status[:3] not in ("404", "405", "501"):
+        # Versions of etcd differ in the type of an empty body.
+        answer = {"status": self.status, "type": chunks and self.headers.get("content-type", "").split(";")[0]}
+        if method != "POST" or path.endswith("unknown"):
+            # Older builds answer these with plain text.
+            answer = {"status": self.status}
+        elif path.endswith("keepalive"):
             answer |= {"chunked": "content-length" not in self.headers, "body": [parsed(chunk) for chunk in chunks]}
         else:
             answer["body"] = parsed(b"".join(chunks))
@@ -219,9 +226,10 @@ def request(users: list) -> None:
     (path, kind), user, is_chunked = chance.choice(CALLS), chance.choice(users), flag()
     body = "\n".join(json.dumps(kind()) for _ in range(chance.randint(1, 3) if "keepalive" in path else 1))
     method, path, oddity = "POST", chance.choice(["/v3/", "/v3/", "/v3beta/"]) + path, chance.randrange(30)
-    if oddity == 0:
+    # Builds of etcd answer a damaged stream with 200 or 500, and an empty grant with a random ID.
+    if oddity == 0 and "keepalive" not in path:
         body = chance.choice(DAMAGED)
-    elif oddity == 1:
+    elif oddity == 1 and "grant" not in path:
         body = ""
     elif oddity == 2:
         method, body = chance.choice(["GET", "PUT"]), ""

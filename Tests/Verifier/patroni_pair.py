@@ -44,7 +44,8 @@ def leader_lease() -> str:
 class Node:
     def __init__(self, name: str, api: str, port: str) -> None:
         self.api, self.data, self.log = f"http://127.0.0.1:{api}", home / name, home / f"{name}.log"
-        login = {"username": "root", "password": password} if password else {}
+        # Without use_proxies, Patroni 3.0 lists the members before its login, which etcd 3.5.30 refuses.
+        login = {"username": "root", "password": password, "use_proxies": True} if password else {}
         settings = {
             "scope": "pair", "name": name, "etcd3": {"hosts": url.split("//")[1]} | login,
             "restapi": dict.fromkeys(["listen", "connect_address"], f"127.0.0.1:{api}"), "watchdog": {"mode": "off"},
