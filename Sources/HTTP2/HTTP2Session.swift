@@ -54,6 +54,7 @@ public final class HTTP2Session {
         if role == .server { nghttp2_option_set_no_http_messaging(option, 1) }
         // A header that came in must be able to go out again, even if it cannot be compressed.
         nghttp2_option_set_max_send_header_block_length(option, 2 * max(settings.maximumHeaderBytes, 64 << 10))
+        // A client needs this too: a member still sends frames for the calls that were given up.
         lodestone_http2_allow_resets(option, UInt64(settings.resetBurst), UInt64(settings.resetsPerSecond))
         _ = (role == .server ? nghttp2_session_server_new2 : nghttp2_session_client_new2)(
             &session, callbacks, state, option)
