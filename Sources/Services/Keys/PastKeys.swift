@@ -134,20 +134,27 @@ public final class PastKeys: Sendable {
         do {
             return try await read(present)
         } catch let error as KeyReadingError where [.notFound, .compacted].contains(error.reason) {
-            guard let former = try await formerPlace(besides: present, at: point) else { throw error }
-            return try await read(former)
+            let backups = try await store.list(EtcdBackup.self, in: namespace).filter {
+                $0.spec.clusterRef.name == cluster && $0.status.incarnation == present.cluster.incarnation
+            }
+            if let base = PastStorage.formerBase(of: point, among: backups),
+                let former = try await place(of: base, besides: present)
+            {
+                return try await read(former)
+            }
+            // A backup on request, or the last one before a very recent move, may have the point. If it lacks the
+            // point too, the answer of the present storage stands.
+            guard let base = PastStorage.base(of: point, among: backups),
+                let other = try? await place(of: base, besides: present), let answer = try? await read(other)
+            else { throw error }
+            return answer
         }
     }
 
-    /// The place of the last backup before a point, or of the oldest one; nil if that is the present place.
-    private func formerPlace(besides present: PastPlace, at point: PastPoint) async throws -> PastPlace? {
-        let id = present.cluster
-        let backups = try await store.list(EtcdBackup.self, in: id.namespace).filter {
-            $0.spec.clusterRef.name == id.name && $0.status.incarnation == id.incarnation
-        }
-        let base = PastStorage.formerBase(of: point, among: backups) ?? PastStorage.base(of: point, among: backups)
-        guard let name = base?.metadata.name,
-            var former = try await findPlace(of: id.name, in: id.namespace, at: PastPoint(backup: name)),
+    /// The place of a backup; nil if that is the present place.
+    private func place(of backup: EtcdBackup, besides present: PastPlace) async throws -> PastPlace? {
+        let (id, point) = (present.cluster, PastPoint(backup: backup.metadata.name))
+        guard var former = try await findPlace(of: id.name, in: id.namespace, at: point),
             former.storage.location != present.storage.location
         else { return nil }
         // No recorder writes there any more.
