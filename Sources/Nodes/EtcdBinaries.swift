@@ -64,6 +64,12 @@ public actor EtcdBinaries {
         }
     }
 
+    /// The installed versions in search order, each one once.
+    func distinctVersions() -> [String] {
+        var seen: Set<String> = []
+        return all().map(\.version).filter { seen.insert($0).inserted }
+    }
+
     private func candidates() -> [String] {
         (directories + [fetched].compactMap(\.self)).flatMap { directory -> [String] in
             // A missing or unreadable directory contains no binaries.

@@ -100,10 +100,7 @@ public final class LocalHost: MemberHost {
     // MARK: The machine
 
     /// The installed etcd versions, as the binaries report them.
-    public func installedVersions() async -> [String] {
-        var seen: Set<String> = []
-        return await binaries.all().map(\.version).filter { seen.insert($0).inserted }
-    }
+    public func installedVersions() async -> [String] { await binaries.distinctVersions() }
 
     /// The installed version that `wanted` names.
     public func installedVersion(for wanted: String) async throws -> String { try await binaries.find(wanted).version }
