@@ -36,6 +36,8 @@ struct ReportCommand: Command {
         The report covers all namespaces, unless --namespace selects one. Stale results are shown as Unknown: the result
         of an inspection that has missed three runs, and the state of a cluster without recent observations.
 
+        If you cannot read all namespaces, the report covers that of your context. --fail-on then needs -n or a cluster.
+
         With --watch the report on a terminal is refreshed until Ctrl-C. In a pipe it is printed again when its content
         changes. With --fail-on the watch ends at the first finding of that severity or above.
         """
@@ -80,13 +82,29 @@ struct ReportCommand: Command {
 
     func run(in session: Session) async throws -> ExitCode {
         let connection = try await connection.connect(in: session)
+        do {
+            return try await show(connection, in: session)
+        } catch let error as APIError where error.status?.code == 403 && self.connection.namespace == nil {
+            // A script that checks the whole fleet must not pass because a part of it is well.
+            guard threshold == .never || !clusters.isEmpty,
+                (try? await connection.client.list(RecordQuery(EtcdCluster.kind, namespace: connection.namespace)))
+                    != nil
+            else { throw error }
+            try session.warnOnce("you cannot read all namespaces; the report covers only \(connection.namespace)")
+            var confined: ReportCommand = self
+            confined.connection.namespace = connection.namespace
+            return try await confined.show(connection, in: session)
+        }
+    }
+
+    private func show(_ connection: Connection, in session: Session) async throws -> ExitCode {
         if watches {
             return try await ReportWatch(
                 session: session, interval: interval, threshold: threshold.severity,
                 render: { lines(of: $0, session) }, isText: !output.isDocument
-            ).run { try await records(connection) }
+            ).run { try await records(connection, session) }
         }
-        let report = try await records(connection).report(at: session.now())
+        let report = try await records(connection, session).report(at: session.now())
         if output.isDocument {
             try session.console.write(lines(of: report, session).map { $0 + "\n" }.joined())
         } else {
@@ -108,15 +126,17 @@ struct ReportCommand: Command {
         return [(output == .yaml && watches ? "---\n" : "") + (text.hasSuffix("\n") ? String(text.dropLast()) : text)]
     }
 
-    /// Refuses a mistyped selection, whose empty report would look like a healthy one.
-    private func requireKnownSelection(_ client: APIClient) async throws {
+    /// Warns of a mistyped selection, and refuses it with `--fail-on`, where its empty report would pass as healthy.
+    private func checkEmptySelection(_ client: APIClient, _ session: Session) async throws {
         if let namespace = connection.namespace {
             do {
                 _ = try await client.get(RecordQuery(Namespace.kind, namespace: nil, name: namespace))
             } catch let error as APIError where error.hidesKind {
                 // A user who may not read namespaces has rights in this one.
                 if error.isNotFound {
-                    throw CommandFailure("there is no namespace \"\(namespace)\"; see \"lodestone get namespaces\"")
+                    let message: String = "there is no namespace \"\(namespace)\"; see \"lodestone get namespaces\""
+                    guard threshold == .never else { throw CommandFailure(message) }
+                    try session.warnOnce(message)
                 }
             }
         }
@@ -127,14 +147,14 @@ struct ReportCommand: Command {
         }
     }
 
-    private func records(_ connection: Connection) async throws -> FleetRecords {
+    private func records(_ connection: Connection, _ session: Session) async throws -> FleetRecords {
         // All namespaces, unless the option or the environment variable selects one.
         let namespace = self.connection.namespace
         var query = RecordQuery(EtcdCluster.kind, namespace: namespace)
         query.labelSelector = labels
         let client = connection.client
         var clusters: [EtcdCluster] = try await client.records(query)
-        if clusters.isEmpty { try await requireKnownSelection(client) }
+        if clusters.isEmpty { try await checkEmptySelection(client, session) }
         let inspections: [EtcdInspection] = try await client.records(
             RecordQuery(EtcdInspection.kind, namespace: namespace))
         let backups: [EtcdBackup] = try await client.records(RecordQuery(EtcdBackup.kind, namespace: namespace))

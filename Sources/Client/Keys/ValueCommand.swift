@@ -67,7 +67,7 @@ struct ValueCommand: Command {
 
     func complaint() -> String? {
         if let revision, revision < 1 { return "--revision: \(revision) is not a revision" }
-        if showsHistory, output != nil { return "--history lists revisions and has no other output format" }
+        if showsHistory, output?.format == .raw { return "--history lists revisions; use -o json or -o yaml" }
         if revision != nil, past.point != nil { return PastOptions.revisionComplaint }
         return past.complaint
     }
@@ -79,7 +79,7 @@ struct ValueCommand: Command {
         let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
         let key = EtcdKey(argument: key)
         var part = try await connection.client.value(
-            of: key, in: query, as: output?.format, revision: revision.map { Int64($0) },
+            of: key, in: query, as: showsHistory ? nil : output?.format, revision: revision.map { Int64($0) },
             history: showsHistory ? 50 : 0, isRevealed: isRevealed, past: point)
         if point != nil, part.source == nil { throw PastOptions.unsupported }
         if showsHistory { return try showHistory(part, session.console) }
@@ -118,7 +118,9 @@ struct ValueCommand: Command {
     private func showHistory(_ content: KeyContent, _ console: Console) throws -> ExitCode {
         var versions = content.history
         if let deleted = content.deleteRevision, versions.first?.modRevision != deleted {
-            versions.insert(KeyVersion(version: 0, modRevision: deleted), at: 0)
+            var deletion = KeyVersion(version: 0, modRevision: deleted)
+            deletion.isDeleted = true
+            versions.insert(deletion, at: 0)
         }
         let hasTimes = versions.contains { $0.time != nil }
         var table = TextTable(["VERSION", "REVISION"] + (hasTimes ? ["TIME"] : []), rightAligned: [0, 1])
@@ -127,7 +129,12 @@ struct ValueCommand: Command {
             let number = version.version == 0 ? "deleted" : "\(version.version)"
             table.add(([number, "\(version.modRevision)"] + time).map { .init($0) })
         }
-        for line in table.lines(console.paint) { try console.print(line) }
+        if let output {
+            let format: OutputFormat = output == .json ? .json : .yaml
+            try console.write(format.text(of: ["history": .array(versions.map { $0.encoded })]))
+        } else {
+            for line in table.lines(console.paint) { try console.print(line) }
+        }
         if !content.historyEnd.isEmpty { try console.note(content.historyEnd) }
         if let warning = content.source?.warning, !warning.isEmpty { try console.note("warning: \(warning)") }
         return .success

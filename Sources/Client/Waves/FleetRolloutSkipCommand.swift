@@ -13,7 +13,9 @@ struct FleetRolloutSkipCommand: Command {
         """
     static let operands: [Operand<FleetRolloutSkipCommand>] = [
         FleetRolloutTarget.operand.within(\.target),
-        Operand("[NAMESPACE/]CLUSTER", \.clusters, required: true, "Clusters, as NAME, ec/NAME or NAMESPACE/NAME"),
+        Operand(
+            "[NAMESPACE/]CLUSTER", \.clusters, required: true, completing: .records(EtcdCluster.kind),
+            "Clusters, as NAME, ec/NAME or NAMESPACE/NAME"),
     ]
     static let options: [CommandOption<FleetRolloutSkipCommand>] = FleetRolloutTarget.changeOptions.map {
         $0.within(\.target)

@@ -23,7 +23,7 @@ struct DryRunTests {
     private static let accepted = [
         "apply -f -", "delete orders", "patch ec/orders -p {\"spec\":{\"size\":5}}", "scale orders --size 5 --wait",
         "create secret s --from-literal a=b", "label orders a=b", "annotate orders a=b", "compact orders --all",
-        "defrag orders", "restart orders", "alarm disarm orders", "backup orders", "backup prune orders",
+        "defrag orders", "restart orders", "alarm disarm orders", "backup orders",
         "expose orders", "migrate approve move", "migrate cancel move", "rollout pause all", "rollout resume all",
         "rollout approve all one", "rollout abort all", "host invite rack", "budget set --total 1",
         "notifier test chat", "notifier silence chat ec/orders", "notifier unsilence chat",

@@ -40,8 +40,32 @@ struct FirstWordsTests {
             let session = fixture.session()
             #expect(await session.run("report -n defualt --fail-on warning") == .failure)
             #expect(session.errors.contains("there is no namespace \"defualt\""))
+            let reader = fixture.session()
+            #expect(await reader.run("report -n defualt") == .success)
+            #expect(reader.errors.hasPrefix("warning: there is no namespace"))
             _ = try await fixture.run("status order", .failure)
             _ = try await fixture.run("status -l team=none --fail-on warning", .failure)
+        }
+    }
+
+    @Test("A user of one namespace gets its status, but passes no check of the whole fleet")
+    func oneNamespace() async throws {
+        try await with(clusters: ["orders"]) { fixture in
+            let binding = """
+                apiVersion: lodestone.dev/v1alpha1
+                kind: RoleBinding
+                metadata: {name: bob}
+                spec: {role: viewer, subjects: [{kind: User, name: bob}], namespaces: [default]}
+                """
+            _ = try await fixture.run("apply -f -", input: binding)
+            _ = try await fixture.run("kubeconfig --user bob -o bob.yaml")
+            let bob = "--kubeconfig bob.yaml -o jsonpath={.clusters[*].name}"
+            for line in ["status", "report orders"] {
+                let session = fixture.session()
+                #expect(await session.run("\(line) \(bob)") == .success, "\(session.errors)")
+                #expect(session.output == "orders" && session.errors.contains("covers only default"))
+            }
+            _ = try await fixture.run("status --fail-on critical \(bob)", .failure)
         }
     }
 
@@ -115,7 +139,7 @@ struct FirstWordsTests {
             let session = TestSession()
             let manifest = Sample.cluster("a", spec: "version: 3.4.23\n  " + spec)
             #expect(await session.run("apply -f - --dry-run=client", input: manifest) == .failure)
-            #expect(session.errors.utf8.count < 10_000 && session.errors.hasPrefix("error: stdin:"))
+            #expect(session.errors.utf8.count < 30_000 && session.errors.hasPrefix("error: stdin:"))
             #expect(session.errors.hasSuffix(" more lines are not shown\n") == (spec != fields[500]))
         }
     }

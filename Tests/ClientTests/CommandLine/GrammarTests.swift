@@ -74,14 +74,20 @@ struct GrammarTests {
         // With `targets` the command asks the controller; `FirstWordsTests` runs those.
         guard let first = Root.operands.first, accepted.dropLast().contains(first.source) else { return 0 }
         let start = "lodestone \(Root.name) "
+        func parse(_ words: [String]) throws -> Invocation<Root> {
+            try #require(try CommandParser<Root>.parse(words, environment: [:]))
+        }
         var count = 0
         for example in Root.examples where example.line.hasPrefix(start) && !example.line.contains(/[|>'"$]/) {
             let words = example.line.dropFirst(start.count).split(separator: " ").map(String.init)
-            guard words[0].first?.isLetter == true else { continue }
-            let plain = try #require(try CommandParser<Root>.parse(words, environment: [:]))
+            // The result of reading a time depends on the clock.
+            guard words[0].first?.isLetter == true, !"\(try parse(words).command)".contains("PastTime(") else {
+                continue
+            }
+            let plain = try parse(words)
             for kind in ["ec", "etcdcluster", "clusters"] {
                 let line = ["\(kind)/\(words[0])"] + words.dropFirst()
-                let other = try #require(try CommandParser<Root>.parse(line, environment: [:]))
+                let other = try parse(line)
                 #expect("\(other.command)" == "\(plain.command)", "\(example.line)")
             }
             count += 1
