@@ -35,7 +35,7 @@ struct RancherSettings: Sendable {
 
     /// The directory of the server, as a path of the node.
     var serverDirectory: String {
-        let data = self["data-dir"]?.text ?? "/var/lib/rancher/\(program)"
-        return (data.split(separator: "/") + ["server"]).map { "/\($0)" }.joined()
+        let data: String = self["data-dir"]?.text ?? "/var/lib/rancher/\(program)"
+        return data.split(separator: "/").map { "/" + $0 }.joined() + "/server"
     }
 }
