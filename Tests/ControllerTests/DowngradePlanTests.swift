@@ -76,7 +76,13 @@ struct DowngradePlanTests {
         #expect(decision("coc") == "m-2 gets 3.6.14")
         #expect(decision("ooo") == "CancelDowngrade ")
         #expect(decision("ccc", wanted: "3.7.1") == "CancelDowngrade ")
-        #expect(decision("coc", wanted: "3.5.30") == "DowngradeRefused")
+        // The next downgrade cannot begin in the middle of this one.
+        #expect(decision("coc", wanted: "3.5.30") == "CancelDowngrade ")
+        let (oldest, mixed) = (EtcdVersion(3, 5, 30), [EtcdVersion(3, 7, 1), EtcdVersion(3, 6, 14)])
+        let refusal = #expect(throws: ChangeRefusal.self) {
+            try UpgradePath(from: mixed, to: oldest, installed: mixed + [oldest])
+        }
+        #expect(refusal?.reason == "DowngradeRefused")
     }
 
     @Test("A downgrade is cancelled before a member joins, and when the change stops or turns back")
