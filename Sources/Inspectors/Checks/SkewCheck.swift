@@ -11,7 +11,7 @@ extension Finding {
     /// The stored finding has this only in its message, whose parts ``SkewCheck`` writes.
     package var leakingMembers: [String] {
         guard code == .loadUneven else { return [] }
-        let parts = message.split(separator: "; ").filter { part in
+        let parts = message.trimmingPrefix(SkewCheck.headline).split(separator: "; ").filter { part in
             [SkewCheck.goroutineUnit, SkewCheck.memoryUnit].contains { part.contains(" \($0), ") }
         }
         return members.filter { member in parts.contains { $0.hasPrefix("\(member) has ") } }
@@ -40,6 +40,7 @@ struct SkewCheck: Check {
     /// The memory without the database file, of which a member maps as much as was read lately.
     static let memory = MetricSeries("go_memstats_heap_inuse_bytes")
 
+    fileprivate static let headline: String = "the load is uneven: "
     fileprivate static let goroutineUnit: String = "goroutines"
     fileprivate static let memoryUnit: String = "MiB of memory"
 
@@ -109,7 +110,7 @@ struct SkewCheck: Check {
             [
                 Finding(
                     .loadUneven, .info, members: members,
-                    "the load is uneven: " + problems.map(\.text).joined(separator: "; ") + (isByClients ? cause : ""),
+                    Self.headline + problems.map(\.text).joined(separator: "; ") + (isByClients ? cause : ""),
                     remedy: isByClients
                         ? spread
                         : "Find the clients of \(members.listed) that open many watches or read many keys at once, and "

@@ -142,11 +142,16 @@ struct TuningFindingTests {
             $0.add(3000, to: RequestCheck.logins, at: 1)
         },
         Case("a login every ten seconds") { $0.add(30, to: RequestCheck.logins, at: 1) },
-        Case("each member uses 0.7 of 1 CPU", "CapacityCPUShort", text: "Warning: if one member fails") {
+        Case(
+            "each member uses 0.7 of 1 CPU", "CapacityCPUShort", text: "Warning: CPU time is short: if one member fails"
+        ) {
             $0.limit(cpu: CPUCount(millicores: 1000))
             for index in 0..<3 { $0.add(210, to: CapacityCheck.cpu, at: index) }
         },
-        Case("the same under a limit that is not enforced", "CapacityCPUShort", text: "Info: if one member fails") {
+        Case(
+            "the same under a limit that is not enforced", "CapacityCPUShort",
+            text: "Info: CPU time is short: if one member fails"
+        ) {
             $0.limit(cpu: CPUCount(millicores: 1000))
             for index in 0..<3 {
                 $0.record?.status.members[index].resources = nil
@@ -157,7 +162,10 @@ struct TuningFindingTests {
             $0.limit(cpu: CPUCount(millicores: 1000))
             for index in 0..<3 { $0.add(150, to: CapacityCheck.cpu, at: index) }
         },
-        Case("one member keeps its machine busy", "CapacityCPUShort", text: "Info: if one member fails") {
+        Case(
+            "one member keeps its machine busy", "CapacityCPUShort",
+            text: "Info: CPU time is short: if one member fails"
+        ) {
             for index in 0..<3 { $0.add(index == 0 ? 580 : 1, to: CapacityCheck.cpu, at: index) }
         },
         Case("each member has a heap of 400 of 512 MiB", "CapacityMemoryShort", text: #"{"memory":"1Gi"}"#) {
