@@ -43,6 +43,11 @@ struct RemedyCommandTests {
             take(health.inspect(Self.health(&random)).findings)
             take(consistency.inspect(Self.consistency(&random)).findings)
         }
+        for _ in 0..<20 {
+            var moved = Self.health(&random)
+            moved.areEndpointsOutdated = true
+            take(health.inspect(moved).findings)
+        }
         let far = Self.withLearner(cluster)
         for _ in 0..<300 {
             var (seen, compared) = (Self.health(&random), Self.consistency(&random))
@@ -271,6 +276,8 @@ struct RemedyCommandTests {
         var clusters = phases.map { phase in ReportFixtures.cluster { $0.status.phase = phase } }
         clusters.append(ReportFixtures.cluster { $0.status.observedTime = ReportFixtures.ago(900) })
         clusters.append(ReportFixtures.cluster { $0.spec.paused = true })
+        let outdated = Condition(.refillable, .false, reason: "Outdated", message: "its etcd is too old")
+        clusters.append(ReportFixtures.cluster { $0.status.conditions = [outdated] })
         clusters.append(ReportFixtures.cluster { ($0.spec.backup, $0.status.backup) = (nil, nil) })
         clusters.append(
             ReportFixtures.cluster {
