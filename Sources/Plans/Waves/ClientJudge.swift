@@ -6,6 +6,7 @@ import Model
 /// Each cluster is compared with itself, so an idle one, and one whose clients always had errors, stop nothing.
 struct ClientJudge {
     static let requestsFail: String = "RequestsFail"
+    static let fewerWrites: String = "FewerWrites"
     static let unmeasured: WaveReason = WaveReason("NoEvidence", "the requests of its clients are not counted yet")
     /// Fewer errors say nothing.
     private static let fewestFailures: Double = 5
@@ -82,7 +83,7 @@ struct ClientJudge {
             return .unknown(WaveReason("NoEvidence", "its clients wrote regularly, and have not done so again yet"))
         }
         let message = "clients made \(count) writes in \(window.goText), and at least \(expected) before the change"
-        return .worse(WaveReason("FewerWrites", message), isCertain: false)
+        return .worse(WaveReason(Self.fewerWrites, message), isCertain: false)
     }
 
     private func failures(of kind: RequestOutcomes.Kind, _ before: Int?, after start: Timestamp) -> WaveReason? {

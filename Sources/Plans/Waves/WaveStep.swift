@@ -182,8 +182,8 @@ package struct WaveStep {
                     let since = entry.worseTime ?? now.wholeSeconds
                     entry.worseTime = since
                     if isCertain || now - since >= spec.stopWhen.lasting { stop(reason.word, entry, reason.message) }
-                    // Only new counters can show that the errors last.
-                    if reason.word == ClientJudge.requestsFail, !isStopped {
+                    // Only new counters can show that errors last, or that they are the cause of fewer writes.
+                    if [ClientJudge.requestsFail, ClientJudge.fewerWrites].contains(reason.word), !isStopped {
                         turns.effects += judge.clients(of: subject).recount
                     }
                 }
