@@ -49,9 +49,12 @@ struct StandbyUpkeepTests {
         }
     }
 
-    @Test("The only member gets the new minor version of the source, and is refilled when it loses its data")
+    @Test(
+        "The only member gets the new minor version of the source, and is refilled when it loses its data",
+        .enabled(if: RealEtcd.isAvailable(.v3_5_30), "an etcd is missing"))
     func upgrade() async throws {
-        try await ControllerFixture.run { fixture, _ in
+        let new = try #require(RealEtcd.Version.v3_5_30.directory)
+        try await ControllerFixture.run(extraArguments: ["--etcd-dir", new, "--upgrade-watch", "1s"]) { fixture, _ in
             let source = try await start(fixture, size: 1)
             try await fixture.succeed("upgrade", "orders", "--to", "3.5.30")
             let upgraded = try await whole(fixture, "has the version") { $0.version == "3.5.30" }
