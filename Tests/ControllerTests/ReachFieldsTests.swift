@@ -67,6 +67,7 @@ struct ReachFieldsTests {
         spec: clusterRef.name replicas routing hold.maxWait hold.maxBytes advertisedURLs[]
         spec.analysis: prefixDepth slow large coldAfter
         spec.analysis.growth: factor requestsPerSecond bytesPerSecond learnFor
+        spec.resources: cpu memory
         spec.placement: hostSelector pool replaceAfter
         spec.tls: secretRef.name hosts[] clientCASecretRef.name users[] clientSecretRefs[].name
         """,
