@@ -30,7 +30,7 @@ public struct ReportBuilder: Sendable {
         let held = FleetRolloutFindings.byCluster(rollouts, at: now)
         var report = StatusReport()
         report.time = now.wholeSeconds
-        report.clusters = clusters.map { cluster in
+        report.clusters = clusters.map(StandbyReport.named).map { cluster in
             let name = "\(cluster.metadata.namespace)/\(cluster.metadata.name)"
             let plain = self.report(
                 cluster, inspections[name] ?? [], backups[name] ?? [], gateways[name] ?? [], held[name] ?? [])

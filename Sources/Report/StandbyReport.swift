@@ -4,6 +4,17 @@ import Model
 ///
 /// Its members are judged like those of any cluster. It is of use only while it is also equal to its source.
 enum StandbyReport {
+    /// The cluster with the phase `Standby` if all its members follow a source; its record says `Restoring` then.
+    static func named(_ stored: EtcdCluster) -> EtcdCluster {
+        let status = stored.status
+        guard status.shownPhase == .standby, status.observedTime != nil,
+            status.readyMembers >= max(1, status.members.count(where: \.isVoter))
+        else { return stored }
+        var cluster = stored
+        cluster.status.phase = .standby
+        return cluster
+    }
+
     /// The report of a cluster; it is unchanged unless the cluster is a standby.
     static func correct(
         _ base: ClusterReport, of cluster: EtcdCluster, _ migrations: [EtcdMigration], at now: Timestamp

@@ -63,6 +63,20 @@ struct StandbyStageTests {
         #expect(WaveReason(restOf: Self.standby()) == nil && WaveReason(standby: EtcdCluster(), lacking: change) == nil)
     }
 
+    @Test(
+        "The record of a good standby has the phase Restoring, which clients of earlier versions expect",
+        arguments: [
+            (ClusterPhase.standby, 3, ClusterPhase.restoring), (.restoring, 0, .restoring), (.degraded, 3, .degraded),
+        ])
+    func storedPhase(phase: ClusterPhase, ready: Int, stored: ClusterPhase) {
+        var cluster = Self.standby()
+        (cluster.status.phase, cluster.status.readyMembers, cluster.status.observedTime) = (stored, ready, Self.now)
+        let pass = ClusterPass(over: &cluster, at: Self.now)
+        #expect(cluster.status.phase == phase && pass.formerPhase == phase)
+        pass.end(&cluster)
+        #expect(cluster.status.phase == stored && cluster.actualPhase == phase)
+    }
+
     @Test("A member that joins starts only at a private address")
     func joining() {
         var cluster = Self.standby()

@@ -10,7 +10,8 @@ struct StandbyUpkeepTests {
         _ fixture: ControllerFixture, _ what: String, _ isDone: @escaping @Sendable (EtcdClusterStatus) -> Bool
     ) async throws -> EtcdClusterStatus {
         try await fixture.wait(for: EtcdCluster.self, "standby", until: what, timeout: .seconds(240)) { cluster in
-            cluster.status.phase == .standby && cluster.status.conditions[.progressing]?.reason == "UpToDate"
+            cluster.status.shownPhase == .standby && cluster.status.readyMembers == cluster.status.members.count
+                && cluster.status.conditions[.progressing]?.reason == "UpToDate"
                 && cluster.status.observedGeneration == cluster.metadata.generation && isDone(cluster.status)
         }.status
     }

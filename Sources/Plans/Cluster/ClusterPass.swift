@@ -37,9 +37,10 @@ package struct ClusterPass {
 
     /// Begins a pass.
     ///
-    /// Only the pass sees the TLS that other hosts need, and the values of the autopilot; ``end(_:)`` gives the record
-    /// its own spec back.
+    /// Only the pass sees the TLS that other hosts need, the values of the autopilot, and the phase `Standby`;
+    /// ``end(_:)`` gives the record its own back.
     package init(over cluster: inout EtcdCluster, at now: Timestamp) {
+        cluster.status.phase = cluster.actualPhase
         (formerPhase, declaredTLS) = (cluster.status.phase, cluster.spec.tls)
         (declaredSizes, appliedSizes) = (AutopilotSettings(of: cluster.spec), cluster.autopilotSettings)
         if cluster.spec.autopilot != nil { cluster.spec = cluster.appliedSpec }
@@ -67,6 +68,7 @@ package struct ClusterPass {
     /// Ends the pass, however far it came.
     package func end(_ cluster: inout EtcdCluster) {
         cluster.spec.tls = declaredTLS
+        cluster.status.phase = cluster.storedPhase
         // Only these modes have planned work.
         if cluster.status.disruption != nil, ![.serving, .following].contains(ClusterMode(of: cluster)) {
             cluster.status.disruption = nil
