@@ -11,14 +11,15 @@ extension APIClient {
         _ query: RecordQuery, dryRun: Bool = false, _ change: (inout Record) throws -> Void
     ) async throws -> Value {
         for attempt in 0..<20 {
-            var record = try Record(answer: try await get(query))
+            let answer = try await get(query)
+            var record = try Record(answer: answer)
             let before = record.document
             try change(&record)
             do {
                 if attempt > 0, let operations = Self.changeOfSpec(from: before, to: record.document) {
                     return try await patch(operations: operations, query, dryRun: dryRun)
                 }
-                return try await replace(record.document, query, dryRun: dryRun)
+                return try await replace(record.document(replacing: answer), query, dryRun: dryRun)
             } catch let error as APIError where error.isConflict || error.isFailedTest {
                 continue
             }

@@ -6,7 +6,7 @@ extension APIClient {
     ///
     /// - Throws: `APIError`.
     func restore(_ request: KeyRestoreRequest, in cluster: RecordQuery) async throws -> KeyRestoreReport {
-        try report(in: try await json("POST", cluster.path + "/restore", body: request.encoded))
+        try report(in: try await json("POST", cluster.path + "/restore", body: request.body))
     }
 
     /// Reads Kubernetes objects of the past as manifests; the report has the keys that are left out.
@@ -16,7 +16,7 @@ extension APIClient {
         _ request: KeyRestoreRequest, in cluster: RecordQuery, isRevealed: Bool
     ) async throws -> (objects: [Value], rest: KeyRestoreReport) {
         let document = try await json(
-            "POST", cluster.path + "/manifests", isRevealed ? [("reveal", "true")] : [], body: request.encoded)
+            "POST", cluster.path + "/manifests", isRevealed ? [("reveal", "true")] : [], body: request.body)
         let rest: Value = [
             "source": document["source"] ?? [:], "entries": document["omitted"] ?? [], "notes": document["notes"] ?? [],
         ]
@@ -31,5 +31,14 @@ extension APIClient {
                     + "lodestone here: compare them with \"lodestone version\"")
         }
         return report
+    }
+}
+
+extension KeyRestoreRequest {
+    /// The request as it is sent; a controller of an earlier version refuses `cascade`, even if it is false.
+    var body: Value {
+        var document = encoded
+        if !cascades { document["cascade"] = nil }
+        return document
     }
 }

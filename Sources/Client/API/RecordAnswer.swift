@@ -2,6 +2,15 @@ import Manifests
 import Model
 
 extension Resource {
+    /// The document that replaces an answer; it has the status of the answer, which the controller ignores.
+    ///
+    /// A controller of an earlier version would refuse the defaults of fields that it does not know.
+    func document(replacing answer: Value) -> Value {
+        var changed = document
+        if Self.kind.hasStatus { changed["status"] = answer["status"] }
+        return changed
+    }
+
     /// Reads a record from an answer of the controller.
     ///
     /// Fields that a newer controller adds to the status are ignored. Those of the spec are not, because a command that

@@ -125,7 +125,7 @@ struct BackupCommand: Command {
         ).follow(from: record) { seen in
             var progress = ProgressLine(console: console)
             return { document in
-                let backup = try EtcdBackup(document: document)
+                let backup = try EtcdBackup(answer: document)
                 _ = seen.replace(with: backup.status.phase.rawValue)
                 try progress.show(backup.status)
                 guard [.succeeded, .failed].contains(backup.status.phase) else { return false }
@@ -140,7 +140,7 @@ struct BackupCommand: Command {
         case .name: try session.console.print(record.reference)
         case .json, .yaml: try session.console.write(output.text(of: record))
         case .table, .wide:
-            let backup = try EtcdBackup(document: record)
+            let backup = try EtcdBackup(answer: record)
             guard backup.status.phase == .succeeded else {
                 throw CommandFailure("the backup \(backup.metadata.name) failed: \(backup.status.message)")
             }

@@ -61,7 +61,7 @@ struct BackupPruneCommand: Command {
         let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
         _ = try await connection.client.get(query)
         let records = RecordQuery(EtcdBackup.kind, namespace: connection.namespace)
-        let backups = try await connection.client.list(records).items.map { try EtcdBackup(document: $0) }
+        let backups = try await connection.client.list(records).items.map { try EtcdBackup(answer: $0) }
             .filter { $0.spec.clusterRef.name == cluster }
         let plan = backups.isEmpty ? RetentionReport() : try await ask(query, connection)
         for name in isDryRun ? [] : plan.removed {

@@ -52,7 +52,7 @@ struct BackupVerifyCommand: Command {
         let finished = try await session.console.waiting(for: "the verification of \(record.reference)") {
             try await follow(record, request, query, connection)
         }
-        let backup = try EtcdBackup(document: finished)
+        let backup = try EtcdBackup(answer: finished)
         switch output {
         case .name: try session.console.print(finished.reference)
         case .json, .yaml: try session.console.write(output.text(of: finished))

@@ -114,7 +114,7 @@ struct UpgradeCommand: Command {
         let (name, wanted, limit) = (cluster, record[path: "spec", "version"]?.string ?? "", timeout)
         let seen = LastSeen()
         let isFinished: @Sendable (Value) throws -> Bool = { document in
-            let cluster = try EtcdCluster(document: document)
+            let cluster = try EtcdCluster(answer: document)
             let generation = cluster.metadata.generation ?? 0
             // Until the controller has taken a retry, the status shows the former attempt.
             guard cluster.metadata.annotations[EtcdCluster.retryKey] == nil else { return false }

@@ -90,7 +90,7 @@ struct HostDrainCommand: Command {
     private func follow(_ record: Value, _ query: RecordQuery, _ client: APIClient, _ session: Session) async throws {
         let (name, limit, progress) = (host, timeout, LastSeen())
         let isDrained: @Sendable (Value) throws -> Bool = { document in
-            let host = try EtcdHost(document: document)
+            let host = try EtcdHost(answer: document)
             guard host.spec.drained else { throw CommandFailure("etcdhost/\(name) was uncordoned during the drain") }
             guard let ready = host.status.conditions[.ready],
                 ready.observedGeneration ?? 0 >= host.metadata.generation ?? 0
