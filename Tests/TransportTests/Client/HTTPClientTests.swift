@@ -1,3 +1,4 @@
+import Synchronization
 import TestSupport
 import Testing
 import Transport
@@ -199,6 +200,37 @@ struct HTTPClientTests {
                 #expect(engine.statistics.repeats == 1)
             }
         }
+    }
+
+    @Test("A write after the server has closed the idle connection arrives once", arguments: [false, true])
+    func closedWhileIdle(tls: Bool) async throws {
+        let fixture = tls ? try TLSFixture() : nil
+        let writes = Atomic(0)
+        try await withServer { options in
+            options.tls = fixture?.http
+            options.idleTimeout = .seconds(5)
+        } handler: { request in
+            if request.method == "PATCH" { writes.add(1, ordering: .relaxed) }
+            return .text(request.method)
+        } _: { (server) async throws in
+            let engine = HTTPEngine()
+            defer { engine.shutdown() }
+            let endpoint = try Endpoint(
+                url: "\(tls ? "https" : "http")://127.0.0.1:\(server.port)", tls: fixture?.client)
+            let client = HTTPClient(engine: engine, endpoint: endpoint)
+            _ = try await client.send(HTTPClientRequest(path: "/"))
+            try await eventually("only the listening socket is left") { try heldSockets(port: server.port) == 1 }
+            for _ in 0..<2 {
+                #expect(
+                    try await client.send(HTTPClientRequest(method: "PATCH", path: "/", body: [1])).text == "PATCH\n")
+            }
+            let statistics = engine.statistics
+            #expect(statistics.connectionsOpened == 2)
+            #expect(statistics.openConnections == 1)
+            #expect(statistics.repeats == 0)
+        }
+        let count = writes.load(ordering: .relaxed)
+        #expect(count == 2)
     }
 
     @Test("HTTP/1.1 requests and gRPC calls work at the same port of etcd")

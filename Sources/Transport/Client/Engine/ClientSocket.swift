@@ -37,7 +37,7 @@ enum ClientSocket {
 
     /// Closes an idle connection.
     ///
-    /// libcurl detects this before it would use the connection again.
+    /// libcurl detects this before it would use the connection again, unless the socket has unread data.
     static func shutDown(_ descriptor: Int32) { _ = shutdown(descriptor, Int32(SHUT_RDWR)) }
 
     private static func set(_ descriptor: Int32, _ level: Int32, _ option: Int32, to value: Int32) {

@@ -279,6 +279,8 @@ private func curlWillSend(
 ) -> Int32 {
     if let easy = easy(owner), let transfer = easy.transfer {
         easy.delegate.willSend(transfer, localPort: Int(localPort))
+        // An attempt that does not count as started may be repeated, so it must not send a byte.
+        guard transfer.attemptWasStarted else { return CURL_PREREQFUNC_ABORT }
     }
     return CURL_PREREQFUNC_OK
 }

@@ -1,12 +1,17 @@
 // libcurl silently repeats a request when a reused connection is reset before the response, so a change could be made
 // twice. No option disables this. A *rider*, the request that reuses a connection, may therefore not open sockets, so the
 // repeated request fails. The engine also watches idle connections and shuts down the socket of one that the server has
-// closed, so that libcurl does not reuse it.
+// closed, so that libcurl does not reuse it. If the last message of TLS is still unread there, libcurl takes the socket
+// for alive. A rider that gets it is stopped before it sends anything, and starts again on a new connection.
 import Glibc
 import Synchronization
 
 extension EngineLoop: CurlDelegate {
     func willSend(_ transfer: Transfer, localPort: Int) {
+        if transfer.isRider, endedPorts.contains(localPort) {
+            transfer.wasRefusedSocket = true
+            return
+        }
         register(transfer, localPort: localPort)
         transfer.wasStarted = true
         transfer.attemptWasStarted = true
@@ -43,7 +48,7 @@ extension EngineLoop: CurlDelegate {
             return
         }
         transfer.madeSockets = []
-        sockets[socket] = OpenSocket(pool: transfer.pool, key: transfer.pool.key)
+        sockets[socket] = OpenSocket(pool: transfer.pool, key: transfer.pool.key, localPort: localPort)
         transfer.pool.opened()
         transfer.holdsConnection = true
         transfer.pool.occupied()
@@ -53,6 +58,7 @@ extension EngineLoop: CurlDelegate {
     func closeSocket(_ socket: Int32) {
         poller.forget(socket)
         if let open = sockets.removeValue(forKey: socket) {
+            endedPorts.remove(open.localPort)
             open.pool?.closed()
             counters.connectionsClosed.add(1, ordering: .relaxed)
         }
@@ -71,10 +77,11 @@ extension EngineLoop: CurlDelegate {
         }
     }
 
-    /// Shuts down an idle connection that the server has closed, so that libcurl does not reuse it.
+    /// Shuts down an idle connection that is closed or no longer wanted, so that no request uses it.
     func idleConnectionEnded(_ socket: Int32) {
-        if sockets[socket] != nil {
+        if let open = sockets[socket] {
             ClientSocket.shutDown(socket)
+            endedPorts.insert(open.localPort)
         }
     }
 

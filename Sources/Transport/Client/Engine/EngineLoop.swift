@@ -54,6 +54,8 @@ final class EngineLoop: @unchecked Sendable {
     var running: [ObjectIdentifier: Transfer] = [:]
     /// The open sockets of libcurl with their pools.
     var sockets: [Int32: OpenSocket] = [:]
+    /// The local ports of the sockets that are shut down, but that libcurl still has.
+    var endedPorts: Set<Int> = []
     /// The transfers and connections for gRPC.
     private(set) lazy var grpc: GRPCConnections = GRPCConnections(self)
     private var spareHandles: [CurlEasy] = []
@@ -63,6 +65,7 @@ final class EngineLoop: @unchecked Sendable {
     struct OpenSocket {
         weak var pool: EndpointPool?
         let key: EndpointPool.Key
+        let localPort: Int
     }
 
     /// Creates a loop; nil if the process has no free file descriptor.
@@ -237,7 +240,7 @@ final class EngineLoop: @unchecked Sendable {
     private func closeIdleConnections(of key: EndpointPool.Key) {
         let busy = Set(running.values.filter { $0.pool.key == key }.compactMap(\.socket))
         for (socket, open) in sockets where open.key == key && !busy.contains(socket) {
-            ClientSocket.shutDown(socket)
+            idleConnectionEnded(socket)
         }
         let index = Self.set(of: key)
         let isUsed =

@@ -42,7 +42,7 @@ final class Transfer: @unchecked Sendable {
     var holdsConnection = false
     /// Whether the current attempt uses a connection that was already open; libcurl then may not open another one.
     var isRider = false
-    /// Whether the current attempt tried to open a connection although it was not allowed to.
+    /// Whether the current attempt tried to open a connection although it was not allowed to, or got an ended one.
     var wasRefusedSocket = false
     /// Whether a socket could not be created because there was no free file descriptor.
     var lacksDescriptors = false
