@@ -53,16 +53,14 @@ struct MigrateFailoverCommand: Command {
                         + "\(record.spec.method.rawValue); a failover needs the phase Replaying, Ready or Opening, and a method "
                         + "other than Snapshot")
             }
-            guard isSure else {
-                // The recorded changes are applied before the destination opens.
-                let loss = FailoverLoss(status, keeping: status.keptRevision)
-                let former = status.recordedElsewhere.map {
-                    "; a former leader has the changes up to revision \($0), which are kept only if it answers"
-                }
-                throw CommandFailure(
-                    "\(record.spec.destinationRef.name) will have revision \(loss.kept); \(loss.text("would be lost"))"
-                        + "\(former ?? ""); use --yes to continue")
+            // The recorded changes are applied before the destination opens.
+            let loss = FailoverLoss(status, keeping: status.keptRevision)
+            let former = status.recordedElsewhere.map {
+                "; a former leader has the changes up to revision \($0), which are kept only if it answers"
             }
+            try change.confirm(
+                "\(record.spec.destinationRef.name) will have revision \(loss.kept); \(loss.text("would be lost"))"
+                    + (former ?? ""), isSure: isSure, in: session)
             record.spec.goal = .failedOver
             record.spec.failoverRevisionBump = revisionBump.map { Int64($0) } ?? record.spec.failoverRevisionBump
         }

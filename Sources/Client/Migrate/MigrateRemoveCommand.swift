@@ -30,12 +30,10 @@ struct MigrateRemoveCommand: Command {
             guard record.status.proof?.verdict == .equal else {
                 throw CommandFailure("etcdmigration/\(change.name) was not verified as equal; nothing was removed")
             }
-            guard isSure else {
-                let keys = record.status.proof?.keys.map { "\($0) keys" } ?? "the keys"
-                throw CommandFailure(
-                    "\(keys) would be removed from \(record.spec.sourceRef.name); use --yes if all clients of these "
-                        + "keys use \(record.spec.destinationRef.name)")
-            }
+            let keys = record.status.proof?.keys.map { "\($0) keys" } ?? "the keys"
+            try change.confirm(
+                "\(keys) would be removed from \(record.spec.sourceRef.name)", isSure: isSure,
+                advice: "use --yes if all clients of these keys use \(record.spec.destinationRef.name)", in: session)
             record.spec.cutover.source = .removed
         }
     }

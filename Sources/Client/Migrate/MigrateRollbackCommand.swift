@@ -45,14 +45,11 @@ struct MigrateRollbackCommand: Command {
             record.spec.goal = .rolledBack
             let wayBack = record.status.wayBack
             if record.spec.wayBack, wayBack?.isActive == true, !losesWrites { return }
-            guard isSure || losesWrites else {
-                let revision = wayBack?.applied ?? record.status.frozenRevision ?? record.status.applied ?? 0
-                throw CommandFailure(
-                    (wayBack == nil ? "" : "the way back has ended: ")
-                        + "writes to \(record.spec.destinationRef.name) after revision \(revision) are missing in "
-                        + "\(record.spec.sourceRef.name) and would be lost; use --yes to continue"
-                )
-            }
+            let revision = wayBack?.applied ?? record.status.frozenRevision ?? record.status.applied ?? 0
+            try change.confirm(
+                (wayBack == nil || losesWrites ? "" : "the way back has ended: ")
+                    + "writes to \(record.spec.destinationRef.name) after revision \(revision) are missing in "
+                    + "\(record.spec.sourceRef.name) and would be lost", isSure: isSure || losesWrites, in: session)
             record.spec.wayBack = false
         }
     }

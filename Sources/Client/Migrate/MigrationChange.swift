@@ -25,6 +25,15 @@ struct MigrationChange: Sendable {
         self.timeout = timeout
     }
 
+    /// Refuses a change that loses something and is not confirmed; a dry run only warns of the loss.
+    func confirm(_ loss: String, isSure: Bool, advice: String = "use --yes to continue", in session: Session) throws {
+        if isDryRun {
+            try session.warnOnce(loss)
+        } else if !isSure {
+            throw CommandFailure("\(loss); \(advice)")
+        }
+    }
+
     /// Changes the record and follows the migration.
     ///
     /// - Throws: `CommandFailure` if `change` refuses the record or the migration does not exist.
