@@ -153,8 +153,9 @@ struct RecoverCommand: Command {
 
 /// The choices of a recovery as a table.
 struct RecoveryTable {
+    // The time is not that of a client's last write: etcd also changes its database when it starts or stops.
     private var table = TextTable(
-        ["FROM", "REVISION", "LOST REVISIONS", "LOST KEYS", "KEYS", "LAST WRITE", "MESSAGE"],
+        ["FROM", "REVISION", "LOST REVISIONS", "LOST KEYS", "KEYS", "FILE CHANGED", "MESSAGE"],
         rightAligned: [1, 2, 3, 4])
 
     init(_ choices: [RecoveryChoice]) {
