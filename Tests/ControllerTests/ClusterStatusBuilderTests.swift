@@ -33,6 +33,18 @@ struct ClusterStatusBuilderTests {
         #expect(cluster.status.conditions[.ready]?.message.contains("nothing listens there") == true)
     }
 
+    @Test(
+        "Before the first comparison, the status says whether one is enabled",
+        arguments: [(true, "the members were not compared yet"), (false, "no consistency inspection is enabled")])
+    func notInspected(isEnabled: Bool, message: String) {
+        var cluster = EtcdCluster()
+        cluster.spec.inspections.consistency.enabled = isEnabled
+        var builder = ClusterStatusBuilder(now: Timestamp(secondsSinceEpoch: 0))
+        builder.update(&cluster)
+        let condition = cluster.status.conditions[.consistent]
+        #expect(condition?.status == .unknown && condition?.message == message)
+    }
+
     @Test("That a member has served is noted for its present process only")
     func servingTime() {
         var situation = ClusterPlanTests.situation()

@@ -58,6 +58,15 @@ struct MigrationPlanTests {
         MigrationPlan.next(migration, facts, at: Self.now)
     }
 
+    @Test("The progress of the filling has a colon only before a message", arguments: [("", ""), ("x", ": x")])
+    func filling(message: String, end: String) {
+        let fetching = facts(.fetching) {
+            $0.recording = .underway
+            $0.restore?.message = message
+        }
+        #expect(next(migration(.seeding), fetching) == .wait("filling the destination, 0%\(end)"))
+    }
+
     @Test("The recording starts before the destination is created, which happens once")
     func seeding() {
         let fresh = migration(.seeding) { $0.status.recordedAfter = nil }

@@ -79,7 +79,8 @@ struct DeleteCommand: Command {
         for query in queries {
             let reference = "\(query.kind.singular)/\(query.name ?? "")"
             do {
-                if unprotects { try await unprotect(query, client) }
+                // Warnings about the spec are of no use for a record that is deleted.
+                if unprotects { try await unprotect(query, client.warning { _ in }) }
                 let answer = try await client.delete(query, dryRun: isDryRun)
                 try session.console.print("\(reference) deleted\(isDryRun ? " (dry run)" : "")")
                 if answer["kind"]?.string == query.kind.name { remaining.append(query) }

@@ -26,7 +26,8 @@ struct RestoreProgressLine {
         let progress = min(max(progress, 0), 100)
         let full = Int(progress * 30 / 100)
         let bar = String(repeating: "#", count: full) + String(repeating: ".", count: 30 - full)
-        try line.show("\(phase) [\(bar)] \(progress)%: \(message)", in: phase)
+        let detail = message.isEmpty ? "" : ": \(message)"
+        try line.show("\(phase) [\(bar)] \(progress)%\(detail)", in: phase)
     }
 
     /// Ends the progress line on a terminal.

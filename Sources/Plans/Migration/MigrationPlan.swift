@@ -187,7 +187,7 @@ package enum MigrationPlan {
         guard let restore = facts.restore else { return .wait("the destination has not started yet") }
         if restore.phase == .failed { return .end(.failed, "the destination could not be filled: \(restore.message)") }
         guard restore.phase == .following, restore.seeding == status.seeding else {
-            return .wait("filling the destination, \(restore.progress)%: \(restore.message)")
+            return .wait(restore.filling)
         }
         return .advance(.replaying)
     }
@@ -364,7 +364,7 @@ package enum MigrationPlan {
         }
         guard let restore = facts.restore else { return .wait("the destination has not started yet") }
         if restore.phase == .failed { return .end(.failed, "the destination could not be filled: \(restore.message)") }
-        return .wait("filling the destination, \(restore.progress)%: \(restore.message)")
+        return .wait(restore.filling)
     }
 
     // MARK: Comparisons
@@ -465,7 +465,7 @@ package enum MigrationPlan {
                 ? .advance(.replaying) : failingOver(migration, facts)
         // The snapshot is on this host.
         case .restoring, .starting:
-            return .wait("filling the destination, \(restore.progress)%: \(restore.message)")
+            return .wait(restore.filling)
         case .pending, .fetching, .proving, .succeeded, .failed: return nil
         }
     }
@@ -575,5 +575,12 @@ package enum MigrationPlan {
         case .done: .remove
         case .failed(let failure): .retry(failure)
         }
+    }
+}
+
+extension ClusterRestoreStatus {
+    /// The progress of a destination's restore, as the message of its migration.
+    fileprivate var filling: String {
+        "filling the destination, \(progress)%" + (message.isEmpty ? "" : ": \(message)")
     }
 }

@@ -271,8 +271,10 @@ package struct ClusterStatusBuilder {
 
     private func consistent(_ cluster: EtcdCluster) -> Condition {
         guard let summary = cluster.status.inspections.first(where: { $0.type == .consistency }) else {
-            return Condition(
-                .consistent, .unknown, reason: "NotInspected", message: "no consistency inspection is enabled")
+            let message =
+                cluster.spec.inspections.consistency.enabled
+                ? "the members were not compared yet" : "no consistency inspection is enabled"
+            return Condition(.consistent, .unknown, reason: "NotInspected", message: message)
         }
         let status: ConditionStatus =
             switch summary.verdict {

@@ -190,6 +190,20 @@ struct RecordCommandTests {
         }
     }
 
+    @Test("The deletion of a protected cluster prints no warnings about its spec")
+    func unprotect() async throws {
+        let controller = try await ControllerFixture { $0.admission.warnings = { _, _ in ["take care"] } }
+        try await controller.serving { _ in
+            let (creation, deletion) = (controller.session(), controller.session())
+            let manifest = Sample.cluster("orders", spec: "{version: 3.4.23, deletionProtection: true}")
+            #expect(await creation.run("apply -f -", input: manifest) == .success)
+            #expect(creation.errors.contains("take care"))
+            #expect(await deletion.run("delete ec orders --unprotect") == .success)
+            #expect(deletion.output == "etcdcluster/orders deleted\n")
+            #expect(!deletion.errors.contains("warning"), "\(deletion.errors)")
+        }
+    }
+
     @Test("Describe shows all details and events, but no values of Secrets")
     func describe() async throws {
         let controller = try await ControllerFixture()

@@ -25,6 +25,11 @@ struct RestoreProgressLineTests {
         #expect(text.contains(" \(percent)%: x") && text.count { $0 == "#" } == full, "\(text)")
     }
 
+    @Test("A step without a message ends with its progress")
+    func withoutMessage() throws {
+        #expect(try shown { try $0.show("Fetching", 0, "") }.hasSuffix("] 0%\n"))
+    }
+
     @Test("A migration without a message has a text")
     func empty() throws {
         #expect(try !shown { try $0.show(EtcdMigrationStatus()) }.contains("%: \n"))
