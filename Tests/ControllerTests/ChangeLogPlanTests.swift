@@ -47,6 +47,51 @@ struct ChangeLogPlanTests {
         #expect(ChangeLogPlan.condition(log, ChangeLogPolicy(), at: Self.now).reason == condition.reason)
     }
 
+    @Test(
+        "A storage that is used again gets a gap and a new backup, not the missed changes with a wrong time",
+        arguments: [
+            // The storage of the former log, those of the backups from old to new, and whether the former job runs.
+            ("/b", ["/a", "/b"], true, nil), ("/b", ["/a"], true, nil), ("/b", ["/a"], false, nil),
+            (nil, ["/a", "/b"], false, nil), (nil, ["/b", "/a"], false, 2), ("/a", ["/a"], false, 1),
+        ] as [(String?, [String], Bool, Int64?)])
+    func returned(former: String?, paths: [String], isRunning: Bool, after: Int64?) {
+        var (cluster, policy, log) = (EtcdCluster(), BackupPolicy(), ChangeLogStatus())
+        policy.log = ChangeLogPolicy()
+        (log.storage, log.incarnation) = (former.map { BackupStorageSpec().resolved(in: $0) }, "7")
+        cluster.status.incarnation = "7"
+        cluster.status.backup = ClusterBackupStatus()
+        cluster.status.backup?.log = log
+        let place = BackupStorageSpec().resolved(in: "/a")
+        var backups: [EtcdBackup] = []
+        func add(in path: String, at time: Timestamp) {
+            var backup = EtcdBackup()
+            backup.metadata.labels[EtcdBackup.scheduledLabel] = "true"
+            backup.status.phase = .succeeded
+            backup.status.incarnation = "7"
+            backup.status.storage = BackupStorageSpec().resolved(in: path)
+            backup.status.revision = Int64(backups.count + 1)
+            backup.status.startTime = time
+            backup.status.completionTime = time
+            backups.append(backup)
+        }
+        func advance(_ job: JobState<ChangeLogPlan.Progress, Int64>) -> (ChangeLogPlan.Need, ScheduleEffect?) {
+            var step = Step<EtcdCluster, ScheduleEffect>(cluster)
+            let plan = BackupSchedulePlan(backups, incarnation: "7", at: Self.now)
+            let need = ChangeLogPlan.advance(&step, plan, policy, job, in: place, at: Self.now)
+            cluster = step.record
+            return (need, step.effects.last)
+        }
+        for (index, path) in paths.enumerated() { add(in: path, at: Self.minutesAgo(Int64(9 - index))) }
+        if isRunning { #expect(advance(.running(nil)).1 == .endLog) }
+        #expect(advance(.absent).1 == .record(place, policy, after: after))
+        guard after == nil else { return }
+        let progress = ChangeLogPlan.Progress(revision: 2, time: Self.now)
+        #expect(advance(.running(progress)).0 == .needsBackup)
+        add(in: "/a", at: Self.now)
+        #expect(advance(.running(progress)).1 == .stopRecording)
+        #expect(advance(.cancelled).1 == .record(place, policy, after: Int64(backups.count)))
+    }
+
     @Test("A record that was created again does not continue the log of a history that was given up")
     func acceptedLoss() {
         let backups = ["7", "7-accepted-900", "7-accepted-1000", "7-accepted-1000-unaccepted", "8-accepted-2000"].map {

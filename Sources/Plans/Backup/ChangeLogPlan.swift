@@ -57,10 +57,17 @@ package enum ChangeLogPlan {
             return .settled
         }
         var (log, job) = (step.record.status.backup?.log ?? ChangeLogStatus(), recording)
+        let base = backups.good.first { $0.status.storage == place }
         // Another storage, or another incarnation of the cluster, needs a new log.
         if log.storage != place || log.incarnation != incarnation {
             step.effects.append(.endLog)
+            let hasMissed = base != nil && wasElsewhere(log, backups, than: place)
             log = ChangeLogStatus()
+            if hasMissed {
+                // The missed changes would get the present time, and an earlier time would give an older state.
+                log.begin(gapAt: now)
+                log.message = "the storage has changed; the log continues after the next backup"
+            }
             if case .running = job {
                 // The job reports the progress of the former log until it has ended. The new log begins after that.
                 job = .waiting
@@ -69,7 +76,6 @@ package enum ChangeLogPlan {
             }
         }
         log.correctTimes(at: now)
-        let base = backups.good.first { $0.status.storage == place }
         var (isRecording, hasProgress) = (job.isUnderway, false)
         switch job {
         case .running(let progress):
@@ -81,7 +87,15 @@ package enum ChangeLogPlan {
             // It starts again after the new backup, or with the present members.
             if isContinued || isStuck(progress, log, for: limit, at: now) { step.effects.append(.stopRecording) }
         case .waiting, .succeeded: break
-        case .cancelled: log.endTime = now.wholeSeconds
+        case .cancelled:
+            // Changes get the time at which they are received, so the log continues at once when its gap is closed.
+            if log.gapTime != nil, !isBroken(log, base),
+                let effect = start(behind: base, &log, policy, in: place, at: now)
+            {
+                step.effects.append(effect)
+                isRecording = true
+            }
+            log.endTime = now.wholeSeconds
         case .failed(let error):
             ended(error, &log, at: now)
             step.warning(log.gapTime == log.endTime ? "LogGap" : "LogInterrupted", log.message)
@@ -134,6 +148,20 @@ package enum ChangeLogPlan {
         else { return }
         step.effects.append(
             .pruneLog(facts.place, incarnation: oldest.status.incarnation, through: revision, delay: delay))
+    }
+
+    /// Whether the policy named another storage before this one.
+    private static func wasElsewhere(
+        _ log: ChangeLogStatus, _ backups: BackupSchedulePlan, than place: BackupStorageSpec
+    ) -> Bool {
+        if let former = log.storage { return former != place }
+        // An earlier step noted the gap while the former recording was ending.
+        if log.gapTime != nil { return true }
+        // A record that was created again has only its backups as evidence.
+        let newest = backups.good.first {
+            $0.status.storage == place || $0.metadata.labels[EtcdBackup.scheduledLabel] == "true"
+        }
+        return newest?.status.storage != place
     }
 
     /// Whether the log cannot continue after any existing backup.
