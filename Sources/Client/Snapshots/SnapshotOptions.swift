@@ -3,6 +3,7 @@ import Etcd
 import Glibc
 import Manifests
 import Model
+import System
 
 /// Options for reading compressed and encrypted database files.
 struct SnapshotOptions: Sendable {
@@ -26,6 +27,13 @@ struct SnapshotOptions: Sendable {
             }
             return try await SnapshotFile.open(
                 descriptor: STDIN_FILENO, named: "stdin", keys: try keys(in: session), scratch: session.path(scratch))
+        }
+        guard !File.isDirectory(session.path(file)) else {
+            let directory = file.hasSuffix("/") ? file : file + "/"
+            let stored = ["", ".zst", ".sealed", ".zst.sealed"].map { "\(directory)snapshot.db\($0)" }
+                .first { access(session.path($0), F_OK) == 0 }
+            let wanted = stored.map { "the file of this backup: \($0)" } ?? "a snapshot file, or the file of one backup"
+            throw CommandFailure("\(file) is a directory; name \(wanted)")
         }
         return try await SnapshotFile.open(
             session.path(file), keys: try keys(in: session), scratch: session.path(scratch))

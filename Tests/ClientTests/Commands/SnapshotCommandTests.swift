@@ -88,6 +88,9 @@ struct SnapshotCommandTests {
         let proven = TestSession(in: directory)
         #expect(await proven.run("snapshot verify --key-file keys.yaml \(stored)") == .success, "\(proven.errors)")
         #expect(proven.output.contains("; the file matches its manifest"))
+        let whole = TestSession(in: directory)
+        #expect(await whole.run("snapshot verify --key-file keys.yaml \(home)") == .failure)
+        #expect(whole.errors.contains("is a directory; name the file of this backup: \(stored)"))
         let plain = TestSession(in: directory)
         #expect(await plain.run("snapshot verify a.db") == .success)
         let compared = TestSession(in: directory)
@@ -153,7 +156,7 @@ struct SnapshotCommandTests {
             try writeTextFile("\(directory)/text", "no database at all")
             for (line, code, words) in [
                 ("snapshot verify text", ExitCode.findings, "text"), ("snapshot inspect gone", .failure, "gone"),
-                ("snapshot verify \(directory)", .findings, directory),
+                ("snapshot verify \(directory)", .failure, "\(directory) is a directory"),
                 ("snapshot inspect text --depth 0", .usage, "depth"),
                 ("snapshot verify text --key-file text", .failure, "text"),
             ] {
