@@ -74,10 +74,11 @@ struct ClusterText {
             ])
         } else if let from = cluster.backup.recoverableFrom, let to = cluster.backup.recoverableTo {
             let logged = cluster.backup.isLogged ? cluster.backup.loggedFrom : nil
-            let before = "only the states of the stored backups"
+            // The log from before a gap, or in a former storage, is still read, but the status does not have its span.
+            let before = "; before that the stored backups, and the times that an earlier change log covers"
             let span =
-                logged.map { "any point in time from \($0) to \(to)" + ($0 > from ? "; before that \(before)" : "") }
-                ?? before
+                logged.map { "any point in time from \($0) to \(to)" + ($0 > from ? before : "") }
+                ?? "only the states of the stored backups"
             table.add([
                 .init("Recoverable", .bold), .init(cluster.backup.isLogged ? "Logged" : "Backups", .green),
                 .init("\((now - to).ageText) ago"), .init(span),

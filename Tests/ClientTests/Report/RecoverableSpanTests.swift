@@ -32,5 +32,9 @@ struct RecoverableSpanTests {
         #expect(early.backup.recoverableFrom == early.backup.recoverableTo)
         #expect(text(early).hasSuffix("only the states of the stored backups"))
         #expect(text(Self.report(from: 4, to: 3, observed: 1)).hasSuffix("from \(F.ago(4)) to \(F.ago(3))"))
+        var moved = Self.report(from: 9, to: 3, observed: 1)
+        moved.backup.loggedFrom = F.ago(5)
+        #expect(
+            text(moved).hasSuffix("before that the stored backups, and the times that an earlier change log covers"))
     }
 }
