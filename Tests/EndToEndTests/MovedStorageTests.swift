@@ -55,7 +55,7 @@ struct MovedStorageTests {
                 let time = Timestamp.now
                 // The segment of a later change shows that the value did not change until then.
                 try await log("/other")
-                return ["--at-time", "\(time)"]
+                return ["--at-time", time.text(fractionDigits: 6)]
             }
             let first = try await write("inFirst")
             _ = try await store(in: "second", count: 2, fixture)
