@@ -41,9 +41,8 @@ struct DocumentationTests {
         let commands = Program.clientCommands
         let leading = LeadingOptions(arguments, commands: commands.map { CommandShape($0) })
         // These commands are not part of the module.
-        if ["controller", "secrets-key"].contains(leading.rest.first) || leading.rest.starts(with: ["host", "join"]) {
-            return
-        }
+        let others = [["controller"], ["secrets-key"], ["host", "join"], ["host", "--data-dir"]]
+        if others.contains(where: { leading.rest.starts(with: $0) || arguments.starts(with: $0) }) { return }
         let found = commands.filter { leading.rest.starts(with: CommandShape($0).words) }
         guard let command = found.max(by: { $0.name.count < $1.name.count }) else {
             throw TestSupportError("there is no such command")
