@@ -39,12 +39,15 @@ let hot: [SwiftSetting] = service + [.unsafeFlags(["-enforce-exclusivity=uncheck
 // The commit that `make release` builds. Only CBuild and Build are compiled again for another one.
 let commit = Context.environment["LODESTONE_COMMIT"] ?? "unknown"
 
-func library(_ name: String, _ dependencies: [Target.Dependency], _ settings: [SwiftSetting] = service) -> Target {
-    .target(name: name, dependencies: dependencies, swiftSettings: settings)
+/// A module by its folder below `Sources`; the last part of that path is its name.
+func library(_ folder: String, _ dependencies: [Target.Dependency], _ settings: [SwiftSetting] = service) -> Target {
+    .target(
+        name: String(folder.split(separator: "/").last ?? ""), dependencies: dependencies, path: "Sources/\(folder)",
+        swiftSettings: settings)
 }
 
 func cLibrary(_ name: String, from package: String) -> Target {
-    .systemLibrary(name: name, path: "Sources/CLibraries/\(name)", providers: [.apt([package])])
+    .systemLibrary(name: name, path: "Sources/Base/CLibraries/\(name)", providers: [.apt([package])])
 }
 
 func tests(of name: String, _ dependencies: [Target.Dependency]) -> Target {
@@ -66,81 +69,83 @@ let package = Package(
         cLibrary("CYAML", from: "libyaml-dev"),
         cLibrary("CZlib", from: "zlib1g-dev"),
         cLibrary("CZstd", from: "libzstd-dev"),
-        .systemLibrary(name: "CPlatform", path: "Sources/CLibraries/CPlatform"),
+        .systemLibrary(name: "CPlatform", path: "Sources/Base/CLibraries/CPlatform"),
         .target(
-            name: "CBuild", path: "Sources/CLibraries/CBuild",
+            name: "CBuild", path: "Sources/Base/CLibraries/CBuild",
             cSettings: [
                 .define("LODESTONE_COMMIT", to: "\"\(commit)\""), .define("LODESTONE_QUICK", to: isQuick ? "1" : "0"),
             ]),
-        .target(name: "CDashboard", path: "Sources/Dashboard", exclude: ["pages"]),
+        .target(name: "CDashboard", path: "Sources/Server/Dashboard", exclude: ["pages"]),
 
         // Layer 1: values, files and processes, threads, bytes over a wire, cryptography.
-        library("Build", ["CBuild"]),
+        library("Base/Build", ["CBuild"]),
         library("Model", ["CPlatform"]),
-        library("System", ["CPlatform"], bytes),
-        library("Threads", [], bytes),
-        library("Crypto", ["COpenSSL"], bytes),
-        library("HTTP2", ["CNGHTTP2", "CLibSSL"], bytes),
-        library("Transport", ["HTTP2", "CCurl", "CMicroHTTPD", "CZlib", "CPlatform"], bytes),
+        library("Base/System", ["CPlatform"], bytes),
+        library("Base/Threads", [], bytes),
+        library("Base/Crypto", ["COpenSSL"], bytes),
+        library("Base/HTTP2", ["CNGHTTP2", "CLibSSL"], bytes),
+        library("Base/Transport", ["HTTP2", "CCurl", "CMicroHTTPD", "CZlib", "CPlatform"], bytes),
 
         // Layer 2: one foreign format or system each.
-        library("Telemetry", ["Model", "System"]),
-        library("Manifests", ["Model", "CYAML"]),
-        library("Store", ["Model", "System", "Threads", "Crypto", "CSQLite"]),
-        library("Etcd", ["Model", "System", "Transport", "Crypto", "CPlatform"], bytes),
+        library("Base/Telemetry", ["Model", "System"]),
+        library("Formats/Manifests", ["Model", "CYAML"]),
+        library("Server/Store", ["Model", "System", "Threads", "Crypto", "CSQLite"]),
+        library("Formats/Etcd", ["Model", "System", "Transport", "Crypto", "CPlatform"], bytes),
 
         // Layer 3: what is done with clusters.
-        library("Archive", ["Model", "System", "Threads", "Transport", "Etcd", "Crypto", "CPlatform", "CZstd"], bytes),
-        library("Replication", ["Model", "System", "Threads", "Transport", "Etcd", "Crypto", "CPlatform"]),
-        library("Kubernetes", ["Model", "Etcd"]),
-        library("KeyRestore", ["Model", "Crypto", "Etcd", "Kubernetes"]),
-        library("EtcdStore", ["Model", "System", "Store", "Transport", "Etcd"]),
+        library(
+            "Data/Archive", ["Model", "System", "Threads", "Transport", "Etcd", "Crypto", "CPlatform", "CZstd"], bytes),
+        library("Data/Replication", ["Model", "System", "Threads", "Transport", "Etcd", "Crypto", "CPlatform"]),
+        library("Formats/Kubernetes", ["Model", "Etcd"]),
+        library("Data/KeyRestore", ["Model", "Crypto", "Etcd", "Kubernetes"]),
+        library("Server/EtcdStore", ["Model", "System", "Store", "Transport", "Etcd"]),
         library("Inspectors", ["Model"]),
-        library("Observers", ["Model", "Transport", "Etcd", "Crypto"]),
-        library("Report", ["Model"]),
-        library("Pods", ["Model", "System", "Manifests", "Transport"]),
-        library("Traffic", ["Model", "Etcd", "Telemetry"], hot),
-        library("LogAnalysis", ["Model", "Etcd", "Kubernetes"]),
+        library("Fleet/Observers", ["Model", "Transport", "Etcd", "Crypto"]),
+        library("Server/Report", ["Model"]),
+        library("Fleet/Pods", ["Model", "System", "Manifests", "Transport"]),
+        library("Gateway/Traffic", ["Model", "Etcd", "Telemetry"], hot),
+        library("Formats/LogAnalysis", ["Model", "Etcd", "Kubernetes"]),
 
         // Layer 4: machines that run members; reconciling in general, which knows nothing of etcd.
-        library("Nodes", ["Model", "System", "Threads", "Crypto", "Transport", "Etcd", "Archive", "CPlatform"]),
+        library("Fleet/Hosts", ["Model", "System", "Threads", "Crypto", "Transport", "Etcd", "Archive", "CPlatform"]),
         library(
-            "Gateway",
+            "Gateway/Gateway",
             [
                 "Model", "System", "Threads", "Telemetry", "Crypto", "HTTP2", "Transport", "Etcd", "Traffic",
                 "CPlatform",
             ],
             hot),
-        library("ControllerRuntime", ["Model", "Store", "Telemetry"]),
+        library("Server/ControllerRuntime", ["Model", "Store", "Telemetry"]),
         library(
-            "Trends", ["Model", "System", "Threads", "Telemetry", "Store", "Etcd", "Inspectors", "ControllerRuntime"]),
-        library("Past", ["Model", "System", "Threads", "Etcd", "Archive"]),
+            "Fleet/Trends",
+            ["Model", "System", "Threads", "Telemetry", "Store", "Etcd", "Inspectors", "ControllerRuntime"]),
+        library("Data/Past", ["Model", "System", "Threads", "Etcd", "Archive"]),
         library("Plans", ["Model", "Inspectors"]),
 
         // Layer 5: reconciling etcd, and the face to the outside.
         library(
-            "Members",
+            "Fleet/Members",
             [
-                "Model", "Threads", "Telemetry", "Transport", "Crypto", "Etcd", "Archive", "Nodes", "Observers",
+                "Model", "Threads", "Telemetry", "Transport", "Crypto", "Etcd", "Archive", "Hosts", "Observers",
                 "ControllerRuntime", "Plans",
             ]),
         library(
-            "Admission", ["Model", "Store", "Archive", "Nodes", "Inspectors", "Observers", "Plans", "Members"]),
+            "Server/Admission", ["Model", "Store", "Archive", "Hosts", "Inspectors", "Observers", "Plans", "Members"]),
         library(
-            "Services",
+            "Server/Services",
             [
-                "Model", "System", "Threads", "Telemetry", "Crypto", "Store", "Etcd", "Archive", "Nodes", "Observers",
+                "Model", "System", "Threads", "Telemetry", "Crypto", "Store", "Etcd", "Archive", "Hosts", "Observers",
                 "ControllerRuntime", "Plans", "Members", "Past", "Kubernetes", "KeyRestore", "Inspectors",
             ]),
         library(
             "Controller",
             [
                 "Model", "System", "Threads", "Telemetry", "Transport", "Crypto", "Store", "Etcd", "Archive",
-                "Replication", "Nodes", "Inspectors", "Observers", "Report", "ControllerRuntime", "Plans", "Members",
+                "Replication", "Hosts", "Inspectors", "Observers", "Report", "ControllerRuntime", "Plans", "Members",
                 "Admission", "Services", "Past", "Traffic", "Trends", "Pods",
             ]),
         library(
-            "API",
+            "Server/API",
             [
                 "Model", "System", "Threads", "Manifests", "Telemetry", "Transport", "Crypto", "Store", "Etcd",
                 "Inspectors", "Report", "CDashboard",
@@ -160,7 +165,7 @@ let package = Package(
             name: "lodestone",
             dependencies: [
                 "Model", "Telemetry", "Transport", "Crypto", "Manifests", "Store", "Etcd", "EtcdStore", "Archive",
-                "Nodes", "Inspectors", "ControllerRuntime", "Members", "Admission", "Services", "Controller", "API",
+                "Hosts", "Inspectors", "ControllerRuntime", "Members", "Admission", "Services", "Controller", "API",
                 "Client", "Build", "CPlatform", "KeyRestore", "Gateway", "System", "Threads", "Trends", "Plans",
             ], swiftSettings: service),
 
@@ -176,11 +181,11 @@ let package = Package(
         // Tests mirror Sources.
         .target(
             name: "TestSupport",
-            dependencies: ["Model", "Threads", "Crypto", "Transport", "Etcd", "Archive", "Nodes", "CPlatform"],
+            dependencies: ["Model", "Threads", "Crypto", "Transport", "Etcd", "Archive", "Hosts", "CPlatform"],
             path: "Tests/TestSupport", swiftSettings: strict),
         tests(of: "Model", []),
         tests(of: "System", ["TestSupport", "Threads"]),
-        tests(of: "Telemetry", ["Model"]),
+        tests(of: "Telemetry", ["Model", "TestSupport"]),
         tests(of: "Threads", ["TestSupport"]),
         tests(of: "Crypto", ["TestSupport"]),
         tests(of: "HTTP2", ["TestSupport", "Crypto"]),
@@ -200,7 +205,7 @@ let package = Package(
         tests(of: "Trends", ["TestSupport", "Model", "System", "Telemetry", "Store", "Inspectors"]),
         tests(of: "Past", ["TestSupport", "Model", "Etcd", "Archive", "Crypto", "Transport"]),
         tests(of: "Replication", ["TestSupport", "Model", "Etcd", "Crypto", "Transport"]),
-        tests(of: "Nodes", ["TestSupport", "Model", "System", "Crypto", "Transport", "Etcd", "Archive"]),
+        tests(of: "Hosts", ["TestSupport", "Model", "System", "Crypto", "Transport", "Etcd", "Archive"]),
         tests(of: "Kubernetes", ["Model", "TestSupport"]),
         tests(of: "KeyRestore", ["Model", "Etcd", "Kubernetes", "TestSupport"]),
         tests(of: "Pods", ["Model", "Transport", "Crypto", "TestSupport"]),
@@ -212,14 +217,14 @@ let package = Package(
         tests(
             of: "Controller",
             [
-                "TestSupport", "Model", "System", "Threads", "Store", "ControllerRuntime", "Nodes", "Observers",
+                "TestSupport", "Model", "System", "Threads", "Store", "ControllerRuntime", "Hosts", "Observers",
                 "Inspectors", "Telemetry", "Transport", "Etcd", "Archive", "Crypto", "Report", "Plans", "Members",
                 "Admission", "Services",
                 "Kubernetes", "KeyRestore",
             ]),
         .testTarget(
             name: "EndToEndTests",
-            dependencies: ["lodestone", "TestSupport", "Model", "Crypto", "Etcd", "Transport", "Client", "Nodes"],
+            dependencies: ["lodestone", "TestSupport", "Model", "Crypto", "Etcd", "Transport", "Client", "Hosts"],
             swiftSettings: strict),
         .testTarget(
             name: "SimulationTests", dependencies: ["Model", "Inspectors", "Plans", "TestSupport"],

@@ -23,7 +23,7 @@ import tempfile
 import time
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../Tests/Verifier"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../Tests/Rigs/Verifier"))
 from client import Channel, message  # noqa: E402
 
 NEAR, FAR = "10.77.0.1", "10.77.0.2"

@@ -1,6 +1,6 @@
 // bin/lodestone of the portable archive. It is linked statically, and starts the program through the loader and the
 // libraries of the archive. It sets no variable, so etcd and other children use the libraries of the machine.
-// Sources/System/OwnProgram.swift knows the paths and the options that are used here.
+// Sources/Base/System/OwnProgram.swift knows the paths and the options that are used here.
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>

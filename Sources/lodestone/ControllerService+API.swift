@@ -6,7 +6,7 @@ import ControllerRuntime
 import EtcdStore
 import KeyRestore
 import Model
-import Nodes
+import Hosts
 import Services
 import Store
 import Synchronization

@@ -9,7 +9,7 @@ import EtcdStore
 import Glibc
 import Members
 import Model
-import Nodes
+import Hosts
 import Services
 import Store
 import Telemetry

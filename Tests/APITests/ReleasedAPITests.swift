@@ -6,8 +6,8 @@ import Testing
 struct ReleasedAPITests {
     @Test("Released routes and fields are still in the OpenAPI documents")
     func released() async throws {
-        let root = "/" + #filePath.split(separator: "/").dropLast(3).joined(separator: "/")
-        let released = try #require(readTextFile("\(root)/Tests/Released/api.txt")).split(separator: "\n")
+        let released = try #require(readTextFile("\(Project.root)/Tests/Fixtures/Released/api.txt")).split(
+            separator: "\n")
         #expect(released.count > 800)
         let api = try await APIFixture()
         var offered: Set<String> = []

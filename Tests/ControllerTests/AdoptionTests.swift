@@ -1,6 +1,6 @@
 import Etcd
 import Model
-import Nodes
+import Hosts
 import Observers
 import Testing
 

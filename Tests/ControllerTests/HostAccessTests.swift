@@ -1,7 +1,7 @@
 import Controller
 import Crypto
 import Model
-import Nodes
+import Hosts
 import Store
 import Synchronization
 import Telemetry

@@ -1,6 +1,6 @@
 import Crypto
 import Model
-import Nodes
+import Hosts
 import Store
 import Telemetry
 import TestSupport

@@ -1,5 +1,5 @@
 import Model
-import Nodes
+import Hosts
 import Report
 import Testing
 

@@ -1,6 +1,6 @@
 import Glibc
 import Model
-import Nodes
+import Hosts
 import Observers
 import Testing
 

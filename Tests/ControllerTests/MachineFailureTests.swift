@@ -1,7 +1,7 @@
 import Glibc
 import Members
 import Model
-import Nodes
+import Hosts
 import Observers
 import Testing
 

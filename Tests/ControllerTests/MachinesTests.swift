@@ -2,7 +2,7 @@ import ControllerRuntime
 import Etcd
 import Glibc
 import Model
-import Nodes
+import Hosts
 import Observers
 import Store
 import TestSupport

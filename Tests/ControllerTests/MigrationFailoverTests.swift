@@ -1,6 +1,6 @@
 import Glibc
 import Model
-import Nodes
+import Hosts
 import Store
 import Telemetry
 import Testing

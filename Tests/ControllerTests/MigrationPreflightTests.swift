@@ -1,6 +1,6 @@
 import Members
 import Model
-import Nodes
+import Hosts
 import Testing
 
 @testable import Controller

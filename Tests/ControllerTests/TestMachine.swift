@@ -1,6 +1,6 @@
 import Archive
 import Model
-import Nodes
+import Hosts
 import Synchronization
 import TestSupport
 import Transport

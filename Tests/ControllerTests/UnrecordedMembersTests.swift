@@ -1,7 +1,7 @@
 import Etcd
 import Inspectors
 import Model
-import Nodes
+import Hosts
 import Testing
 
 @testable import Controller

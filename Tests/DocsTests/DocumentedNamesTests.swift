@@ -32,7 +32,7 @@ struct DocumentedNamesTests {
                 String($0.1)
             }
             for path in links + paths {
-                #expect(access("\(ProjectFiles.root)/\(path)", F_OK) == 0, "\(file.path) names \(path)")
+                #expect(access("\(Project.root)/\(path)", F_OK) == 0, "\(file.path) names \(path)")
             }
         }
     }
@@ -61,7 +61,7 @@ struct DocumentedNamesTests {
         let places = ["Sources", "Tests", "Makefile", "manifests", "packaging", "scripts"]
         let pages = try await ProjectFiles.matches(of: "docs/[a-z-]+[.]md", below: places)
         #expect(pages.count > 5)
-        #expect(pages.filter { access("\(ProjectFiles.root)/\($0)", F_OK) != 0 } == [])
+        #expect(pages.filter { access("\(Project.root)/\($0)", F_OK) != 0 } == [])
     }
 
     @Test("Options in the docs are in the code")

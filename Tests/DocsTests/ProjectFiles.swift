@@ -3,8 +3,6 @@ import Testing
 
 /// The files of the project that these tests read.
 enum ProjectFiles {
-    static let root = "/" + #filePath.split(separator: "/").dropLast(3).joined(separator: "/")
-
     /// A file with its path below the root.
     struct File {
         let path: String
@@ -17,11 +15,11 @@ enum ProjectFiles {
     /// The files below some paths with one of some endings.
     static func files(below paths: [String], endings: [String]) async throws -> [File] {
         let found = try await ChildProcess.run(
-            "/usr/bin/find", paths.map { "\(root)/\($0)" } + ["-type", "f", "-size", "-1024k"])
+            "/usr/bin/find", paths.map { "\(Project.root)/\($0)" } + ["-type", "f", "-size", "-1024k"])
         let paths = found.output.split(separator: "\n").filter { path in endings.contains { path.hasSuffix($0) } }
         return try paths.sorted().map { path in
             let text = try #require(readTextFile(String(path)))
-            return File(path: String(path.dropFirst(root.utf8.count + 1)), text: text)
+            return File(path: String(path.dropFirst(Project.root.utf8.count + 1)), text: text)
         }
     }
 
@@ -29,7 +27,7 @@ enum ProjectFiles {
     static func matches(of pattern: String, below paths: [String]) async throws -> Set<Substring> {
         let script = #"grep -rIohE "$0" "$@" | sort -u"#
         let found = try await ChildProcess.run(
-            "/bin/sh", ["-c", script, pattern] + paths.map { "\(root)/\($0)" }, timeout: .seconds(120))
+            "/bin/sh", ["-c", script, pattern] + paths.map { "\(Project.root)/\($0)" }, timeout: .seconds(120))
         try #require(found.errors.isEmpty, "\(found.errors)")
         return Set(found.output.split(separator: "\n"))
     }

@@ -4,8 +4,8 @@ import Testing
 
 /// The files in `manifests/prometheus` work with Prometheus' own tool and name metrics that exist.
 struct PrometheusRulesTests {
-    private static let directory = "\(ProjectFiles.root)/manifests/prometheus"
-    private static let tool = "\(ProjectFiles.root)/.build-companions/prometheus/promtool"
+    private static let directory = "\(Project.root)/manifests/prometheus"
+    private static let tool = "\(Project.root)/.build-companions/prometheus/promtool"
 
     @Test(
         "Each alert fires for its cause and is silent for a healthy cluster",
@@ -21,8 +21,8 @@ struct PrometheusRulesTests {
         "Rules and board name only metrics of the reference",
         arguments: ["prometheus/rules.yaml", "grafana/fleet.json"])
     func names(file: String) throws {
-        let rules = try #require(readTextFile("\(ProjectFiles.root)/manifests/\(file)"))
-        let reference = try #require(readTextFile("\(ProjectFiles.root)/docs/reference.md"))
+        let rules = try #require(readTextFile("\(Project.root)/manifests/\(file)"))
+        let reference = try #require(readTextFile("\(Project.root)/docs/reference.md"))
         let names = Set(rules.matches(of: /lodestone_[a-z_]+/).map { String($0.0) })
         #expect(names.count > 10)
         for name in names { #expect(reference.contains("| `\(name)` |"), "\(name) is no metric") }
@@ -32,7 +32,7 @@ struct PrometheusRulesTests {
     func coverage() throws {
         let rules = try #require(readTextFile("\(Self.directory)/rules.yaml"))
         let tests = try #require(readTextFile("\(Self.directory)/rules.test.yaml"))
-        let reference = try #require(readTextFile("\(ProjectFiles.root)/docs/reference.md"))
+        let reference = try #require(readTextFile("\(Project.root)/docs/reference.md"))
         let alerts = rules.matches(of: /alert: ([A-Za-z]+)/).map { String($0.1) }
         #expect(alerts.count > 10)
         for alert in alerts { #expect(tests.contains("{alertname=\"\(alert)\""), "\(alert) has no test") }
@@ -47,7 +47,7 @@ struct PrometheusRulesTests {
         let links = rules.matches(of: /runbook_url: "([^"#]+)#?([^"]*)"/)
         #expect(links.count == rules.ranges(of: "- alert: ").count)
         for link in links {
-            let page = try #require(readTextFile("\(ProjectFiles.root)/\(link.1)"), "\(link.0)")
+            let page = try #require(readTextFile("\(Project.root)/\(link.1)"), "\(link.0)")
             let anchor = link.2.replacing("{{ $labels.code | toLower }}", with: "logbehind")
             let hasAnchor = anchor.isEmpty || page.contains("<a id=\"\(anchor)\">")
             #expect(hasAnchor, "\(link.0)")
@@ -56,7 +56,7 @@ struct PrometheusRulesTests {
 
     @Test("The board shows each cluster once, although every controller has the metrics of the whole fleet")
     func board() throws {
-        let board = try #require(readTextFile("\(ProjectFiles.root)/manifests/grafana/fleet.json"))
+        let board = try #require(readTextFile("\(Project.root)/manifests/grafana/fleet.json"))
         let expressions = board.split(separator: "\n").filter { $0.contains("\"expr\": ") }
         #expect(!expressions.isEmpty)
         for expression in expressions { #expect(expression.contains("max by (namespace, cluster"), "\(expression)") }

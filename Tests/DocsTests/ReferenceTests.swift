@@ -9,7 +9,7 @@ struct ReferenceTests {
         // The executable is beside the test program.
         let directory = CommandLine.arguments[0].replacing(/[^\/]+$/, with: "")
         let result = try await ChildProcess.run(
-            "\(ProjectFiles.root)/scripts/reference", ["--check", "\(directory)lodestone"], timeout: .seconds(120))
+            "\(Project.root)/scripts/reference", ["--check", "\(directory)lodestone"], timeout: .seconds(120))
         #expect(result.status == 0, "run \"make reference\" and commit the pages\n\(result.output)\(result.errors)")
     }
 
@@ -23,13 +23,13 @@ struct ReferenceTests {
             ("reference", "| `QuorumLost` | "), ("reference", "| `lodestone_member_up` | "),
         ])
     func content(page: String, text: String) throws {
-        let hasText = try #require(readTextFile("\(ProjectFiles.root)/docs/\(page).md")).contains(text)
+        let hasText = try #require(readTextFile("\(Project.root)/docs/\(page).md")).contains(text)
         #expect(hasText)
     }
 
     @Test("Each finding code is declared once, with its meaning")
     func findings() async throws {
-        let page = try #require(readTextFile("\(ProjectFiles.root)/docs/reference.md"))
+        let page = try #require(readTextFile("\(Project.root)/docs/reference.md"))
         var codes: [Substring] = []
         for file in try await ProjectFiles.sources() where file.text.contains("Finding") {
             codes += file.text.matches(of: /static let \w+: FindingCode = "(\w+)"/).map(\.1)
@@ -52,7 +52,7 @@ struct ReferenceTests {
     @Test("Released metrics are still in the code")
     func released() async throws {
         let names = try await ProjectFiles.matches(of: #""[a-z0-9_]+""#, below: ["Sources"])
-        let released = try #require(readTextFile("\(ProjectFiles.root)/Tests/Released/metrics.txt"))
+        let released = try #require(readTextFile("\(Project.root)/Tests/Fixtures/Released/metrics.txt"))
         for line in released.split(separator: "\n") {
             let name = line.prefix { $0 != "{" }.replacing(/_(bucket|sum|count)$/, with: "")
             let isInCode = names.contains("\"\(name)\"")

@@ -4,7 +4,7 @@ import Testing
 
 /// What users stored with an earlier release opens whole.
 ///
-/// `Tests/Released/data` has the data directory of a controller of that release, stopped with its members, and in
+/// `Tests/Fixtures/Released/data` has the data directory of a controller of that release, stopped with its members, and in
 /// `expected` all records as its API served them last.
 @Suite(.timeLimit(.minutes(5)))
 struct EarlierReleaseTests {
@@ -13,8 +13,8 @@ struct EarlierReleaseTests {
 
     @Test("Records, members, backups and migrations of an earlier release are taken over", arguments: releases)
     func takeover(of release: String) async throws {
-        let root = "/" + #filePath.split(separator: "/").dropLast(3).joined(separator: "/")
-        try await ControllerFixture.run(opening: "\(root)/Tests/Released/data/\(release).tar.gz") { fixture, _ in
+        try await ControllerFixture.run(opening: "\(Project.root)/Tests/Fixtures/Released/data/\(release).tar.gz") {
+            fixture, _ in
             for kind in Self.kinds {
                 let expected = try Value(json: try #require(readTextFile("\(fixture.data)/expected/\(kind).json")))
                 let found = try Value(json: try await fixture.succeed("get", kind, "-A", "-o", "json"))

@@ -5,14 +5,13 @@ import Testing
 /// What `make install` puts where, and kubectl with its plugin.
 @Suite(.timeLimit(.minutes(5)))
 struct InstallTests {
-    private static let root = "/" + #filePath.split(separator: "/").dropLast(3).joined(separator: "/")
-
     /// Installs the executable of these tests below a directory.
     private func make(_ target: String, _ directory: String) async throws -> ChildProcess.Output {
         try await ChildProcess.run(
             "/usr/bin/make",
             [
-                "-C", Self.root, target, "PREFIX=/usr", "DESTDIR=\(directory)", "BUILT=\(ControllerFixture.executable)",
+                "-C", Project.root, target, "PREFIX=/usr", "DESTDIR=\(directory)",
+                "BUILT=\(ControllerFixture.executable)",
             ])
     }
 
@@ -20,7 +19,7 @@ struct InstallTests {
     func version() async throws {
         let output = try await ChildProcess.run(ControllerFixture.executable, ["version", "--client"]).output
         let version = try #require(output.firstMatch(of: /lodestone (\S+)/)?.1)
-        let chart = try #require(readTextFile("\(Self.root)/manifests/helm/lodestone/Chart.yaml"))
+        let chart = try #require(readTextFile("\(Project.root)/manifests/helm/lodestone/Chart.yaml"))
         #expect(chart.contains("\nversion: \(version)\nappVersion: \"\(version)\"\n"))
     }
 

@@ -11,13 +11,13 @@ import Testing
         "needs patroni, postgresql and python3-etcd3gw"),
     .enabled(if: RealEtcd.isAvailable(.v3_5_30), "an etcd is missing"))
 struct JSONClientTests {
-    /// A script of `Tests/Verifier` that prints "passed STAGE" after its checks of each stage.
+    /// A script of `Tests/Rigs/Verifier` that prints "passed STAGE" after its checks of each stage.
     private struct Client {
         let process: ChildProcess
         let output: String
 
         init(_ script: String, _ arguments: [String], _ fixture: ControllerFixture) async throws {
-            let path = "/\(#filePath.split(separator: "/").dropLast(2).joined(separator: "/"))/Verifier/\(script)"
+            let path = "\(Project.root)/Tests/Rigs/Verifier/\(script)"
             output = fixture.file(script + ".out")
             process = try await ChildProcess.start(
                 "/usr/bin/python3", ["-Bu", path, fixture.file("stage")] + arguments, output: output)

@@ -2,13 +2,13 @@ import Glibc
 import TestSupport
 import Testing
 
-/// The commands of the manual's task pages work as they are written; `Tests/Manual/run` describes how they run.
+/// The commands of the manual's task pages work as they are written; `Tests/Rigs/Manual/run` describes how they run.
 @Suite(
     .enabled(
         if: Companions.kubeadm != nil && !Companions.kubectl.isEmpty && RealEtcd.isAvailable(.v3_5_30),
         "run scripts/fetch-companions"))
 struct ManualTests {
-    private static let script = "/" + #filePath.split(separator: "/").dropLast(2).joined(separator: "/") + "/Manual/run"
+    private static let script = "\(Project.root)/Tests/Rigs/Manual/run"
 
     @Test("A reader can follow the task pages with an Imported cluster")
     func imported() async throws { try await follow("imported") }

@@ -9,7 +9,7 @@ import Transport
 @Suite(.timeLimit(.minutes(15)))
 struct PrometheusEndToEndTests {
     private static let manifests =
-        "/\(#filePath.split(separator: "/").dropLast(3).joined(separator: "/"))/manifests/prometheus"
+        "\(Project.root)/manifests/prometheus"
 
     @Test(
         "Prometheus finds every member, and Alertmanager has a cluster's alerts until its members serve again",

@@ -2,16 +2,15 @@ import Model
 import TestSupport
 import Testing
 
-/// What scripts and dashboards of the first release use is still there: `Tests/Released` has the lists.
+/// What scripts and dashboards of the first release use is still there: `Tests/Fixtures/Released` has the lists.
 @Suite(.timeLimit(.minutes(5)))
 struct ReleasedInterfaceTests {
     private static func text(_ path: String) throws -> String {
-        let root = "/" + #filePath.split(separator: "/").dropLast(3).joined(separator: "/")
-        return try #require(readTextFile("\(root)/\(path)"))
+        try #require(readTextFile("\(Project.root)/\(path)"))
     }
 
     private static func lines(_ file: String) throws -> [Substring] {
-        try text("Tests/Released/\(file)").split(separator: "\n")
+        try text("Tests/Fixtures/Released/\(file)").split(separator: "\n")
     }
 
     @Test("Released commands still take their options")

@@ -4,7 +4,7 @@ import System
 import TestSupport
 import Testing
 
-@testable import Nodes
+@testable import Hosts
 
 /// Limits of members, with a directory that stands in for the tree of cgroups.
 @Suite(.timeLimit(.minutes(5)))

@@ -4,7 +4,7 @@ import System
 import TestSupport
 import Testing
 
-@testable import Nodes
+@testable import Hosts
 
 /// Restores data directories from real snapshots.
 @Suite(.timeLimit(.minutes(10)))

@@ -1,5 +1,5 @@
 import Glibc
-import Nodes
+import Hosts
 import TestSupport
 import Testing
 

@@ -1,7 +1,7 @@
 import Model
 import Testing
 
-@testable import Nodes
+@testable import Hosts
 
 @Suite("Reasons of exits")
 struct ExitClassifierTests {

@@ -1,7 +1,7 @@
 import Model
 import Testing
 
-@testable import Nodes
+@testable import Hosts
 
 struct ExpirySightingsTests {
     private static func entry(_ name: String) -> Quarantine.Entry {

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Nodes
+@testable import Hosts
 
 struct ForeignFlagsTests {
     @Test("Flags come from the command line, then from the environment; a configuration file replaces both")

@@ -5,7 +5,7 @@ import TestSupport
 import Testing
 import Transport
 
-@testable import Nodes
+@testable import Hosts
 
 /// A machine without free disk space, where links to `/dev/full` stand for new files.
 @Suite("A full disk")

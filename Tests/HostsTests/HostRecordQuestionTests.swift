@@ -1,6 +1,6 @@
 import Crypto
 import Model
-import Nodes
+import Hosts
 import TestSupport
 import Testing
 import Transport

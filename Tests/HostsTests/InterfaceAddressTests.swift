@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Nodes
+@testable import Hosts
 
 struct InterfaceAddressTests {
     private static let machine: [InterfaceAddress] = [

@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 import Transport
 
-@testable import Nodes
+@testable import Hosts
 
 @Suite("What the kernel reports about a machine")
 struct KernelTextTests {

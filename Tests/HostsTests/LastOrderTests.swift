@@ -2,7 +2,7 @@ import Model
 import TestSupport
 import Testing
 
-@testable import Nodes
+@testable import Hosts
 
 @Suite("The last order of a controller")
 struct LastOrderTests {

@@ -2,7 +2,7 @@ import TestSupport
 import Testing
 import Transport
 
-@testable import Nodes
+@testable import Hosts
 
 @Suite("This machine as a host", .timeLimit(.minutes(10)))
 struct LocalHostTests {

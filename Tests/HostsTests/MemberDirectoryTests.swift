@@ -3,7 +3,7 @@ import System
 import TestSupport
 import Testing
 
-@testable import Nodes
+@testable import Hosts
 
 @Suite("Home directories of members")
 struct MemberDirectoryTests {

@@ -4,7 +4,7 @@ import System
 import TestSupport
 import Testing
 
-@testable import Nodes
+@testable import Hosts
 
 @Suite("Members that fail", .timeLimit(.minutes(10)))
 struct MemberFailureTests {

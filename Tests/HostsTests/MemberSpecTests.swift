@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Nodes
+@testable import Hosts
 
 @Suite("Arguments of members")
 struct MemberSpecTests {

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Nodes
+@testable import Hosts
 
 struct MemberStateTests {
     private func blocked(_ directory: String = "/a", free: Int) -> MemberState {

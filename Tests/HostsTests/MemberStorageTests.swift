@@ -4,7 +4,7 @@ import System
 import TestSupport
 import Testing
 
-@testable import Nodes
+@testable import Hosts
 
 /// Data of members on another disk or in memory.
 @Suite(.timeLimit(.minutes(5)))

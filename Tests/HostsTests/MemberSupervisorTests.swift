@@ -2,7 +2,7 @@ import Glibc
 import TestSupport
 import Testing
 
-@testable import Nodes
+@testable import Hosts
 
 @Suite("Members as processes", .timeLimit(.minutes(10)))
 struct MemberSupervisorTests {

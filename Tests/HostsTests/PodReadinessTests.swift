@@ -1,7 +1,7 @@
 import Model
 import Testing
 
-@testable import Nodes
+@testable import Hosts
 
 /// When a Pod is in the Service for clients, and where its processes listen.
 struct PodReadinessTests {

@@ -3,7 +3,7 @@ import Model
 import TestSupport
 import Testing
 
-@testable import Nodes
+@testable import Hosts
 
 @Suite("Finding the process of a member")
 struct ProcessTableTests {

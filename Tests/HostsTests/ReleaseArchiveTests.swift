@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 import Transport
 
-@testable import Nodes
+@testable import Hosts
 
 /// Which release archives are accepted, and what a refused one leaves behind.
 struct ReleaseArchiveTests {

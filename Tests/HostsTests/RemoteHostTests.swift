@@ -1,7 +1,7 @@
 import Crypto
 import Glibc
 import Model
-import Nodes
+import Hosts
 import TestSupport
 import Testing
 import Transport

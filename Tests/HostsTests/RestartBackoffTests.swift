@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Nodes
+@testable import Hosts
 
 @Suite("Delays before restarts")
 struct RestartBackoffTests {

@@ -1,7 +1,7 @@
 import Model
 import Testing
 
-@testable import Nodes
+@testable import Hosts
 
 struct SocketTableTests {
     @Test("Only established connections to the address of a listening member count, once, by client, within a limit")

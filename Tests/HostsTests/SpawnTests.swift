@@ -1,7 +1,7 @@
 import Glibc
 import Testing
 
-@testable import Nodes
+@testable import Hosts
 
 struct SpawnTests {
     @Test("A command ends at its time limit, also if it has closed its output", .timeLimit(.minutes(1)))

@@ -5,7 +5,7 @@ import Model
 import Testing
 import Transport
 
-@testable import Nodes
+@testable import Hosts
 
 /// Values that cross the connection to another machine arrive as they were sent.
 struct WireValueTests {

@@ -8,7 +8,7 @@ import Testing
 struct HelmChartTests {
     private static let programs = Companions.versions(of: "helm").map(\.path)
     private static let chart =
-        "/" + #filePath.split(separator: "/").dropLast(3).joined(separator: "/") + "/manifests/helm/lodestone"
+        "\(Project.root)/manifests/helm/lodestone"
     private static let images = "image.repository=registry.example/lodestone,etcd.repository=registry.example/etcd"
     private static let several = "replicas=3,store.endpoints={https://a:2379,https://b:2379}"
 

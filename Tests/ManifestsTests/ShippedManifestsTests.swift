@@ -5,7 +5,7 @@ import Testing
 
 /// The shipped manifests must stay valid when fields of records change.
 struct ShippedManifestsTests {
-    private static let root = #filePath.split(separator: "/").dropLast(3).reduce("") { "\($0)/\($1)" } + "/manifests"
+    private static let root = "\(Project.root)/manifests"
 
     @Test("Every shipped manifest is valid", arguments: ["samples", "quickstart"])
     func valid(folder: String) throws {

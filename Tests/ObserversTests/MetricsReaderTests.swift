@@ -5,9 +5,9 @@ import Testing
 
 @testable import Observers
 
-/// Real pages of etcd, of which `Tests/Scrapes` has the series that matter.
+/// Real pages of etcd, of which `Tests/Fixtures/Scrapes` has the series that matter.
 struct MetricsReaderTests {
-    private static let folder = "/" + #filePath.split(separator: "/").dropLast(2).joined(separator: "/") + "/Scrapes"
+    private static let folder = "\(Project.root)/Tests/Fixtures/Scrapes"
     private static let versions = ["3.4.23", "3.5.26", "3.6.10"]
 
     private static func page(_ name: String) throws -> [UInt8] { try readFile("\(folder)/\(name).txt") }

@@ -1,4 +1,5 @@
 import Glibc
+import TestSupport
 import Testing
 
 @testable import Telemetry
@@ -6,7 +7,7 @@ import Testing
 struct MetricsTests {
     /// Prometheus' own tool.
     private static let tool =
-        "/\(#filePath.split(separator: "/").dropLast(3).joined(separator: "/"))/.build-companions/prometheus/promtool"
+        "\(Project.root)/.build-companions/prometheus/promtool"
 
     @Test("The exposition has help, type and escaped labels, ordered by name")
     func exposition() async {

@@ -4,7 +4,7 @@ import Glibc
 public enum Companions {
     /// Where they are.
     public static let directory: String =
-        "/\(#filePath.split(separator: "/").dropLast(3).joined(separator: "/"))/.build-companions"
+        "\(Project.root)/.build-companions"
 
     /// The downloaded versions of a program, the oldest first; the folder is named after both, such as `kubectl-1.37`.
     public static func versions(of program: String) -> [(version: String, path: String)] {

@@ -1,7 +1,7 @@
 import Archive
 import Etcd
 import Model
-public import Nodes
+public import Hosts
 public import Transport
 
 /// The contract of `MemberHost` as checks that every implementation has to pass, with real etcd processes.

@@ -7,7 +7,7 @@ import Transport
 /// The kernel kills it should the test process die.
 public final class MonitoringServer: Sendable {
     private static let companions =
-        "/\(#filePath.split(separator: "/").dropLast(3).joined(separator: "/"))/.build-companions"
+        "\(Project.root)/.build-companions"
     private static let prometheus = "\(companions)/prometheus/prometheus"
     private static let alertmanager = "\(companions)/alertmanager"
 

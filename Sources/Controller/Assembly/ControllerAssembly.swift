@@ -4,7 +4,7 @@ public import ControllerRuntime
 import Inspectors
 public import Members
 public import Model
-package import Nodes
+package import Hosts
 import Observers
 import Plans
 package import Services

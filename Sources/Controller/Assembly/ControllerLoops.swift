@@ -1,7 +1,7 @@
 public import ControllerRuntime
 import Members
 import Model
-import Nodes
+import Hosts
 import Plans
 import Store
 public import Telemetry

@@ -1,6 +1,6 @@
 import Members
 public import Model
-import Nodes
+import Hosts
 import Plans
 import Store
 

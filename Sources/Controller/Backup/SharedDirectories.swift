@@ -1,6 +1,6 @@
 import ControllerRuntime
 public import Model
-import Nodes
+import Hosts
 import Store
 import Synchronization
 import Threads

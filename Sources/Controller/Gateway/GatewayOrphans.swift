@@ -1,7 +1,7 @@
 import ControllerRuntime
 import Members
 import Model
-import Nodes
+import Hosts
 import Plans
 import Store
 import Synchronization

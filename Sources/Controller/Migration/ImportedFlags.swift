@@ -1,6 +1,6 @@
 import Etcd
 import Model
-import Nodes
+import Hosts
 
 /// Finds the etcd flags and the quota of the members of an Imported cluster, so that a copy accepts the same requests.
 ///

@@ -1,6 +1,6 @@
 import ControllerRuntime
 import Model
-import Nodes
+import Hosts
 import Plans
 import Pods
 import Store

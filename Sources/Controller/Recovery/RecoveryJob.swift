@@ -2,7 +2,7 @@ import Archive
 import ControllerRuntime
 import Members
 import Model
-import Nodes
+import Hosts
 import Observers
 import Plans
 import Store

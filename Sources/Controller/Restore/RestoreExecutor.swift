@@ -1,7 +1,7 @@
 import ControllerRuntime
 import Members
 import Model
-import Nodes
+import Hosts
 import Observers
 import Plans
 import Store

@@ -1,6 +1,6 @@
 import Archive
 import Model
-import Nodes
+import Hosts
 import Plans
 
 extension RestoreFailure {

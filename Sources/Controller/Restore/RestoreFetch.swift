@@ -3,7 +3,7 @@ import ControllerRuntime
 import Etcd
 import Members
 import Model
-import Nodes
+import Hosts
 import Observers
 import Plans
 import Store

@@ -2,7 +2,7 @@ import ControllerRuntime
 import Crypto
 import Members
 import Model
-import Nodes
+import Hosts
 import Plans
 import Store
 

@@ -1,6 +1,6 @@
 import Etcd
 import Model
-import Nodes
+import Hosts
 import Store
 
 /// Collects the settings that a backup keeps for a restore without the record of its cluster.

@@ -1,7 +1,7 @@
 import Archive
 import Members
 import Model
-import Nodes
+import Hosts
 import Plans
 import Store
 

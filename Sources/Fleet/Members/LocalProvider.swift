@@ -1,4 +1,4 @@
-public import Nodes
+public import Hosts
 
 /// The parts that run the members of Local clusters; whatever needs one of them names only that one.
 ///

@@ -1,7 +1,7 @@
 import Archive
 import Inspectors
 package import Model
-import Nodes
+import Hosts
 import Plans
 
 /// The rules for clusters.

@@ -1,6 +1,6 @@
 import Client
 import Glibc
-import Nodes
+import Hosts
 import Telemetry
 
 /// `lodestone gateway`: runs one instance of a gateway.

@@ -2,7 +2,7 @@ import Build
 import Gateway
 import Glibc
 import Model
-import Nodes
+import Hosts
 import Synchronization
 import System
 import Telemetry

@@ -1,7 +1,7 @@
 import API
 import Controller
 import Model
-import Nodes
+import Hosts
 import Services
 
 extension HostAdmission {

@@ -2,7 +2,7 @@ import Build
 import Client
 import Glibc
 import Model
-import Nodes
+import Hosts
 import Plans
 import Telemetry
 import Transport

@@ -2,7 +2,7 @@ import Client
 import Crypto
 import Glibc
 import Model
-import Nodes
+import Hosts
 import Transport
 
 /// `lodestone host join`: lets this machine join a controller.

@@ -3,7 +3,7 @@ import Controller
 import Etcd
 import EtcdStore
 import Model
-import Nodes
+import Hosts
 import Store
 import Synchronization
 

@@ -7,7 +7,7 @@ import Transport
 @Suite(.timeLimit(.minutes(10)))
 struct DashboardFileTests {
     private static let folder =
-        "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/") + "/Sources/Dashboard/pages"
+        "\(Project.root)/Sources/Server/Dashboard/pages"
 
     @Test("The executable has every file of the folder, with the same bytes")
     func files() async throws {

@@ -4,15 +4,13 @@ import Testing
 @testable import Client
 
 struct DocumentationTests {
-    private static let root = "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
-
     @Test("Every command line in the docs and in the help is valid")
     func commandLines() throws {
-        let pages = ["README.md"] + directoryEntries("\(Self.root)/docs").map { "docs/\($0)" }.filter(Self.isWritten)
+        let pages = ["README.md"] + directoryEntries("\(Project.root)/docs").map { "docs/\($0)" }.filter(Self.isWritten)
         var lines = Program.clientCommands.flatMap { command in command.examples.map { (command.name, $0.line) } }
         for page in pages {
             var isCode = false
-            let text = try #require(readTextFile("\(Self.root)/\(page)")).replacing("\\\n", with: "")
+            let text = try #require(readTextFile("\(Project.root)/\(page)")).replacing("\\\n", with: "")
             // Blocks in lists are indented.
             for line in text.split(separator: "\n").map({ $0.drop { $0 == " " } }) {
                 if line.hasPrefix("```") { isCode.toggle() }

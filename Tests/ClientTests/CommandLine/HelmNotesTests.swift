@@ -5,8 +5,7 @@ import Testing
 struct HelmNotesTests {
     @Test("Every command of Lodestone in the notes of the chart is valid, and its files exist")
     func commandLines() throws {
-        let root = "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
-        let notes = try #require(readTextFile("\(root)/manifests/helm/lodestone/templates/NOTES.txt"))
+        let notes = try #require(readTextFile("\(Project.root)/manifests/helm/lodestone/templates/NOTES.txt"))
         let lines = notes.split(separator: "\n").filter { $0.hasPrefix("  ") }
         let commands = lines.compactMap { $0.firstMatch(of: /\slodestone ([^<>|&]+)/)?.1 }
         #expect(commands.count == 5, "\(commands)")
@@ -15,6 +14,6 @@ struct HelmNotesTests {
         }
         let input = try #require(notes.firstMatch(of: /< (\S+)/)?.1)
         let name = try #require(notes.firstMatch(of: /wait ec\/(\S+)/)?.1)
-        #expect(readTextFile("\(root)/\(input)")?.contains("  name: \(name)\n") == true)
+        #expect(readTextFile("\(Project.root)/\(input)")?.contains("  name: \(name)\n") == true)
     }
 }

@@ -69,12 +69,11 @@ struct RemedyCommandTests {
             take(report.clusters.flatMap { $0.findings.map(\.finding) })
         }
 
-        let root = "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
         // A check declares its codes in its own file, which has the name of its type.
         let files =
             ["Model/Inspection/FindingCode"] + CheckCatalogue.all.map { "Inspectors/Checks/\(type(of: $0))" }
         let codes = try files.flatMap { file in
-            let text = try #require(readTextFile("\(root)/Sources/\(file).swift"))
+            let text = try #require(readTextFile("\(Project.root)/Sources/\(file).swift"))
             return text.matches(of: /: FindingCode = "(\w+)"/).map { String($0.1) }
         }
         #expect(codes.count > 60)

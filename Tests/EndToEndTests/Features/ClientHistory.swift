@@ -1,4 +1,4 @@
-/// What the independent client (`Tests/Verifier/client.py`) has seen, and what of it etcd must never show.
+/// What the independent client (`Tests/Rigs/Verifier/client.py`) has seen, and what of it etcd must never show.
 struct ClientHistory {
     /// The revisions of acknowledged writes, by key.
     private(set) var writes: [String: Int64] = [:]

@@ -20,7 +20,7 @@ final class Verifier: Sendable {
         directory = try TemporaryDirectory("verifier", holdsMembers: false)
         settings = Mutex((access, true))
         try change { _ in }
-        let script = "/\(#filePath.split(separator: "/").dropLast(3).joined(separator: "/"))/Verifier/client.py"
+        let script = "\(Project.root)/Tests/Rigs/Verifier/client.py"
         let started = try await ChildProcess.start(
             "/usr/bin/python3", [script, directory.file("settings")], output: directory.file("history"),
             errors: directory.file("errors"))

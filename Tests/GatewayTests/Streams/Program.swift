@@ -14,10 +14,9 @@ final class Program {
 
     deinit { process.signal(SIGKILL) }
 
-    /// The command for a script of `Tests/Verifier`.
+    /// The command for a script of `Tests/Rigs/Verifier`.
     static func python(_ script: String, _ arguments: [String]) -> [String] {
-        let tests = #filePath.split(separator: "/").dropLast(3).joined(separator: "/")
-        return ["/usr/bin/python3", "-B", "/\(tests)/Verifier/\(script)"] + arguments
+        ["/usr/bin/python3", "-B", "\(Project.root)/Tests/Rigs/Verifier/\(script)"] + arguments
     }
 
     /// The command for the etcdctl of a release.

@@ -49,7 +49,7 @@ start_guest() {
 
 # Copies scripts and units to /srv, and the executable to /usr/local; a debug build also needs the libraries of Swift.
 copy_files() {
-    tar -c -C Tests/Kubelet node -C ../../manifests systemd -C ../packaging Containerfile | guest tar -C /srv -x
+    tar -c -C Tests/Rigs/Kubelet node -C ../../../manifests systemd -C ../packaging Containerfile | guest tar -C /srv -x
     mkdir -p "$WORK/local/lib"
     install -D -s "$BUILT" "$WORK/local/bin/lodestone"
     ldd "$BUILT" | awk '$3 ~ "/swift/" { print $3 }' | xargs -r install -s -t "$WORK/local/lib"

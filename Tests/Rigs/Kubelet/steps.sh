@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The steps of Tests/Kubelet/story, in their order. Source this file after guest.sh.
+# The steps of Tests/Rigs/Kubelet/story, in their order. Source this file after guest.sh.
 # The deadlines are long, because an emulated processor runs all Pods.
 
 patience=1800

@@ -4,7 +4,7 @@ import Model
 
 /// Hosts, the etcd processes on them, and clients: everything that happens without the controller.
 ///
-/// The model is right only as far as etcd and `Nodes` behave like it. These tests on real etcd hold it to them:
+/// The model is right only as far as etcd and `Hosts` behave like it. These tests on real etcd hold it to them:
 ///
 /// | in the model | real tests |
 /// |---|---|
@@ -14,7 +14,7 @@ import Model
 /// | what a host does with processes, homes and its quarantine | `MemberHostConformance` |
 /// | a killed controller | `KilledControllerTests` |
 /// | faults of hosts | `MachineFaultTests`, `MachineFailureTests` |
-/// | Pods that end, return and lose their claim | the tests in `Tests/EndToEndTests/Pods` |
+/// | Pods that end, return and lose their claim | the tests in `Tests/EndToEndTests/Rigs/Pods` |
 /// | full databases, operations | `OperationTests` |
 /// | an empty member has the same cluster ID; lost writes and raised revisions | `LostHistoryTests`, `RecoverTests` |
 ///

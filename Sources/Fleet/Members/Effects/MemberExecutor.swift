@@ -1,6 +1,6 @@
 import ControllerRuntime
 package import Model
-import Nodes
+import Hosts
 package import Plans
 import Synchronization
 

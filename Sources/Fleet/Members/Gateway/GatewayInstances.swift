@@ -1,5 +1,5 @@
 package import Model
-import Nodes
+import Hosts
 package import Plans
 
 /// Reaches the instances of gateways through their hosts.

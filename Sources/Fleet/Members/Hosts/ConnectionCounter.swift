@@ -1,5 +1,5 @@
 package import Model
-import Nodes
+import Hosts
 import Plans
 
 /// Asks the hosts of a cluster for the client connections of its members.

@@ -1,5 +1,5 @@
 import Etcd
-package import Nodes
+package import Hosts
 package import Plans
 
 extension FoundMember {

@@ -1,5 +1,5 @@
 package import Model
-package import Nodes
+package import Hosts
 package import Plans
 import Synchronization
 

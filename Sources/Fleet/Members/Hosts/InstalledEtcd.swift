@@ -1,5 +1,5 @@
 package import Model
-import Nodes
+import Hosts
 package import Plans
 
 /// The etcd binaries with which the members of a cluster can run: those on their hosts.

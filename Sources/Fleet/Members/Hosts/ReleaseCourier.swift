@@ -1,5 +1,5 @@
 public import Model
-import Nodes
+import Hosts
 import Plans
 import Synchronization
 import System

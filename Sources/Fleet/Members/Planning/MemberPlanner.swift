@@ -1,5 +1,5 @@
 package import Model
-import Nodes
+import Hosts
 package import Plans
 import Synchronization
 

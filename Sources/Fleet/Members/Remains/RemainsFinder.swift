@@ -1,6 +1,6 @@
 package import Archive
 package import Model
-import Nodes
+import Hosts
 package import Plans
 
 /// Finds and reads what is left of members on all hosts, for recoveries and for deleted clusters that return.

@@ -2,7 +2,7 @@ package import Archive
 import Crypto
 import Etcd
 package import Model
-package import Nodes
+package import Hosts
 import Plans
 import Synchronization
 import Transport

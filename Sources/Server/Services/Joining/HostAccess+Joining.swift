@@ -1,6 +1,6 @@
 import Crypto
 public import Model
-import Nodes
+import Hosts
 import Store
 
 /// Why a machine cannot be invited or cannot join, as a clause.

@@ -1,6 +1,6 @@
 import Crypto
 public import Model
-public import Nodes
+public import Hosts
 import Store
 
 /// A machine that no controller calls asks whether it was removed, before it starts its members.

@@ -2,7 +2,7 @@ public import ControllerRuntime
 import Crypto
 import Members
 public import Model
-public import Nodes
+public import Hosts
 import Plans
 public import Store
 public import Telemetry

@@ -2,7 +2,7 @@ package import Archive
 package import Etcd
 import Kubernetes
 public import Model
-import Nodes
+import Hosts
 package import Past
 import Plans
 import Store

@@ -1,6 +1,6 @@
 package import Members
 public import Model
-import Nodes
+import Hosts
 import Plans
 package import Store
 import Synchronization

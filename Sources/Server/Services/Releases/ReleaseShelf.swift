@@ -1,7 +1,7 @@
 import ControllerRuntime
 import Members
 package import Model
-import Nodes
+import Hosts
 package import Store
 import System
 package import Telemetry
