@@ -12,10 +12,21 @@ package struct Step<Record: Sendable, Effect: Sendable>: Sendable {
     package var next: Outcome?
     /// Ends the pass as failed, after its effects; the record is stored all the same.
     package var failure: (any Error)?
+    /// Whether ``record`` and ``events`` are taken before the effects.
+    ///
+    /// If not, the effects get the former record, and it stays as it was if one of them fails.
+    package var countsIfEffectFails: Bool = true
+    /// Whether the step is asked again after its effects, with their answers among the facts.
+    package var isAskedAgain: Bool = false
 
     /// Creates the step that changes nothing.
     package init(_ record: Record) {
         self.record = record
+    }
+
+    package init(_ record: Record, failing error: any Error) {
+        self.record = record
+        failure = error
     }
 
     /// Whether the pass ends with this step.
@@ -38,6 +49,8 @@ package struct Step<Record: Sendable, Effect: Sendable>: Sendable {
         events += part.events
         next = part.next ?? next
         failure = part.failure ?? failure
+        countsIfEffectFails = countsIfEffectFails && part.countsIfEffectFails
+        isAskedAgain = isAskedAgain || part.isAskedAgain
     }
 }
 

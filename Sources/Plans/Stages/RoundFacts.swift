@@ -2,7 +2,7 @@ import Model
 
 /// The facts of a step that is decided in rounds, because its status may be written only after its effects succeeded.
 ///
-/// A round that needs an effect or a reading returns the record unchanged, with that one effect. The executor performs
+/// A round that needs an effect or a reading returns the record unchanged, with that one effect. The worker performs
 /// it and notes the answer here, and the step is asked again. The round without an effect has the new record and the
 /// events. If an effect fails, the record therefore stays as it was, and the next pass starts with empty facts.
 package protocol RoundFacts: Sendable {
@@ -20,6 +20,7 @@ struct Awaited<Effect: Sendable>: Error {
     func step<Record>(_ record: Record) -> Step<Record, Effect> {
         var step = Step<Record, Effect>(record)
         step.effects = [effect]
+        step.isAskedAgain = true
         return step
     }
 }
