@@ -79,10 +79,10 @@ struct ChangeLogTests {
                 try await eventually("the first change is stored", timeout: .seconds(60)) {
                     progress.withLock { $0?.revision == start + 1 }
                 }
-                // The log also records that there was no change for a while.
+                // The log also records that there was no change for a while. It keeps times in milliseconds.
                 let between = Timestamp.now
                 try await eventually("the progress without a change is reported", timeout: .seconds(60)) {
-                    progress.withLock { ($0?.time ?? between) > between }
+                    progress.withLock { ($0?.time ?? between) > between + .milliseconds(1) }
                 }
                 try await source.client.put("a", "2")
                 try await eventually("the second change is stored", timeout: .seconds(60)) {

@@ -20,9 +20,10 @@ struct PointInTimeTests {
             let middle = try await revision(endpoint)
             let hash = try await hash(endpoint, at: middle)
             try await stored(fixture, through: middle)
-            let moment = Timestamp.now
-            // The time must be earlier than the next change by more than the resolution of clocks.
-            try await eventually("a second has passed") { Timestamp.now - moment > .seconds(1) }
+            // A time prints in whole seconds, and the start of this second may be earlier than the last change.
+            let moment = Timestamp.now.wholeSeconds + .seconds(1)
+            // The log keeps milliseconds, so the next change must be at least one later.
+            try await eventually("\(moment) is in the past") { Timestamp.now > moment + .milliseconds(1) }
             try await etcdctl(endpoint, ["del", "key/", "--prefix"])
             try await etcdctl(endpoint, ["put", "key/late", "last"])
             let last = try await revision(endpoint)
@@ -41,7 +42,8 @@ struct PointInTimeTests {
                 let copy = try await fixture.waitForCluster(name)
                 #expect(copy.spec.backup == source.spec.backup && copy.spec.backup != nil)
                 let restore = try #require(copy.status.restore)
-                #expect(restore.revision == revision && (restore.backupRevision ?? .max) < revision)
+                #expect(restore.revision == revision, "\(name)")
+                #expect((restore.backupRevision ?? .max) < revision, "\(name)")
                 let member = copy.status.members[0].endpoint
                 #expect(try await self.hash(member, at: revision) == hash, "\(name)")
                 #expect(try await etcdctl(member, ["lease", "list"]).contains(lease))
