@@ -46,7 +46,7 @@ struct MemberComparisonTests {
     func revision() {
         func compare(_ own: Int64, _ applied: ClosedRange<UInt64>, _ other: Int64, _ otherApplied: ClosedRange<UInt64>)
             -> Int64
-        { MemberState.comparableRevision((own, applied), (other, otherApplied)) }
+        { ComparedMember.comparableRevision((own, applied), (other, otherApplied)) }
         // No writes in between: all data is compared.
         #expect(compare(6, 9...9, 7, 9...9) == 7)
         #expect(compare(7, 9...9, 6, 9...9) == 7)

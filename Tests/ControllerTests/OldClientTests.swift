@@ -44,9 +44,9 @@ struct OldClientTests {
     @Test("Connections are counted by kind, without those of etcd to itself", arguments: [true, false])
     func counts(selfConnected: Bool) {
         #expect(
-            ClientConnections(profile: Self.profile(selfConnected: selfConnected))
-                == ClientConnections(plain: 3, encrypted: 1))
-        #expect(ClientConnections(profile: "404 page not found") == ClientConnections())
+            ConnectionsByTLS(profile: Self.profile(selfConnected: selfConnected))
+                == ConnectionsByTLS(plain: 3, encrypted: 1))
+        #expect(ConnectionsByTLS(profile: "404 page not found") == ConnectionsByTLS())
     }
 
     @Test("Clients are gone after a minute without any, or when a person says so")

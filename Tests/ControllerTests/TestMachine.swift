@@ -84,7 +84,9 @@ final class TestMachine: MemberHost {
         try answering().log(ofGateway: instance, from: position, limit: limit)
     }
     func leaveAlone(_ member: MemberSpec) async throws { try await answering().leaveAlone(member) }
-    func observe(_ members: [MemberSpec]) async throws -> [MemberReport] { try await answering().observe(members) }
+    func observe(_ members: [MemberSpec]) async throws -> [HostedMemberReport] {
+        try await answering().observe(members)
+    }
     func isRunning(_ member: MemberIdentity) async throws -> Bool { try await answering().isRunning(member) }
     func stop(_ member: MemberIdentity, grace: Duration) async throws {
         try await answering().stop(member, grace: grace)

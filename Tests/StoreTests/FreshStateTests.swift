@@ -204,7 +204,7 @@ struct FreshStateTests {
         let store = try await scratch.open()
         for name in ["a", "b"] { try await store.create(Widget(name)) }
         #expect(try await show(7, of: "b", in: store))
-        var query = RecordQuery(Widget.kind)
+        var query = StoreQuery(Widget.kind)
         query.limit = 1
         query.continuation = try await store.list(query).continuation
         var widget = try await store.get(Widget.self, named: "b", in: "default")

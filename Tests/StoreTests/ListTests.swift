@@ -14,13 +14,13 @@ struct ListTests {
         try await store.create(Widget("b", size: 2, labels: ["tier": "gold", "app": "x"]))
         try await store.create(Widget("a", labels: ["tier": "silver"]))
         try await store.create(Widget("a", namespace: "other", labels: ["tier": "gold"]))
-        func names(_ query: RecordQuery) async throws -> [String] {
+        func names(_ query: StoreQuery) async throws -> [String] {
             try await store.list(query).records.map { "\($0.id.namespace)/\($0.id.name)" }
         }
         #expect(try await names(.widgets) == ["default/a", "default/b", "other/a"])
-        #expect(try await names(RecordQuery(Widget.kind, namespace: "default")) == ["default/a", "default/b"])
-        #expect(try await names(RecordQuery(Widget.kind, name: "a")) == ["default/a", "other/a"])
-        var query = RecordQuery.widgets
+        #expect(try await names(StoreQuery(Widget.kind, namespace: "default")) == ["default/a", "default/b"])
+        #expect(try await names(StoreQuery(Widget.kind, name: "a")) == ["default/a", "other/a"])
+        var query = StoreQuery.widgets
         query.labels = try LabelSelector("tier=gold,!app")
         #expect(try await names(query) == ["other/a"])
         query.labels = LabelSelector()
@@ -45,7 +45,7 @@ struct ListTests {
         #expect(try await names("tier", "silver") == ["b"])
         #expect(try await names("of", "c").isEmpty)
         // At an older revision, a record is selected by the labels it had then.
-        var query = RecordQuery.widgets
+        var query = StoreQuery.widgets
         query.labels = LabelSelector(matching: ["tier": "silver"])
         query.limit = 1
         try await store.create(Widget("x", labels: ["tier": "silver"]))
@@ -103,7 +103,7 @@ struct ListTests {
     func pages() async throws {
         let store = try await scratch.open()
         for index in 10..<30 { try await store.create(Widget("w\(index)")) }
-        var query = RecordQuery.widgets
+        var query = StoreQuery.widgets
         query.limit = 7
         let first = try await store.list(query)
         var names = first.records.map(\.id.name)
@@ -140,7 +140,7 @@ struct ListTests {
     func selectedPages() async throws {
         let store = try await scratch.open()
         for index in 10..<30 { try await store.create(Widget("w\(index)", labels: ["odd": "\(index % 2)"])) }
-        var query = RecordQuery(Widget.kind, labels: LabelSelector(matching: ["odd": "1"]))
+        var query = StoreQuery(Widget.kind, labels: LabelSelector(matching: ["odd": "1"]))
         query.limit = 4
         var sizes: [Int] = []
         repeat {
@@ -155,7 +155,7 @@ struct ListTests {
     func expired() async throws {
         let store = try await scratch.open { $0.historyCount = 32 }
         for index in 10..<14 { try await store.create(Widget("w\(index)")) }
-        var query = RecordQuery.widgets
+        var query = StoreQuery.widgets
         query.limit = 2
         query.continuation = try await store.list(query).continuation
         var widget = try await store.get(Widget.self, named: "w10", in: "default")

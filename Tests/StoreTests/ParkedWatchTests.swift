@@ -49,7 +49,7 @@ struct ParkedWatchTests {
             }
         }
 
-        func receive(_ events: [WatchEvent], after former: Int64, upTo revision: Int64) {
+        func receive(_ events: [RecordWatchEvent], after former: Int64, upTo revision: Int64) {
             guard !refuses(now.received.count) else {
                 watch.unpark()
                 fellBehind(after: former)
@@ -71,7 +71,7 @@ struct ParkedWatchTests {
         func unpark() { watch.unpark() }
         func askBookmark() { watch.askBookmark() }
 
-        private func note(_ events: [WatchEvent]) {
+        private func note(_ events: [RecordWatchEvent]) {
             state.withLock { state in
                 for event in events {
                     state.received.append(event.summary)

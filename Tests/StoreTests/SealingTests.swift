@@ -29,7 +29,7 @@ struct SealingTests {
         func expectNothing(_ comment: Comment) throws {
             #expect(try SealedSecret.files(below: directory, holding: texts) == [], comment)
         }
-        var watch = store.watch(RecordQuery(Secret.kind), from: .present).makeAsyncIterator()
+        var watch = store.watch(StoreQuery(Secret.kind), from: .present).makeAsyncIterator()
         try await store.create(SealedSecret.record("a", texts[0]))
         try expectNothing("created, in the log")
         #expect(try await watch.next()?.summary == "added a")
@@ -54,7 +54,7 @@ struct SealingTests {
         try expectNothing("rotated")
         #expect(try await values(in: store) == ["b": texts[2]])
         // The history from before the key rotation can still be read.
-        var log = store.watch(RecordQuery(Secret.kind), from: .after(0)).makeAsyncIterator()
+        var log = store.watch(StoreQuery(Secret.kind), from: .after(0)).makeAsyncIterator()
         var summaries: [String] = []
         for _ in 0..<4 { summaries.append(try await log.next()?.summary ?? "") }
         #expect(summaries == ["added a", "modified a", "deleted a", "added b"])
@@ -178,7 +178,7 @@ struct SealingTests {
                 "UPDATE changes SET document = (SELECT document FROM changes WHERE name = 'b') WHERE name = 'a'")
         }
         store = try await scratch.open()
-        var log = store.watch(RecordQuery(Secret.kind), from: .after(0)).makeAsyncIterator()
+        var log = store.watch(StoreQuery(Secret.kind), from: .after(0)).makeAsyncIterator()
         await #expect(throws: StoreError.self) { _ = try await log.next() }
         await store.close()
     }

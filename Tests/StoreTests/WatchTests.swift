@@ -62,7 +62,7 @@ struct WatchTests {
     func selectors(fromLog: Bool) async throws {
         let store = try await scratch.open()
         var widget = try await store.create(Widget("a"))
-        let query = RecordQuery(Widget.kind, labels: LabelSelector(matching: ["on": "yes"]))
+        let query = StoreQuery(Widget.kind, labels: LabelSelector(matching: ["on": "yes"]))
         let watch = store.watch(query, from: .after(widget.revision))
         for labels in [["on": "yes"], ["on": "yes", "more": "x"], ["on": "no"], [:], ["on": "yes"]] {
             widget.metadata.labels = labels
@@ -120,7 +120,7 @@ struct WatchTests {
     @Test("Changes of other kinds never expire a waiting watch")
     func quiet() async throws {
         let store = try await scratch.open { $0.historyCount = 64 }
-        let watch = store.watch(RecordQuery(Secret.kind), from: .after(store.revision))
+        let watch = store.watch(StoreQuery(Secret.kind), from: .after(store.revision))
         let first = Task {
             var events = watch.makeAsyncIterator()
             return try await events.next()?.summary
@@ -199,7 +199,7 @@ struct WatchTests {
         let before = try await store.list(.widgets)
         idle.spec.size = 5
         try await store.update(idle)
-        var query = RecordQuery.widgets
+        var query = StoreQuery.widgets
         query.continuation = ContinueToken(revision: before.revision, namespace: "default", name: "busy")
         #expect(try await store.list(query).records.map(\.document[path: "spec", "size"]) == [1])
 

@@ -68,12 +68,12 @@ struct ScratchDirectory: Sendable {
     }
 }
 
-extension RecordQuery {
+extension StoreQuery {
     /// All widgets.
-    static var widgets: RecordQuery { RecordQuery(Widget.kind) }
+    static var widgets: StoreQuery { StoreQuery(Widget.kind) }
 }
 
-extension WatchEvent {
+extension RecordWatchEvent {
     /// A short form of the event, for comparisons.
     var summary: String {
         switch self {

@@ -64,7 +64,7 @@ struct RecordsBenchmark {
         var figures = Figures()
         let filling = try await Self.time { try await Work.fill(store, options.records) }
         figures.writes = Double(options.records * 2) / filling
-        let query = RecordQuery(EtcdCluster.kind)
+        let query = StoreQuery(EtcdCluster.kind)
         let lists = 10
         figures.list =
             try await Self.time { for _ in 0..<lists { _ = try await store.listing(query) } } / Double(lists)

@@ -320,7 +320,7 @@ struct APIClient: Sendable {
     }
 
     private func refusal(_ status: Int, _ body: [UInt8]) -> APIError {
-        var refusal = APIStatus(code: status, body: body)
+        var refusal = APIRejection(code: status, body: body)
         if status == 401 { refusal.caller = caller }
         return .refused(refusal)
     }
@@ -346,13 +346,13 @@ struct APIClient: Sendable {
     /// The server may close the stream at any time. This is not an error: watch again from the last revision.
     func watch(
         _ query: RecordQuery, from resourceVersion: String, as form: Form = .records
-    ) async throws -> WatchStream {
+    ) async throws -> WatchEventReader {
         let parameters =
             query.asCollection.selection + [
                 ("watch", "true"), ("resourceVersion", resourceVersion.isEmpty ? "0" : resourceVersion),
                 ("allowWatchBookmarks", "true"),
             ]
-        return WatchStream(try await open(query.collectionPath, parameters, accept: form))
+        return WatchEventReader(try await open(query.collectionPath, parameters, accept: form))
     }
 
     /// Opens a response that the server sends in parts.

@@ -3,7 +3,7 @@ import Model
 /// The reason why a request to the controller failed.
 enum APIError: Error, Sendable, Equatable, CustomStringConvertible {
     /// The controller rejected the request and sent a reason.
-    case refused(APIStatus)
+    case refused(APIRejection)
     /// The controller cannot be reached: no kubeconfig, no connection, no answer in time, or no trusted certificate.
     case unreachable(String)
     /// The server sent a response that no Lodestone controller sends.
@@ -24,7 +24,7 @@ enum APIError: Error, Sendable, Equatable, CustomStringConvertible {
     }
 
     /// The remedy for users who have rights in single namespaces only.
-    private static func hint(for status: APIStatus) -> String {
+    private static func hint(for status: APIRejection) -> String {
         let kinds = RegisteredKind.all.map(\.kind).filter(\.isNamespaced)
         guard status.message.contains("at the cluster scope"),
             kinds.contains(where: { status.message.contains("resource \"\($0.plural)\"") })
@@ -59,7 +59,7 @@ enum APIError: Error, Sendable, Equatable, CustomStringConvertible {
     }
 
     /// The `Status` object of the server, if the server rejected the request.
-    var status: APIStatus? {
+    var status: APIRejection? {
         if case .refused(let status) = self { status } else { nil }
     }
 

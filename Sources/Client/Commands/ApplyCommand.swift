@@ -141,9 +141,9 @@ struct ApplyCommand: Command {
 
     private func apply(
         _ manifest: Manifest, _ client: APIClient
-    ) async throws -> (outcome: Application.Outcome, record: Value) {
+    ) async throws -> (outcome: ManifestApplication.Outcome, record: Value) {
         guard isServerSide else {
-            return try await Application(manifest: manifest, client: client).perform(dryRun: dryRun == .server)
+            return try await ManifestApplication(manifest: manifest, client: client).perform(dryRun: dryRun == .server)
         }
         return try await ServerSideApplication(
             manifest: manifest, client: client, manager: manager, isForced: isForced
@@ -202,7 +202,7 @@ struct ApplyCommand: Command {
 }
 
 /// The application of one manifest.
-struct Application {
+struct ManifestApplication {
     /// The result.
     enum Outcome: String {
         /// The record did not exist before.

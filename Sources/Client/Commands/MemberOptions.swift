@@ -31,7 +31,7 @@ public struct MemberOptions: Sendable {
     /// The distribution whose files name the members.
     var distribution: DistributionOptions = DistributionOptions()
     /// What these files say, once they are read.
-    private(set) var installed: InstalledEtcd?
+    private(set) var installed: DistributionEtcd?
 
     /// The environment variable with the password for `--user`.
     static let passwordVariable: String = "LODESTONE_ETCD_PASSWORD"
@@ -119,7 +119,7 @@ public struct MemberOptions: Sendable {
         return options
     }
 
-    private mutating func complete(from etcd: InstalledEtcd) throws(CommandFailure) {
+    private mutating func complete(from etcd: DistributionEtcd) throws(CommandFailure) {
         installed = etcd
         if endpoints.isEmpty { endpoints = etcd.endpoints.map { endpointMap[$0] ?? $0 } }
         authority = authority ?? etcd.authority

@@ -65,7 +65,7 @@ struct DiffCommand: Command {
                 let query = RecordQuery(manifest.kind.kind, namespace: manifest.namespace, name: manifest.name)
                 let present = manifest.name.isEmpty ? nil : try await connection.client.find(query)
                 let client = await rehearsal.next(for: manifest)
-                let future = try await Application(manifest: manifest, client: client).perform(dryRun: true)
+                let future = try await ManifestApplication(manifest: manifest, client: client).perform(dryRun: true)
                 rehearsal.add(future.record, future.outcome)
                 let (old, new) = DiffText.shown(present, future.record)
                 let lines = LineDifference.unified(old, new)

@@ -15,7 +15,7 @@ struct Rehearsal {
     init(_ client: APIClient) { self.client = client }
 
     /// Notes the result of a dry run.
-    mutating func add(_ record: Value, _ outcome: Application.Outcome) {
+    mutating func add(_ record: Value, _ outcome: ManifestApplication.Outcome) {
         guard outcome != .unchanged else { return }
         var metadata: Value = [:]
         for part in ["name", "namespace", "labels", "annotations"] { metadata[part] = record[path: "metadata", part] }

@@ -13,7 +13,7 @@ struct ServerSideApplication {
     /// Creates the record, or sets the fields that the manifest names.
     ///
     /// - Throws: `ManifestError` with the lines of fields that other managers own; `APIError` for other rejections.
-    func perform(dryRun: Bool) async throws -> (outcome: Application.Outcome, record: Value) {
+    func perform(dryRun: Bool) async throws -> (outcome: ManifestApplication.Outcome, record: Value) {
         guard !manifest.name.isEmpty else {
             throw ManifestError([
                 manifest.problem(
@@ -41,7 +41,7 @@ struct ServerSideApplication {
                 })
         }
         guard let current else { return (.created, record) }
-        return (Application.Outcome(from: current, to: record, dryRun: dryRun), record)
+        return (ManifestApplication.Outcome(from: current, to: record, dryRun: dryRun), record)
     }
 
     /// Patch operations that turn fields written by a plain `lodestone apply` into fields of server-side apply.

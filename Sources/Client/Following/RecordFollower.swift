@@ -15,7 +15,7 @@ struct RecordFollower: Sendable {
     /// Without a revision, and after the history was compacted, the existing records come first, as `added`.
     ///
     /// - Throws: `APIError` if the controller is unreachable for longer than `patience`, and every error of `take`.
-    func follow(from start: String = "", _ take: (WatchEvent) async throws -> Bool) async throws {
+    func follow(from start: String = "", _ take: (APIWatchEvent) async throws -> Bool) async throws {
         var revision = start
         var unreachableSince: ContinuousClock.Instant?
         var wasAccepted = false
@@ -30,7 +30,7 @@ struct RecordFollower: Sendable {
                     let present = try await client.list(query.asCollection)
                     revision = present.resourceVersion
                     let event =
-                        present.items.first.map { WatchEvent(kind: .modified, object: $0) } ?? deletion(of: name)
+                        present.items.first.map { APIWatchEvent(kind: .modified, object: $0) } ?? deletion(of: name)
                     if try await take(event) { return }
                 }
                 isExpired = false
@@ -60,10 +60,10 @@ struct RecordFollower: Sendable {
     }
 
     /// The deletion of a record whose last state is unknown.
-    private func deletion(of name: String) -> WatchEvent {
+    private func deletion(of name: String) -> APIWatchEvent {
         var metadata: Value = ["name": .string(name)]
         metadata["namespace"] = query.namespace.map { .string($0) }
-        return WatchEvent(
+        return APIWatchEvent(
             kind: .deleted,
             object: [
                 "apiVersion": .string(query.kind.apiVersion), "kind": .string(query.kind.name), "metadata": metadata,

@@ -34,7 +34,7 @@ struct DistributionOptions: Sendable {
     /// Reads the files of the distribution; nil if none is named.
     ///
     /// - Throws: `CommandFailure` if they name no etcd or cannot be read.
-    func read(in session: Session) throws(CommandFailure) -> InstalledEtcd? {
+    func read(in session: Session) throws(CommandFailure) -> DistributionEtcd? {
         guard isGiven else { return nil }
         let files = NodeFiles(root: (root.map(session.path) ?? "").split(separator: "/").map { "/\($0)" }.joined())
         let manifest = manifest.map(session.path)

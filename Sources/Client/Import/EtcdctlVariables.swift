@@ -33,7 +33,7 @@ struct EtcdctlVariables: Sendable {
             }
             let isSecure = try flag("INSECURE_TRANSPORT") == false
             let usesTLS = isSecure || options.usesTLS || ["CACERT", "CERT", "KEY"].contains { value($0) != nil }
-            let given = InstalledEtcd.list(take("ENDPOINTS"))
+            let given = DistributionEtcd.list(take("ENDPOINTS"))
             options.endpoints = (given.isEmpty ? [Self.usual] : given).map {
                 $0.contains("://") ? $0 : (usesTLS ? "https://" : "http://") + $0
             }
@@ -66,7 +66,7 @@ struct EtcdctlVariables: Sendable {
         func places(_ urls: [String]) -> Set<Substring> {
             Set(urls.compactMap { $0.split(separator: "/").last })
         }
-        let own = places(InstalledEtcd.list(value("ENDPOINTS")))
+        let own = places(DistributionEtcd.list(value("ENDPOINTS")))
         return own.isEmpty || !own.isDisjoint(with: places(endpoints))
     }
 

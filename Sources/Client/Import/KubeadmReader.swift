@@ -13,7 +13,7 @@ struct KubeadmReader: Sendable {
     /// - Parameter manifest: The manifest to read instead.
     /// - Returns: The etcd.
     /// - Throws: `CommandFailure` if no manifest names an etcd, or if a file cannot be read.
-    func read(manifest: String?) throws(CommandFailure) -> InstalledEtcd {
+    func read(manifest: String?) throws(CommandFailure) -> DistributionEtcd {
         let usual = ["etcd", "kube-apiserver"].map { files.path("\(Self.manifests)/\($0).yaml") }
         for file in manifest.map({ [$0] }) ?? usual {
             guard let document = try files.document(file) else { continue }
@@ -28,8 +28,8 @@ struct KubeadmReader: Sendable {
                 + "control-plane node, or name the manifest with --manifest FILE")
     }
 
-    private func member(_ pod: StaticPod, in file: String) throws(CommandFailure) -> InstalledEtcd {
-        var etcd = InstalledEtcd(flags: pod.flags, in: file) { files.path(pod.nodePath($0)) }
+    private func member(_ pod: StaticPod, in file: String) throws(CommandFailure) -> DistributionEtcd {
+        var etcd = DistributionEtcd(flags: pod.flags, in: file) { files.path(pod.nodePath($0)) }
         guard !etcd.endpoints.isEmpty else {
             throw CommandFailure("\(file.inert): etcd has no flag --advertise-client-urls; use --endpoints URL instead")
         }
@@ -44,8 +44,8 @@ struct KubeadmReader: Sendable {
         return etcd
     }
 
-    private func servers(of pod: StaticPod, in file: String) throws(CommandFailure) -> InstalledEtcd {
-        var etcd = InstalledEtcd(file: file, endpoints: InstalledEtcd.list(pod.flags["etcd-servers"]))
+    private func servers(of pod: StaticPod, in file: String) throws(CommandFailure) -> DistributionEtcd {
+        var etcd = DistributionEtcd(file: file, endpoints: DistributionEtcd.list(pod.flags["etcd-servers"]))
         guard !etcd.endpoints.isEmpty else {
             throw CommandFailure(
                 "\(file.inert): kube-apiserver has no flag --etcd-servers; use --endpoints URL instead")
@@ -56,11 +56,11 @@ struct KubeadmReader: Sendable {
         return etcd
     }
 
-    private func client(of server: StaticPod) -> InstalledEtcd.KeyPair? {
+    private func client(of server: StaticPod) -> DistributionEtcd.KeyPair? {
         guard let certificate = server.flags["etcd-certfile"], let key = server.flags["etcd-keyfile"] else {
             return nil
         }
-        return InstalledEtcd.KeyPair(
+        return DistributionEtcd.KeyPair(
             certificate: files.path(server.nodePath(certificate)), key: files.path(server.nodePath(key)))
     }
 }

@@ -56,8 +56,8 @@ struct NodeFiles: Sendable {
     }
 
     /// The files `STEM.crt` and `STEM.key`; nil if one of them does not exist.
-    func keyPair(_ stem: String) throws(CommandFailure) -> InstalledEtcd.KeyPair? {
-        let pair = InstalledEtcd.KeyPair(certificate: "\(stem).crt", key: "\(stem).key")
+    func keyPair(_ stem: String) throws(CommandFailure) -> DistributionEtcd.KeyPair? {
+        let pair = DistributionEtcd.KeyPair(certificate: "\(stem).crt", key: "\(stem).key")
         guard try bytes(pair.certificate) != nil, try bytes(pair.key) != nil else { return nil }
         return pair
     }

@@ -11,8 +11,8 @@ struct RancherReader: Sendable {
     /// - Parameter manifest: The configuration file of etcd, or RKE2's static pod, to read instead.
     /// - Returns: The etcd.
     /// - Throws: `CommandFailure` if the node has no etcd, or if a file cannot be read.
-    func read(manifest: String?) throws(CommandFailure) -> InstalledEtcd {
-        var etcd: InstalledEtcd
+    func read(manifest: String?) throws(CommandFailure) -> DistributionEtcd {
+        var etcd: DistributionEtcd
         let settings: RancherSettings?
         if let manifest {
             guard let named = try member(manifest) else {
@@ -32,7 +32,7 @@ struct RancherReader: Sendable {
         return etcd
     }
 
-    private func find(by settings: RancherSettings) throws(CommandFailure) -> InstalledEtcd {
+    private func find(by settings: RancherSettings) throws(CommandFailure) -> DistributionEtcd {
         let database = files.path("\(settings.serverDirectory)/db")
         if let etcd = try member("\(database)/etcd/config") { return etcd }
         if let endpoint = settings["datastore-endpoint"] {
@@ -57,7 +57,7 @@ struct RancherReader: Sendable {
         }
     }
 
-    private func member(_ given: String) throws(CommandFailure) -> InstalledEtcd? {
+    private func member(_ given: String) throws(CommandFailure) -> DistributionEtcd? {
         guard var document = try files.document(given) else { return nil }
         var file = given
         if let pod = StaticPod(document), let inside = pod.flags["config-file"] {
@@ -71,7 +71,7 @@ struct RancherReader: Sendable {
         for part in [document, document["client-transport-security"]] {
             for (name, value) in part?.members ?? [:] { flags[name] = value.string }
         }
-        var etcd = InstalledEtcd(flags: flags, in: file, path: files.path)
+        var etcd = DistributionEtcd(flags: flags, in: file, path: files.path)
         guard !etcd.endpoints.isEmpty else {
             throw CommandFailure("\(file.inert) is not a configuration file of etcd: it has no listen-client-urls")
         }
@@ -84,17 +84,17 @@ struct RancherReader: Sendable {
     }
 
     private func external(_ endpoint: String, _ settings: RancherSettings, in file: String) throws(CommandFailure)
-        -> InstalledEtcd
+        -> DistributionEtcd
     {
         // The address of an SQL database contains its password, so no message shows it.
         guard endpoint.hasPrefix("https://") || endpoint.hasPrefix("http://") else {
             throw CommandFailure("\(file.inert): datastore-endpoint names another database than etcd")
         }
         func path(_ name: String) -> String? { settings["datastore-\(name)file"].map { files.path($0.text) } }
-        var etcd = InstalledEtcd(file: file, endpoints: InstalledEtcd.list(endpoint))
+        var etcd = DistributionEtcd(file: file, endpoints: DistributionEtcd.list(endpoint))
         etcd.authority = path("ca")
         if let certificate = path("cert"), let key = path("key") {
-            etcd.client = InstalledEtcd.KeyPair(certificate: certificate, key: key)
+            etcd.client = DistributionEtcd.KeyPair(certificate: certificate, key: key)
         }
         return etcd
     }

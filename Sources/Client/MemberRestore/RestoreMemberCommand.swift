@@ -129,7 +129,7 @@ struct RestoreMemberCommand: Command {
     }
 
     /// Reads the files of the distribution; a static pod is stopped by moving its manifest, usually one directory up.
-    private func installedEtcd(in session: Session) throws -> InstalledEtcd? {
+    private func installedEtcd(in session: Session) throws -> DistributionEtcd? {
         var options = distribution
         let directory = (options.root.map(session.path) ?? "") + "/etc/kubernetes"
         if options.isKubeadm, options.manifest == nil {

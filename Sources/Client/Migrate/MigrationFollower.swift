@@ -50,7 +50,7 @@ struct MigrationFollower {
             }
         }
         let finished = try EtcdMigration(answer: latest)
-        for line in MigrationFigures(finished).lines(session.console.paint) { try session.console.print(line) }
+        for line in MigrationText(finished).lines(session.console.paint) { try session.console.print(line) }
         switch finished.status.phase {
         case .failed: throw CommandFailure("etcdmigration/\(name) failed: \(finished.status.message)")
         case .completed where finished.isRollbackBlocked:
@@ -125,7 +125,7 @@ extension EtcdMigrationStatus {
 }
 
 /// The state and result of a migration as text.
-struct MigrationFigures {
+struct MigrationText {
     private let rows: [(String, String)]
 
     init(_ migration: EtcdMigration) {

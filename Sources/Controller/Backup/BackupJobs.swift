@@ -62,7 +62,7 @@ struct BackupTransfer: Job {
 }
 
 /// Looks for a backup in its storage.
-struct BackupCheck: Job {
+struct BackupLookup: Job {
     static let name: String = "presence"
 
     let id: BackupID

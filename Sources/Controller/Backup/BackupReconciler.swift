@@ -88,7 +88,7 @@ struct BackupReader: Sendable {
     }
 
     private func presence(of backup: EtcdBackup) async -> BackupPresence.Facts {
-        let check = await boards.checks.collect(BackupCheck.name, for: backup)
+        let check = await boards.checks.collect(BackupLookup.name, for: backup)
         var facts = BackupPresence.Facts(check: BackupArchives.classify(check))
         guard case .absent = check else { return facts }
         facts.isUnseen = archives.directories.isUnseen(backup)
@@ -103,7 +103,7 @@ struct BackupReader: Sendable {
     private func deleted(_ backup: EtcdBackup) async -> BackupFacts {
         guard backup.metadata.finalizers.contains(BackupStep.finalizer) else { return .none }
         let transfer = await boards.transfers.peek(BackupTransfer.name, for: backup)
-        let check = await boards.checks.peek(BackupCheck.name, for: backup)
+        let check = await boards.checks.peek(BackupLookup.name, for: backup)
         guard case (.absent, .absent) = (transfer, check) else {
             return .busy(isRunning: transfer.isUnderway || check.isUnderway)
         }
@@ -147,7 +147,7 @@ struct BackupExecutor: EffectExecutor {
             await boards.transfers.start(
                 BackupTransfer(id: backup.storedID, to: opened, origins: origins, settings: settings), for: backup)
         case .check(let storage, let isWhole, let request):
-            let check = BackupCheck(
+            let check = BackupLookup(
                 id: backup.storedID, storage: storage, encryption: backup.status.encryption, request: request,
                 turns: isWhole ? verifications : nil, archives: archives, secrets: access.secrets(of: backup),
                 keys: keys)

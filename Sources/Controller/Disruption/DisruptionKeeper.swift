@@ -103,7 +103,7 @@ final class DisruptionKeeper: Component {
 
     private func follow() async throws(StoreError) {
         var missing = Set(state.withLock(\.revisions).keys)
-        for try await event in store.watch(RecordQuery(EtcdCluster.kind), from: .present) {
+        for try await event in store.watch(StoreQuery(EtcdCluster.kind), from: .present) {
             switch event {
             case .added(let record), .modified(let record, from: _):
                 missing.remove(record.id)

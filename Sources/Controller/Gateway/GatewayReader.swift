@@ -34,7 +34,7 @@ struct GatewayReader: Sendable {
     /// Returns when the stored record asks for another cluster than `gateway`.
     func awaitSwitch(of gateway: EtcdGateway) async throws {
         let metadata = gateway.metadata
-        let query = RecordQuery(EtcdGateway.kind, namespace: metadata.namespace, name: metadata.name)
+        let query = StoreQuery(EtcdGateway.kind, namespace: metadata.namespace, name: metadata.name)
         for try await event in store.watch(query, from: .present) {
             switch event {
             case .added(let record), .modified(let record, _):

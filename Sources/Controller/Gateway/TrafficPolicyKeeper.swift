@@ -25,7 +25,7 @@ final class TrafficPolicyKeeper: Sendable {
 
     /// Begins a round, which has the limits of each instance.
     func begin(_ gateway: EtcdGateway, at now: Timestamp) async throws -> TrafficPolicyRound {
-        let query = RecordQuery(EtcdTrafficPolicy.kind, namespace: gateway.metadata.namespace)
+        let query = StoreQuery(EtcdTrafficPolicy.kind, namespace: gateway.metadata.namespace)
         // A policy that another version wrote must not keep the instances from following their cluster.
         let policies = try await store.list(query).records.compactMap { try? $0.decoded(as: EtcdTrafficPolicy.self) }
         let health = observations.health(

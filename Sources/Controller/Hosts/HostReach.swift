@@ -49,7 +49,7 @@ public struct HostReach: Sendable {
     }
 
     private func first<Object: Resource>(_ type: Object.Type) async -> [Object] {
-        var query = RecordQuery(Object.kind)
+        var query = StoreQuery(Object.kind)
         query.limit = Self.sample
         // Records that cannot be read are an obstacle of their own.
         return ((try? await store.list(query).records) ?? []).compactMap { try? $0.decoded(as: type) }

@@ -10,7 +10,7 @@ import Store
 struct RestoreExecutor: RoundExecutor {
     let reader: RestoreReader
     let origins: BackupOrigins
-    let destination: KubernetesSearch.Destination
+    let destination: KubernetesKeySearch.Destination
     let finder: MemberFinder
     let observer: HealthObserver
     let changes: JobBoard<Never, ChangeResult>
@@ -70,7 +70,7 @@ struct RestoreExecutor: RoundExecutor {
             await reader.jobs.start(work, for: cluster)
         case .askForKubernetes(let job, let migration):
             await reader.jobs.start(
-                KubernetesSearch(name: job, migration: migration, destination: destination), for: cluster)
+                KubernetesKeySearch(name: job, migration: migration, destination: destination), for: cluster)
         case .endJobs: facts.areJobsGone = await reader.jobs.forget(cluster)
         }
     }

@@ -296,7 +296,7 @@ struct RestoreWork: Job {
 }
 
 /// Asks the destination of a migration whether it has keys of Kubernetes.
-struct KubernetesSearch: Job {
+struct KubernetesKeySearch: Job {
     /// Finds the members of the destination that serve.
     typealias Destination = @Sendable (EtcdMigration) async throws -> EtcdEndpoints
 

@@ -32,7 +32,7 @@ struct OldClientWatch: Sendable {
                         // A member without an answer is reported as unknown.
                         let client = try? watch.finder.client(for: member.endpoint, of: target)
                         let profile = try? await client.map(EtcdPages.init)?.goroutineProfile(timeout: .seconds(3))
-                        let found = profile.map { ClientConnections(profile: $0) }
+                        let found = profile.map { ConnectionsByTLS(profile: $0) }
                         return (member.name, cluster.spec.tls != nil ? found?.plain : found?.encrypted)
                     }
                 }

@@ -3,7 +3,7 @@ import Plans
 import Synchronization
 
 /// The connections of clients to one member, by whether they use TLS.
-struct ClientConnections: Equatable, Sendable {
+struct ConnectionsByTLS: Equatable, Sendable {
     var plain = 0
     var encrypted = 0
 

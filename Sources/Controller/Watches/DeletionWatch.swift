@@ -24,7 +24,7 @@ struct DeletionWatch: Component {
     func run() async {
         while !Task.isCancelled {
             do throws(StoreError) {
-                for try await event in store.watch(RecordQuery(EtcdCluster.kind), from: .present) {
+                for try await event in store.watch(StoreQuery(EtcdCluster.kind), from: .present) {
                     if case .deleted(let record) = event { await forget(record) }
                 }
                 return  // Cancelled, or the store was closed.

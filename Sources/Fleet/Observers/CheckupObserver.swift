@@ -60,7 +60,7 @@ public struct CheckupObserver: Sendable {
         member.status = dialled.own(status, in: clusterID)
         // Some releases answer a Status only to the role root, but every answer to a read names its member.
         if member.status.failure?.failureClass == .refused,
-            case .member(let id) = await MemberAddress.reader(at: client, timeout: limit()), id != member.id ?? id
+            case .member(let id) = await MemberURLChoice.reader(at: client, timeout: limit()), id != member.id ?? id
         {
             member.status = .failed(.otherMember(id))
         }

@@ -132,7 +132,8 @@ public struct HealthObserver: Sendable {
             case .otherMember: break
             // Some releases answer a Status only to the role root, so the member may serve nevertheless.
             case .refused:
-                if case .member(let id) = await MemberAddress.reader(at: client, timeout: rung), id != member.id ?? id {
+                if case .member(let id) = await MemberURLChoice.reader(at: client, timeout: rung), id != member.id ?? id
+                {
                     health.status = .failed(.otherMember(id))
                 } else if await !serves(&health, client, timeout: rung) {
                     health.connection = await connect(client.endpoint, timeout: rung)

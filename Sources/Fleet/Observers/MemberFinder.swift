@@ -296,15 +296,15 @@ public final class MemberFinder: Sendable {
         let named = member.clientURLs.filter { target.endpoints.contains(target.reachable($0)) }
         let all = named + member.clientURLs.filter { !named.contains($0) }
         let urls = all.filter(exclusive.contains) + (given == nil ? all.filter { !exclusive.contains($0) } : [])
-        var answers: [(url: String, respondent: MemberAddress.Respondent)] = []
+        var answers: [(url: String, respondent: MemberURLChoice.Respondent)] = []
         for url in urls {
             guard let client = try? client(for: target.reachable(url), of: target) else { continue }
-            let respondent = await MemberAddress.respondent(at: client, timeout: timeout / urls.count)
+            let respondent = await MemberURLChoice.respondent(at: client, timeout: timeout / urls.count)
             answers.append((url, respondent))
             if respondent == .member(member.id) { break }
         }
         if let given { answers.append((given, .member(member.id))) }
-        return MemberAddress.choose(for: member.id, from: answers)
+        return MemberURLChoice.choose(for: member.id, from: answers)
     }
 
     /// The membership by one list.

@@ -1,5 +1,5 @@
 /// The step of a trial restore (`drill`); it is stored in the record before its work starts.
-public enum DrillStep: String, Choice {
+public enum DrillRunStep: String, Choice {
     /// The backup is chosen; nothing is created yet.
     case preparing = "Preparing"
     /// A temporary cluster is being created from the backup.
@@ -19,7 +19,7 @@ public struct DrillRun: Structure {
     /// The newest request that this trial restore answers; empty if it was scheduled.
     public var request = ""
     /// The present step.
-    public var step = DrillStep.preparing
+    public var step = DrillRunStep.preparing
     /// Details about the step.
     public var message = ""
     /// The progress of the whole trial restore, in percent.

@@ -52,7 +52,7 @@ extension RecordAdmission {
 
     private func protectedContent(of record: Value) async throws(StoreError) -> String? {
         let name = record[path: "metadata", "name"]?.string ?? ""
-        let protected = try await store.list(RecordQuery(EtcdCluster.kind, namespace: name)).records
+        let protected = try await store.list(StoreQuery(EtcdCluster.kind, namespace: name)).records
             .filter { protection(of: $0.document) != nil }
         guard let first = protected.first else { return try await neededKeys(in: name) }
         let others = protected.count == 1 ? "" : " and \(protected.count - 1) more"

@@ -18,7 +18,7 @@ extension RecordStore {
     ) async throws(StoreError) -> (objects: [Object], unreadable: [UnreadableRecord]) {
         var objects: [Object] = []
         var unreadable: [UnreadableRecord] = []
-        for record in try await records(RecordQuery(Object.kind)) {
+        for record in try await records(StoreQuery(Object.kind)) {
             do throws(StoreError) {
                 objects.append(try record.decoded(as: Object.self))
             } catch {

@@ -41,7 +41,7 @@ extension RecordStore {
     public func list<Object: Resource>(
         _ type: Object.Type, in namespace: String? = nil, labels: [String: String] = [:]
     ) async throws(StoreError) -> [Object] {
-        let query = RecordQuery(Object.kind, namespace: namespace, labels: LabelSelector(matching: labels))
+        let query = StoreQuery(Object.kind, namespace: namespace, labels: LabelSelector(matching: labels))
         let found = try await records(query)
         var objects: [Object] = []
         objects.reserveCapacity(found.count)

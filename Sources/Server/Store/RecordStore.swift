@@ -147,14 +147,14 @@ public final class RecordStore: Sendable {
     /// With a limit, later pages are read at the revision of the first page.
     ///
     /// - Throws: `.expired` when the history no longer holds the revision of the first page.
-    public func list(_ query: RecordQuery) async throws(StoreError) -> RecordList {
+    public func list(_ query: StoreQuery) async throws(StoreError) -> RecordList {
         try await reach(query.revision)
         return try await reader.list(
             query, after: query.continuation, limit: query.limit ?? .max, cache: cache, path: options.path)
     }
 
     /// Lists all records of a kind with at most one label, without reading the file again while there are none.
-    func records(_ query: RecordQuery) async throws(StoreError) -> [Record] {
+    func records(_ query: StoreQuery) async throws(StoreError) -> [Record] {
         let isSimple = query.labels.isEmpty || query.labels.requirements.count == 1 && query.labels.indexed != nil
         guard isSimple, query.fields.isEmpty, query.name == nil else { return try await list(query).records }
         let selection = RecordCache.Selection(
@@ -173,7 +173,7 @@ public final class RecordStore: Sendable {
     /// - Throws: `.expired` when the history no longer holds the requested revision; `.corrupt` for a damaged row, as
     ///   far
     ///   as this is visible without parsing.
-    public func listing(_ query: RecordQuery) async throws(StoreError) -> RecordListing {
+    public func listing(_ query: StoreQuery) async throws(StoreError) -> RecordListing {
         try await reach(query.revision)
         return try await reader.listing(query, cache: cache, path: options.path)
     }
@@ -192,7 +192,7 @@ public final class RecordStore: Sendable {
     ///   - query: the records to watch; its limit and continuation are ignored.
     ///   - start: the revision to start from.
     /// - Returns: the changes; iterate over them only once.
-    public func watch(_ query: RecordQuery, from start: WatchStart) -> RecordWatch {
+    public func watch(_ query: StoreQuery, from start: WatchStart) -> RecordWatch {
         RecordWatch(query, from: start, reader: reader, cache: cache, hub: hub, path: options.path)
     }
 

@@ -18,7 +18,7 @@ struct OwnershipTests {
     private static func apply(
         _ text: String, to live: Value?, by manager: String, force: Bool = false, at second: Int = 0
     ) throws -> Value {
-        let application = Application(try record(text), to: live, by: manager, rules(at: second))
+        let application = ManagedApply(try record(text), to: live, by: manager, rules(at: second))
         return try application.owned(application.document, isForced: force)
     }
 
@@ -57,7 +57,7 @@ struct OwnershipTests {
         let shared = try Self.apply(#"{"size": 3}"#, to: first, by: "other", at: 1)
         #expect(Self.owners(shared) == ["me/Apply: .mode .size", "other/Apply: .size"])
         do throws(FieldConflicts) {
-            let application = Application(["size": 5], to: shared, by: "third", Self.rules())
+            let application = ManagedApply(["size": 5], to: shared, by: "third", Self.rules())
             _ = try application.owned(application.document, isForced: false)
             Issue.record("no conflict")
         } catch {
@@ -177,7 +177,7 @@ struct OwnershipTests {
                 live = rules.updated(changed, from: live, by: manager)
             } else {
                 let force = Bool.random(using: &random)
-                let application = Application(document, to: live, by: manager, rules)
+                let application = ManagedApply(document, to: live, by: manager, rules)
                 do {
                     let next = try application.owned(application.document, isForced: force)
                     try Self.check(document, live, next, manager)
@@ -192,7 +192,7 @@ struct OwnershipTests {
 
     /// Checks the rules after `manager` has applied `document` to `before`.
     private static func check(_ document: Value, _ before: Value, _ after: Value, _ manager: String) throws {
-        let again = Application(document, to: after, by: manager, rules(at: 1_000))
+        let again = ManagedApply(document, to: after, by: manager, rules(at: 1_000))
         #expect(try again.owned(again.document, isForced: false) == after)
         let shape = FieldSetTests.shape
         #expect(content(shape.merged(after, with: document)) == content(after), "all applied fields are present")

@@ -8,7 +8,7 @@ struct APIErrorTests {
         let message =
             "\(resource).lodestone.dev is forbidden: User \"lea\" cannot list resource \"\(resource)\" in API group "
             + "\"lodestone.dev\" \(scope)"
-        return APIError.refused(APIStatus(code: 403, reason: "Forbidden", message: message)).description
+        return APIError.refused(APIRejection(code: 403, reason: "Forbidden", message: message)).description
     }
 
     @Test("A user with rights in one namespace learns of -n, where it helps")

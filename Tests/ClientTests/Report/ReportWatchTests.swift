@@ -49,12 +49,12 @@ struct ReportWatchTests {
 
     @Test("A controller that rejects requests for a short time does not end the watch", arguments: [429, 503])
     func busy(code: Int) async throws {
-        let busy = APIError.refused(APIStatus(code: code, message: "retry in 1 s"))
+        let busy = APIError.refused(APIRejection(code: code, message: "retry in 1 s"))
         let ended = try await watch([Self.records(.running), nil, Self.records(.quorumLost)], outage: busy)
         #expect(ended.session.output.hasSuffix("clusters: QuorumLost\n"))
         #expect(ended.session.errors == "retry in 1 s\nthe controller answers again\n")
         await #expect(throws: APIError.self) {
-            let refusal = APIError.refused(APIStatus(code: 403, message: "no"))
+            let refusal = APIError.refused(APIRejection(code: 403, message: "no"))
             _ = try await watch([Self.records(.running), nil], outage: refusal)
         }
     }

@@ -16,7 +16,7 @@ struct WatchMoveTests {
 
     struct Life {
         var random: SeededRandom
-        let stream = WatchStream()
+        let stream = RelayedWatchStream()
         let outlet = RecordedOutlet()
         var history: [ModelMember.Change] = []
         var revision: Int64 = 1

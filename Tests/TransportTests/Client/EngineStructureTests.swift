@@ -103,8 +103,8 @@ struct EngineStructureTests {
     @Test("Data fills buffers across frames, and wakes the engine only if the outbox was empty")
     func outbox() {
         let outbox = StreamOutbox()
-        #expect(!outbox.append(RequestBody([1, 2, 3])))
-        #expect(!outbox.append(RequestBody([4, 5])))
+        #expect(!outbox.append(PinnedBody([1, 2, 3])))
+        #expect(!outbox.append(PinnedBody([4, 5])))
         var sent: [UInt8] = []
         var supplies: [BodySupply] = []
         func take() {
@@ -119,8 +119,8 @@ struct EngineStructureTests {
         for _ in 0..<4 { take() }
         #expect(sent == [1, 2, 3, 4, 5])
         #expect(supplies == [.bytes(2), .bytes(2), .bytes(1), .later])
-        #expect(outbox.append(RequestBody([6])))
-        #expect(!outbox.append(RequestBody([7])))
+        #expect(outbox.append(PinnedBody([6])))
+        #expect(!outbox.append(PinnedBody([7])))
         take()
         #expect(!outbox.finish())
         take()

@@ -6,7 +6,7 @@ import Testing
 /// Tests the format of gRPC and the evaluation of answers, without a server.
 struct GRPCFormatTests {
     private func frame(_ message: [UInt8]) -> [UInt8] {
-        let body = RequestBody(framing: message)
+        let body = PinnedBody(framing: message)
         return Array(UnsafeRawBufferPointer(start: body.base, count: body.byteCount))
     }
 

@@ -104,7 +104,7 @@ struct KubernetesReader: Sendable {
             }
             return value
         }
-        let message = APIStatus(code: response.status, body: response.body).message.inert
+        let message = APIRejection(code: response.status, body: response.body).message.inert
         switch response.status {
         case 401: throw CommandFailure("Kubernetes rejected the credentials of \(origin); they may be expired")
         case 403: throw Refusal(isForbidden: true, description: "not allowed in Kubernetes: \(message)")

@@ -15,13 +15,13 @@ extension DataDifference {
     /// - Returns: The keys that differ; values are never part of them.
     /// - Throws: `DatabaseError`, for example if the data of one member is damaged.
     static func read(
-        _ member: MemberState, against reference: MemberState, of name: String
+        _ member: ComparedMember, against reference: ComparedMember, of name: String
     ) async throws -> DataDifference {
         try await BlockingTask.run {
             let (own, other) = (member.snapshot.database, reference.snapshot.database)
             var result = DataDifference()
             result.comparedWith = name
-            result.revision = MemberState.comparableRevision(
+            result.revision = ComparedMember.comparableRevision(
                 (try own.summary().revision, member.appliedIndexes),
                 (try other.summary().revision, reference.appliedIndexes))
             let divergence = try own.divergence(from: other, at: result.revision, limit: DataDifference.mostKeys)

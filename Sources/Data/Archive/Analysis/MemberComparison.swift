@@ -39,9 +39,9 @@ public struct MemberComparison: Sendable {
     /// - Throws: The first error; a difference is never guessed.
     public func differences(of pairs: [Pair]) async throws -> [String: DataDifference] {
         var result: [String: DataDifference] = [:]
-        var reference: (name: String, state: MemberState)?
+        var reference: (name: String, state: ComparedMember)?
         for pair in pairs {
-            let other: MemberState
+            let other: ComparedMember
             if let reference, reference.name == pair.reference.member {
                 other = reference.state
             } else {
@@ -58,7 +58,7 @@ public struct MemberComparison: Sendable {
     private static let patience = Duration.seconds(5)
 
     /// Reads a snapshot of a member, after it has applied everything that is in `earlier`.
-    private func state(of member: MemberEvidence, after earlier: MemberState? = nil) async throws -> MemberState {
+    private func state(of member: MemberEvidence, after earlier: ComparedMember? = nil) async throws -> ComparedMember {
         let client = try client(member.endpoint)
         let deadline = ContinuousClock.now + Self.patience
         var before = try await client.status(timeout: Self.patience).raftAppliedIndex
@@ -71,12 +71,12 @@ public struct MemberComparison: Sendable {
         let snapshot = try await MemberSnapshot.receive(
             stream, from: "the snapshot of \(member.member)", scratch: scratch)
         let after = try await client.status(timeout: Self.patience).raftAppliedIndex
-        return MemberState(snapshot: snapshot, appliedIndexes: before...max(before, after))
+        return ComparedMember(snapshot: snapshot, appliedIndexes: before...max(before, after))
     }
 }
 
 /// The data of a member, and how much of the raft log is in it.
-struct MemberState: Sendable {
+struct ComparedMember: Sendable {
     let snapshot: MemberSnapshot
     /// The applied indexes before and after the snapshot was taken.
     let appliedIndexes: ClosedRange<UInt64>

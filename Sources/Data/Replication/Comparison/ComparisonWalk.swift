@@ -13,7 +13,7 @@ struct ComparisonWalk: Sendable {
         var leases: [Int64: Int64] = [:]
     }
 
-    let source: CopySource
+    let source: ReadOnlySource
     let destination: CopyDestination
     let selection: KeySelection
     let reading: KeyspaceReader.Options
@@ -111,7 +111,7 @@ struct ComparisonWalk: Sendable {
         do {
             for part in selection.parts {
                 try await KeyspacePages.withPages(
-                    of: source.endpoints, CopySource.subject, part.source, at: pin.sourceRevision, reading
+                    of: source.endpoints, ReadOnlySource.subject, part.source, at: pin.sourceRevision, reading
                 ) { left in
                     try await KeyspacePages.withPages(
                         of: destination.endpoints, CopyDestination.subject, part.target, at: pin.targetRevision, reading

@@ -47,7 +47,7 @@ public struct KeyspaceComparison: Sendable {
         options: Options = Options()
     ) {
         walk = ComparisonWalk(
-            source: CopySource(endpoints: source, timeout: options.timeout),
+            source: ReadOnlySource(endpoints: source, timeout: options.timeout),
             destination: CopyDestination(
                 endpoints: destination, state: CopyState(name ?? ""), timeout: options.timeout),
             selection: selection, reading: options.reading, isCopy: name != nil)

@@ -143,7 +143,7 @@ public final class KeyspaceVerification: Sendable {
                 let (key, revision) = ([UInt8](event.keyValue.key), event.keyValue.modRevision)
                 if revision > (isSource ? state.reached.source : state.reached.target) + 1, state.failure == nil {
                     state.failure = ReplicationError(
-                        .unavailable, isSource ? CopySource.subject : CopyDestination.subject,
+                        .unavailable, isSource ? ReadOnlySource.subject : CopyDestination.subject,
                         "its watch skipped the revision before \(revision)", remedy: "the comparison is retried")
                 }
                 if isSource { state.reached.source = revision } else { state.reached.target = revision }

@@ -30,7 +30,7 @@ public struct KubernetesComparison: Sendable {
     ) throws(ReplicationError) {
         let timeout = Duration.seconds(15)
         walk = ComparisonWalk(
-            source: CopySource(endpoints: source, timeout: timeout),
+            source: ReadOnlySource(endpoints: source, timeout: timeout),
             destination: CopyDestination(endpoints: destination, state: CopyState(name ?? ""), timeout: timeout),
             selection: try selection.narrowed(to: registry),
             reading: CopyReplication.defaultReading, isCopy: name != nil)

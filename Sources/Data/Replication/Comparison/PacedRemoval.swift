@@ -30,13 +30,13 @@ public struct PacedRemoval: Sendable {
         public var total = 0
     }
 
-    private let source: CopySource
+    private let source: ReadOnlySource
     private let proof: ComparisonProof
     private let options: Options
 
     /// Creates a removal from a source with the proof of a comparison.
     public init(from source: EtcdEndpoints, proof: ComparisonProof, options: Options = Options()) {
-        self.source = CopySource(endpoints: source, timeout: options.timeout)
+        self.source = ReadOnlySource(endpoints: source, timeout: options.timeout)
         self.proof = proof
         self.options = options
     }
@@ -56,7 +56,7 @@ public struct PacedRemoval: Sendable {
             }
             guard head.revision >= proof.sourceRevision else {
                 throw ReplicationError(
-                    .diverged, CopySource.subject,
+                    .diverged, ReadOnlySource.subject,
                     "its revision went back to \(head.revision) after revision \(proof.sourceRevision) was compared",
                     remedy: "compare the source and the destination again")
             }
@@ -75,7 +75,7 @@ public struct PacedRemoval: Sendable {
     ) async throws {
         for part in proof.selection.parts {
             try await KeyspacePages.withPages(
-                of: source.endpoints, CopySource.subject, part.source, at: revision, CopyReplication.defaultReading
+                of: source.endpoints, ReadOnlySource.subject, part.source, at: revision, CopyReplication.defaultReading
             ) { pages in
                 var isFirstPage = true
                 while let page = try await pages.next() {

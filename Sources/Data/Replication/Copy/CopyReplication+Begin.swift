@@ -44,7 +44,7 @@ extension CopyReplication {
         // A comparison would delete what such a source has lost.
         guard head.revision >= found.revision else {
             throw ReplicationError(
-                .replaced, CopySource.subject,
+                .replaced, ReadOnlySource.subject,
                 "its revision went back from \(found.revision) to \(head.revision), so it lost its data or was replaced",
                 remedy: "the destination keeps the data it has: restore the source, or fail over to the destination")
         }

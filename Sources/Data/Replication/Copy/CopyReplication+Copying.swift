@@ -37,7 +37,7 @@ extension CopyReplication {
         try await withWriter(turn, carrier, meter) { writer in
             for part in selection.parts {
                 try await KeyspacePages.withPages(
-                    of: source.endpoints, CopySource.subject, part.source, at: revision, options.reading
+                    of: source.endpoints, ReadOnlySource.subject, part.source, at: revision, options.reading
                 ) { pages in
                     var isFirst = true
                     while let page = try await pages.next() {
@@ -99,7 +99,7 @@ extension CopyReplication {
         _ body: (inout KeyspaceMerge) async throws -> Void
     ) async throws {
         try await KeyspacePages.withPages(
-            of: source.endpoints, CopySource.subject, part.source, at: revision, options.reading
+            of: source.endpoints, ReadOnlySource.subject, part.source, at: revision, options.reading
         ) { left in
             try await KeyspacePages.withPages(
                 of: destination.endpoints, CopyDestination.subject, part.target, at: targetRevision, options.reading

@@ -43,7 +43,7 @@ extension CopyReplication {
             guard error.code != .compacted else { throw CopyInterruption.compacted }
             // The stream reports "cancelled" only when this task is cancelled.
             try Task.checkCancellation()
-            throw ReplicationError(error, CopySource.subject)
+            throw ReplicationError(error, ReadOnlySource.subject)
         }
     }
 

@@ -47,7 +47,7 @@ public struct CopyReplication: Sendable {
         return reading
     }
 
-    let source: CopySource
+    let source: ReadOnlySource
     let destination: CopyDestination
     let selection: KeySelection
     let options: Options
@@ -66,7 +66,7 @@ public struct CopyReplication: Sendable {
         source: EtcdEndpoints, destination: EtcdEndpoints, name: String, selection: KeySelection = .everything,
         options: Options = Options()
     ) {
-        self.source = CopySource(endpoints: source, timeout: options.timeout)
+        self.source = ReadOnlySource(endpoints: source, timeout: options.timeout)
         self.destination = CopyDestination(
             endpoints: destination, state: CopyState(name), timeout: options.timeout)
         self.selection = selection
@@ -136,7 +136,7 @@ public struct CopyReplication: Sendable {
                 guard head.clusterID == clusterID else { throw Self.otherSource(head.clusterID, expected: clusterID) }
                 meter.seen(head.revision)
             } catch let error as EtcdError {
-                let error = ReplicationError(error, CopySource.subject)
+                let error = ReplicationError(error, ReadOnlySource.subject)
                 guard error.isRetryable else { throw error }
                 meter.wait(error)
             }
@@ -146,7 +146,7 @@ public struct CopyReplication: Sendable {
     /// The error for a source that is not the cluster with which the copy started.
     static func otherSource(_ found: UInt64, expected: UInt64) -> ReplicationError {
         ReplicationError(
-            .diverged, CopySource.subject,
+            .diverged, ReadOnlySource.subject,
             "it is cluster \(String(found, radix: 16)), but the copy started from \(String(expected, radix: 16))",
             remedy: "use the endpoints of the original source, or create another migration")
     }

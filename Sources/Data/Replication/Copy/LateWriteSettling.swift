@@ -2,7 +2,7 @@ internal import Etcd
 
 /// Copies late writes to the destination and notes conflicts there.
 struct LateWriteSettling: Sendable {
-    let source: CopySource
+    let source: ReadOnlySource
     let destination: CopyDestination
     let selection: KeySelection
     let rule: LateWriteRule

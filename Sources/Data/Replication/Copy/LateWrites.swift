@@ -27,7 +27,7 @@ public struct LateWrites: Sendable {
     /// How long a run continues after the first late write, so that its result is soon known.
     private static let haste = Duration.seconds(1)
 
-    let source: CopySource
+    let source: ReadOnlySource
     let destination: CopyDestination
     let selection: KeySelection
     private let frozen: Int64
@@ -47,7 +47,7 @@ public struct LateWrites: Sendable {
         source: EtcdEndpoints, destination: EtcdEndpoints, name: String, selection: KeySelection, frozen: Int64,
         isCopy: Bool, timeout: Duration = .seconds(15)
     ) {
-        self.source = CopySource(endpoints: source, timeout: timeout)
+        self.source = ReadOnlySource(endpoints: source, timeout: timeout)
         self.destination = CopyDestination(endpoints: destination, state: CopyState(name), timeout: timeout)
         self.selection = selection
         self.frozen = frozen
@@ -65,7 +65,7 @@ public struct LateWrites: Sendable {
         let head = try await source.head()
         guard head.revision >= revision else {
             throw ReplicationError(
-                .replaced, CopySource.subject, "its revision went back from \(revision) to \(head.revision)",
+                .replaced, ReadOnlySource.subject, "its revision went back from \(revision) to \(head.revision)",
                 remedy: "check whether it lost its data")
         }
         let settling = LateWriteSettling(
@@ -76,7 +76,7 @@ public struct LateWrites: Sendable {
             try await follow(settling, upTo: head.revision, for: span, &report)
         } catch let error as EtcdError {
             try Task.checkCancellation()
-            guard error.code == .compacted else { throw ReplicationError(error, CopySource.subject) }
+            guard error.code == .compacted else { throw ReplicationError(error, ReadOnlySource.subject) }
             try await compare(settling, at: head.revision, &report)
         }
         (report.conflicts, report.conflictCount) = try await settling.openConflicts()
@@ -115,7 +115,7 @@ public struct LateWrites: Sendable {
                 guard var batch = try await watch.next(within: limit) else {
                     guard report.revision < head else { return }
                     throw ReplicationError(
-                        .unavailable, CopySource.subject, "its watch sent nothing for \(limit)",
+                        .unavailable, ReadOnlySource.subject, "its watch sent nothing for \(limit)",
                         remedy: "the operation is retried")
                 }
                 var changes: [[UInt8]: KeyValue?] = [:]
@@ -140,7 +140,7 @@ public struct LateWrites: Sendable {
         let present = try await destination.revision()
         for part in selection.parts {
             try await KeyspacePages.withPages(
-                of: source.endpoints, CopySource.subject, part.source, at: revision, CopyReplication.defaultReading
+                of: source.endpoints, ReadOnlySource.subject, part.source, at: revision, CopyReplication.defaultReading
             ) { left in
                 try await KeyspacePages.withPages(
                     of: destination.endpoints, CopyDestination.subject, part.target, at: present,

@@ -27,7 +27,7 @@ final class LeaseCarrier: Sendable {
     /// The time to live of a lease that ended at the source before its time to live could be read.
     static let fallback = Duration.seconds(60)
 
-    private let source: CopySource
+    private let source: ReadOnlySource
     private let destination: CopyDestination
     /// Whether leases without keys are copied as well.
     ///
@@ -37,7 +37,7 @@ final class LeaseCarrier: Sendable {
     /// Leases of the source that were no longer renewed and have expired at the destination.
     private let ended = Mutex<Set<Int64>>([])
 
-    init(from source: CopySource, to destination: CopyDestination, bringsAll: Bool) {
+    init(from source: ReadOnlySource, to destination: CopyDestination, bringsAll: Bool) {
         self.source = source
         self.destination = destination
         self.bringsAll = bringsAll

@@ -172,12 +172,12 @@ public final class LocalHost: MemberHost {
     }
 
     /// Observes the processes of members without changing anything.
-    public func observe(_ members: [MemberSpec]) async throws -> [MemberReport] {
+    public func observe(_ members: [MemberSpec]) async throws -> [HostedMemberReport] {
         let installed = await binaries.all()
-        var reports: [MemberReport] = []
+        var reports: [HostedMemberReport] = []
         for member in members {
             let directory = try home(of: member.identity)
-            reports.append(await MemberReport(of: member, in: directory, under: supervisor, installed))
+            reports.append(await HostedMemberReport(of: member, in: directory, under: supervisor, installed))
         }
         return reports
     }

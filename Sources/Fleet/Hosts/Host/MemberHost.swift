@@ -80,7 +80,7 @@ public protocol MemberHost: Sendable {
     func leaveAlone(_ member: MemberSpec) async throws
 
     /// Observes the processes of members without changing anything; the reports have the order of `members`.
-    func observe(_ members: [MemberSpec]) async throws -> [MemberReport]
+    func observe(_ members: [MemberSpec]) async throws -> [HostedMemberReport]
 
     /// Whether a process uses the data of the member.
     func isRunning(_ member: MemberIdentity) async throws -> Bool

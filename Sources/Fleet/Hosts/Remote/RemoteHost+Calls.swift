@@ -64,7 +64,7 @@ extension RemoteHost: MemberHost {
     public func leaveAlone(_ member: MemberSpec) async throws { _ = try await perform(HostCalls.leaveAlone, member) }
 
     /// Observes the processes of members without changing anything.
-    public func observe(_ members: [MemberSpec]) async throws -> [MemberReport] {
+    public func observe(_ members: [MemberSpec]) async throws -> [HostedMemberReport] {
         try await perform(HostCalls.observe, members.map(\.withoutCertificates))
     }
 

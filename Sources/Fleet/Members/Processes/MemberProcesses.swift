@@ -55,7 +55,7 @@ package final class MemberProcesses: Sendable {
         var views: [String: ProcessView] = [:]
         for (name, members) in cluster.hostedMembers.byHost {
             let specs = members.map { spec(of: $0, in: cluster) }
-            let reports: [MemberReport]?
+            let reports: [HostedMemberReport]?
             do {
                 reports = try await hosts.reach(name) { try await $0.observe(specs) }
             } catch is NodeError where members.allSatisfy({ cluster.status.hasLearner(named: $0.name) }) {
@@ -137,7 +137,7 @@ package final class MemberProcesses: Sendable {
     }
 
     /// Whether a running process has other settings than the stored ones.
-    private static func isOutdated(_ report: MemberReport, _ member: MemberStatus) -> Bool {
+    private static func isOutdated(_ report: HostedMemberReport, _ member: MemberStatus) -> Bool {
         guard let process = report.process, let settings = member.settings else { return false }
         // The binary may have been moved or replaced since the start.
         let version = process.version ?? member.version

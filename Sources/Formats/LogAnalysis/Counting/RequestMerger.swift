@@ -40,7 +40,7 @@ final class RequestMerger {
 
     /// A ring with the newest requests.
     private let requests: UnsafeMutablePointer<Request> = .allocate(capacity: capacity)
-    private let keys: UnsafeMutablePointer<UInt8> = .allocate(capacity: capacity * NameTable.longestName)
+    private let keys: UnsafeMutablePointer<UInt8> = .allocate(capacity: capacity * NameNumbers.longestName)
     /// For each slot, the newest requests before it that a line can continue.
     private let links: UnsafeMutablePointer<Links> = .allocate(capacity: capacity)
     private var newest: Links = Links()
@@ -123,14 +123,14 @@ final class RequestMerger {
     ///
     /// The later pages of a list begin at some key in some namespace, so only the end of the range shows what is listed.
     private func keep(_ key: Bytes, _ rangeEnd: Bytes?, in slot: Int) -> Bytes {
-        var length = min(key.count, NameTable.longestName)
+        var length = min(key.count, NameNumbers.longestName)
         if let rangeEnd {
             var common = 0
             while common < min(length, rangeEnd.count), key[common] == rangeEnd[common] { common += 1 }
             let isPrefix = common < length && common == rangeEnd.count - 1 && key[common] &+ 1 == rangeEnd[common]
             length = isPrefix ? common + 1 : common
         }
-        let copy = keys + slot * NameTable.longestName
+        let copy = keys + slot * NameNumbers.longestName
         copy.update(from: key.start, count: length)
         return Bytes(copy, copy + length)
     }

@@ -25,10 +25,10 @@ struct RequestTables {
     /// How many combinations of verb, resource, namespace and client are counted separately.
     static let mostCombinations: Int = 50_000
 
-    var clients: NameTable = NameTable(capacity: mostNames)
-    var sources: NameTable = NameTable(capacity: 1000)
-    private var resources: NameTable = NameTable(capacity: mostNames)
-    private var namespaces: NameTable = NameTable(capacity: mostNames)
+    var clients: NameNumbers = NameNumbers(capacity: mostNames)
+    var sources: NameNumbers = NameNumbers(capacity: 1000)
+    private var resources: NameNumbers = NameNumbers(capacity: mostNames)
+    private var namespaces: NameNumbers = NameNumbers(capacity: mostNames)
 
     private let options: LogAnalyzer.Options
     private let registries: [[UInt8]] = KubernetesKey.registries.map { Array($0.utf8) }
@@ -98,7 +98,7 @@ struct RequestTables {
 
     /// The numbers of the prefix that names the resource, and of the Kubernetes namespace.
     private mutating func place(of request: RequestMerger.Request) -> (resource: Int, namespace: Int) {
-        guard let key = request.key else { return (NameTable.unknown, NameTable.unknown) }
+        guard let key = request.key else { return (NameNumbers.unknown, NameNumbers.unknown) }
         let lengths = KeyGrouping.kubernetes.prefixLengths(of: key.buffer)
         if lengths.namespace > 0 {
             let name = key.prefix(lengths.namespace - 1).dropFirst(lengths.prefix)
@@ -167,14 +167,14 @@ struct RequestTables {
         return RequestTable(
             rows: numbers.prefix(options.rows).map { RequestTable.Row(names: [name($0)], figures: figures[$0]) },
             omittedRows: max(0, numbers.count - options.rows),
-            reachedLimit: numbers.contains(NameTable.overflow) ? capacity : nil)
+            reachedLimit: numbers.contains(NameNumbers.overflow) ? capacity : nil)
     }
 
     private static func name(
-        _ number: Int, in table: NameTable, _ text: ([UInt8]) -> String = { EtcdKey($0).description }
+        _ number: Int, in table: NameNumbers, _ text: ([UInt8]) -> String = { EtcdKey($0).description }
     ) -> String? {
-        if number == NameTable.unknown { return nil }
-        if number == NameTable.overflow { return RequestTable.overflowName }
+        if number == NameNumbers.unknown { return nil }
+        if number == NameNumbers.overflow { return RequestTable.overflowName }
         return table.names[number].isEmpty ? "" : text(table.names[number])
     }
 

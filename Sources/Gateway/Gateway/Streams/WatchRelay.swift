@@ -1,15 +1,15 @@
 import Traffic
 
-/// Connects a call of Watch to its `WatchStream`.
+/// Connects a call of Watch to its `RelayedWatchStream`.
 final class WatchRelay: StreamRelay {
     /// How long a planned move waits for the positions; etcd does not answer while a watch is behind.
     private static let progressTime: Int64 = 200 * .millisecond
 
-    private let stream: WatchStream
+    private let stream: RelayedWatchStream
     /// Set during a planned move: from then on, the next end of an answer is enough.
     private var movesFrom: Int64?
 
-    init(history: Int) { stream = WatchStream(history: history) }
+    init(history: Int) { stream = RelayedWatchStream(history: history) }
 
     var watchCount: Int { stream.watchCount }
     var bufferedBytes: Int { stream.bufferedBytes }

@@ -84,7 +84,7 @@ final class LimitRule {
     }
 
     /// Whether an answer of this cost meets the conditions.
-    func isMet(by cost: AnswerMemory.Cost) -> Bool {
+    func isMet(by cost: AnswerCosts.Cost) -> Bool {
         cost.keys > when.scannedKeys ?? -1 && cost.bytes > when.responseBytes?.bytes ?? -1
             && cost.latency > when.latency?.nanoseconds ?? -1
     }

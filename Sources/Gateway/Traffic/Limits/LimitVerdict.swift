@@ -36,7 +36,7 @@ public struct LimitTicket {
     var start: Int64 = 0
     var client: UInt64 = 0
     /// The name under which the answer is remembered; nil if no rule needs it.
-    var subject: AnswerMemory.Subject?
+    var subject: AnswerCosts.Subject?
     var enforced: Charge = Charge()
     var observed: Charge = Charge()
 }

@@ -37,13 +37,13 @@ struct LimitedRequest {
     }
 
     /// The name under which answers to this request are remembered.
-    var subject: AnswerMemory.Subject {
+    var subject: AnswerCosts.Subject {
         var hash = ByteHash()
         for operation in operations where operation.isSingleKey != hasRange {
             hash.add(hasRange ? operation.end : operation.key)
             let form = (operation.isCountOnly ? 1 : 0) | (operation.isKeysOnly ? 2 : 0) | (operation.limit > 0 ? 4 : 0)
             hash.add(UInt64(operation.verb.index << 4 | form | (operation.isComparison ? 8 : 0)))
         }
-        return AnswerMemory.Subject(hash: hash.value, isRange: hasRange)
+        return AnswerCosts.Subject(hash: hash.value, isRange: hasRange)
     }
 }

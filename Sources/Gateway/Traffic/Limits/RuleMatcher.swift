@@ -11,12 +11,12 @@ struct RuleMatcher {
         var suspect: LimitRule?
         var suspectKey: UInt64 = 0
         /// The name under which the answer is remembered; nil if no rule needs it.
-        var subject: AnswerMemory.Subject?
+        var subject: AnswerCosts.Subject?
     }
 
     /// The part of its quota that the fullest member uses; while it is unknown, rules about it do not match.
     var quotaUsed: Double?
-    var memory: AnswerMemory = AnswerMemory()
+    var memory: AnswerCosts = AnswerCosts()
     var request: LimitedRequest = LimitedRequest()
 
     /// The first rule that matches the request that was last read.
@@ -36,7 +36,7 @@ struct RuleMatcher {
     ) -> Bool {
         if request.hasUnknownKeys { return !rule.limitsNothing }
         // Single keys that cannot meet the conditions need no memory.
-        let most = AnswerMemory.Cost(keys: Int64(request.operations.count), bytes: .max, latency: .max)
+        let most = AnswerCosts.Cost(keys: Int64(request.operations.count), bytes: .max, latency: .max)
         guard request.hasRange || rule.isMet(by: most) else { return false }
         let subject = match.subject ?? request.subject
         if request.isMeasurable { match.subject = subject }

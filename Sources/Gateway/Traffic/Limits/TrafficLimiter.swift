@@ -125,7 +125,7 @@ public final class TrafficLimiter {
     /// Ends a request that has passed; `answer` is nil if the call did not succeed.
     public func finish(_ ticket: LimitTicket, answer: AnswerSummary?, now: Int64) {
         guard ticket.serial != 0 else { return }
-        let cost = answer.map { AnswerMemory.Cost(keys: $0.count, bytes: $0.bytes, latency: now - ticket.start) }
+        let cost = answer.map { AnswerCosts.Cost(keys: $0.count, bytes: $0.bytes, latency: now - ticket.start) }
         if let cost, let subject = ticket.subject { matcher.memory.record(cost, of: subject, now: now) }
         settle(ticket.enforced, of: ticket, cost: cost, now: now)
         settle(ticket.observed, of: ticket, cost: cost, now: now)
@@ -192,7 +192,7 @@ public final class TrafficLimiter {
         return charge
     }
 
-    private func settle(_ charge: LimitTicket.Charge, of ticket: LimitTicket, cost: AnswerMemory.Cost?, now: Int64) {
+    private func settle(_ charge: LimitTicket.Charge, of ticket: LimitTicket, cost: AnswerCosts.Cost?, now: Int64) {
         if let bucket = charge.bucket {
             bucket.settle(serial: ticket.serial, advance: charge.advance, answerBytes: cost?.bytes, now: now)
             if bucket.isListed { nextPoll = min(nextPoll, now) }

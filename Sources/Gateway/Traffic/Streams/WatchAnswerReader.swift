@@ -25,7 +25,7 @@ struct WatchAnswerReader {
 
     /// Reads the next bytes of an answer, of which `remaining` bytes are still to come.
     mutating func read(
-        _ part: UnsafeRawBufferPointer, remaining: Int, watches: [Int64: Watch], to outlet: some StreamOutlet
+        _ part: UnsafeRawBufferPointer, remaining: Int, watches: [Int64: RelayedWatch], to outlet: some StreamOutlet
     ) throws(StreamEnd) -> Answer? {
         var joined: [UInt8] = []
         swap(&joined, &rest)
@@ -45,7 +45,7 @@ struct WatchAnswerReader {
     }
 
     private mutating func scan(
-        _ bytes: UnsafeRawBufferPointer, remaining: Int, watches: [Int64: Watch], to outlet: some StreamOutlet
+        _ bytes: UnsafeRawBufferPointer, remaining: Int, watches: [Int64: RelayedWatch], to outlet: some StreamOutlet
     ) throws(ProtobufError) -> (used: Int, answer: Answer?) {
         var begin = 0
         let isFirstPart = head == nil

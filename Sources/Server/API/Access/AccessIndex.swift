@@ -74,7 +74,7 @@ final class AccessIndex: Sendable {
     func load(from store: RecordStore) async throws(StoreError) {
         guard !state.withLock(\.isLoaded) else { return }
         for kind in Self.kinds {
-            let list = try await store.list(RecordQuery(kind))
+            let list = try await store.list(StoreQuery(kind))
             state.withLock { state in
                 for record in list.records {
                     Self.put(record, into: &state)
@@ -111,7 +111,7 @@ final class AccessIndex: Sendable {
         while !Task.isCancelled {
             var listed: [Record]? = []
             do {
-                for try await event in store.watch(RecordQuery(kind), from: .present) {
+                for try await event in store.watch(StoreQuery(kind), from: .present) {
                     switch event {
                     case .added(let record), .modified(let record, from: _):
                         if listed == nil { apply(record) } else { listed?.append(record) }

@@ -24,12 +24,12 @@ struct RecordGate: Sendable {
     }
 
     /// Lists records with all values; the caller masks the response with ``AnswerMask``.
-    func list(_ query: RecordQuery) async throws(StoreError) -> RecordList {
+    func list(_ query: StoreQuery) async throws(StoreError) -> RecordList {
         try await store.list(query)
     }
 
     /// Lists records without parsing them, with all values; the caller masks the response with ``AnswerMask``.
-    func listing(_ query: RecordQuery) async throws(StoreError) -> RecordListing {
+    func listing(_ query: StoreQuery) async throws(StoreError) -> RecordListing {
         try await store.listing(query)
     }
 
@@ -39,7 +39,7 @@ struct RecordGate: Sendable {
     }
 
     /// Watches records with all values; the caller masks the response with ``AnswerMask``.
-    func watch(_ query: RecordQuery, from start: WatchStart) -> RecordWatch {
+    func watch(_ query: StoreQuery, from start: WatchStart) -> RecordWatch {
         store.watch(query, from: start)
     }
 

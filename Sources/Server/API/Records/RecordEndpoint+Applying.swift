@@ -47,7 +47,7 @@ extension RecordEndpoint {
             throw APIStatus(
                 InvalidRecord(kind: id.kind.name, name: id.name, problems: problems), of: target.kind.kind)
         }
-        let application = Application(wanted, to: live, by: parameters.manager, rules, owning: virtual)
+        let application = ManagedApply(wanted, to: live, by: parameters.manager, rules, owning: virtual)
         var proposed = application.document
         try Self.condition(&proposed, wanted, live, id)
         let checked = try target.kind.checked(proposed, parameters.validation)

@@ -23,7 +23,7 @@ extension RecordEndpoint {
     ) async throws(APIStatus) -> HTTPServerResponse {
         let form = try RecordForm(request)
         let parameters = try ListParameters(request, newest: store.revision)
-        var query = try RecordQuery(request, target)
+        var query = try StoreQuery(request, target)
         query.limit = parameters.limit
         query.continuation = parameters.continuation
         query.revision = parameters.revision
@@ -56,11 +56,11 @@ extension RecordEndpoint {
     private static let ageLimit = Duration.seconds(10)
 
     /// Returns the table format that the client requested; nil for plain records.
-    func table(_ kind: RegisteredKind, _ form: RecordForm) -> RecordTable? {
-        form.table.map { RecordTable(kind: kind, inclusion: $0, cells: shared.cells) }
+    func table(_ kind: RegisteredKind, _ form: RecordForm) -> RecordTableWriter? {
+        form.table.map { RecordTableWriter(kind: kind, inclusion: $0, cells: shared.cells) }
     }
 
-    private func listing(_ query: RecordQuery) async throws(APIStatus) -> RecordListing {
+    private func listing(_ query: StoreQuery) async throws(APIStatus) -> RecordListing {
         do {
             return try await store.listing(query)
         } catch {

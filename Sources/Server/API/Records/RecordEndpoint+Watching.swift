@@ -6,15 +6,15 @@ import Transport
 extension RecordEndpoint {
     func watch(_ request: HTTPServerRequest, _ target: RecordTarget) async throws(APIStatus) -> HTTPServerResponse {
         let form = try RecordForm(request)
-        let query = try RecordQuery(request, target)
+        let query = try StoreQuery(request, target)
         let revision = try request.resourceVersion()
         let start = try Self.start(request, revision, store.revision)
         if case .after = start {
             try await requireHistory(query, start)
         }
-        let stream = WatchStream(
+        let stream = ServedWatch(
             store.watch(query, from: start), shared.lineWriter(target.kind, form, now: now),
-            WatchStream.Options(
+            ServedWatch.Options(
                 beginsWithPresent: start == .present,
                 marksInitialEvents: request.isOn("sendInitialEvents") && request.isOn("allowWatchBookmarks"),
                 sendsBookmarks: request.isOn("allowWatchBookmarks"), timeout: try request.watchTimeout()),
@@ -55,7 +55,7 @@ extension RecordEndpoint {
     /// Checks that the store still has the changes after the start of a watch.
     ///
     /// So a client that must list again gets an HTTP error status, and not only an event in the stream.
-    private func requireHistory(_ query: RecordQuery, _ start: WatchStart) async throws(APIStatus) {
+    private func requireHistory(_ query: StoreQuery, _ start: WatchStart) async throws(APIStatus) {
         var iterator = store.watch(query, from: start).makeAsyncIterator()
         do throws(StoreError) {
             _ = try await iterator.nextPresent()

@@ -41,7 +41,7 @@ struct RecordRemoval: Sendable {
             throw APIStatus(
                 .badRequest, "the name of the record is empty; to delete all, send the path without the last \"/\"")
         }
-        let query = try RecordQuery(request, target)
+        let query = try StoreQuery(request, target)
         let options = try Self.options(request)
         let list = try await answering { () async throws(StoreError) in try await store.list(query) }
         var removed: [Value] = []

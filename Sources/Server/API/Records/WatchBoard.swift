@@ -4,16 +4,16 @@ import Synchronization
 ///
 /// It counts them and calls each one regularly, so that no stream needs its own timer.
 final class WatchBoard: Sendable {
-    private let streams = Mutex<[ObjectIdentifier: WatchStream]>([:])
+    private let streams = Mutex<[ObjectIdentifier: ServedWatch]>([:])
 
     /// The number of open streams.
     var count: Int { streams.withLock(\.count) }
 
-    func add(_ stream: WatchStream) {
+    func add(_ stream: ServedWatch) {
         streams.withLock { $0[ObjectIdentifier(stream)] = stream }
     }
 
-    func remove(_ stream: WatchStream) {
+    func remove(_ stream: ServedWatch) {
         streams.withLock { _ = $0.removeValue(forKey: ObjectIdentifier(stream)) }
     }
 

@@ -19,7 +19,7 @@ final class WatchLineWriter: Sendable {
 
     private let kind: Kind
     private let form: RecordForm
-    private let table: RecordTable?
+    private let table: RecordTableWriter?
     private let lines: WatchLines
     private let now: @Sendable () -> Timestamp
 
@@ -29,7 +29,7 @@ final class WatchLineWriter: Sendable {
     ) {
         self.kind = kind.kind
         self.form = form
-        table = form.table.map { RecordTable(kind: kind, inclusion: $0, cells: cells) }
+        table = form.table.map { RecordTableWriter(kind: kind, inclusion: $0, cells: cells) }
         self.lines = lines
         self.now = now
     }

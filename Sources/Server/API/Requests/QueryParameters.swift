@@ -52,7 +52,7 @@ extension HTTPServerRequest {
     }
 }
 
-extension RecordQuery {
+extension StoreQuery {
     /// Creates the query of a list or watch.
     ///
     /// - Throws: `.badRequest` for invalid selectors, and for fields that the kind does not support in selectors.

@@ -209,7 +209,7 @@ public actor EventRecorder: Component {
     /// Removes events that are too old or too many, those with the oldest last occurrence first.
     func pruneOnce() async throws(StoreError) {
         var found: [(last: Timestamp, id: RecordID)] = []
-        var query = RecordQuery(Event.kind)
+        var query = StoreQuery(Event.kind)
         query.limit = 500
         repeat {
             let page = try await store.list(query)

@@ -77,12 +77,12 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
     // MARK: Watching
 
     /// Watches a kind until cancelled; if the watch loses events, all records are listed again.
-    private func listen(to kind: Kind, _ hear: (WatchEvent, _ isPresent: Bool) -> Void) async {
+    private func listen(to kind: Kind, _ hear: (RecordWatchEvent, _ isPresent: Bool) -> Void) async {
         var failures = 0
         while !Task.isCancelled {
             do throws(StoreError) {
                 var isPresent = true
-                for try await event in store.watch(RecordQuery(kind), from: .present) {
+                for try await event in store.watch(StoreQuery(kind), from: .present) {
                     failures = 0
                     if case .complete = event { isPresent = false }
                     hear(event, isPresent)
@@ -103,7 +103,7 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
         }
     }
 
-    private func hear(_ event: WatchEvent, isPresent: Bool) {
+    private func hear(_ event: RecordWatchEvent, isPresent: Bool) {
         switch event {
         case .added(let record) where isPresent && options.startSpread > .zero:
             queue.add(record.id, after: options.startSpread * Double.random(in: 0..<1))
@@ -115,7 +115,7 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
         }
     }
 
-    private func hear(_ event: WatchEvent, isPresent: Bool, of related: RelatedRecords) {
+    private func hear(_ event: RecordWatchEvent, isPresent: Bool, of related: RelatedRecords) {
         let concerned: [RecordID]
         switch event {
         case .added(let record), .deleted(let record): concerned = related.concerned(record)

@@ -3,7 +3,7 @@ internal import Model
 extension RecordReader {
     /// Reads a page of a list without parsing it, unless selectors need the documents.
     nonisolated func listing(
-        _ query: RecordQuery, cache: RecordCache, path: String
+        _ query: StoreQuery, cache: RecordCache, path: String
     ) async throws(StoreError) -> RecordListing {
         try await cache.reading(isContinued: { $0.continuation != nil }) { () async throws(StoreError) in
             let page = try await page(query, after: query.continuation, limit: query.limit ?? .max, cache, path)
@@ -19,7 +19,7 @@ extension RecordReader {
     ///
     /// The calling task does the parsing, unless selectors need the documents.
     nonisolated func list(
-        _ query: RecordQuery, after start: ContinueToken?, limit: Int, cache: RecordCache, path: String
+        _ query: StoreQuery, after start: ContinueToken?, limit: Int, cache: RecordCache, path: String
     ) async throws(StoreError) -> RecordList {
         try await cache.reading(isContinued: { $0.continuation != nil }) { () async throws(StoreError) in
             let page = try await page(query, after: start, limit: limit, cache, path)
@@ -31,7 +31,7 @@ extension RecordReader {
     }
 
     private nonisolated func page(
-        _ query: RecordQuery, after start: ContinueToken?, limit: Int, _ cache: RecordCache, _ path: String
+        _ query: StoreQuery, after start: ContinueToken?, limit: Int, _ cache: RecordCache, _ path: String
     ) async throws(StoreError) -> Page {
         guard query.needsDocument else { return try await page(query, after: start, limit: limit, where: nil) }
         return try await page(query, after: start, limit: limit) { (row) throws(StoreError) in

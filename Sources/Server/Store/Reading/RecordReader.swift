@@ -65,7 +65,7 @@ actor RecordReader {
     /// - Returns: the rows.
     /// - Throws: `.expired` when the change log no longer holds the list's revision.
     func page(
-        _ query: RecordQuery, after start: ContinueToken?, limit: Int,
+        _ query: StoreQuery, after start: ContinueToken?, limit: Int,
         where isWanted: (@Sendable (StoredRow) throws(StoreError) -> Bool)?
     ) throws(StoreError) -> Page {
         var refusal: StoreError?

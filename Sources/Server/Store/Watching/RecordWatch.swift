@@ -1,7 +1,7 @@
 internal import Model
 
 /// An event of a watch.
-public enum WatchEvent: Sendable, Equatable {
+public enum RecordWatchEvent: Sendable, Equatable {
     /// A record was created, started to match the selectors, or is part of the initial state.
     case added(Record)
     /// A record was modified.
@@ -39,13 +39,13 @@ public struct RecordWatch: AsyncSequence, Sendable {
     private let feed: Feed
 
     init(
-        _ query: RecordQuery, from start: WatchStart, reader: RecordReader, cache: RecordCache, hub: ChangeHub,
+        _ query: StoreQuery, from start: WatchStart, reader: RecordReader, cache: RecordCache, hub: ChangeHub,
         path: String
     ) {
         feed = Feed(query: query, start: start, reader: reader, cache: cache, hub: hub, path: path)
     }
 
-    /// Requests a ``WatchEvent/bookmark(_:)``, which the watch sends as soon as it is up to date.
+    /// Requests a ``RecordWatchEvent/bookmark(_:)``, which the watch sends as soon as it is up to date.
     public func askBookmark() {
         feed.hub.askBookmark(for: feed.watcher)
     }
@@ -67,7 +67,7 @@ public struct RecordWatch: AsyncSequence, Sendable {
 
     /// The selection of a watch and its registration at the hub, which ends with this object.
     final class Feed: Sendable {
-        let query: RecordQuery
+        let query: StoreQuery
         let start: WatchStart
         let reader: RecordReader
         let cache: RecordCache
@@ -76,7 +76,7 @@ public struct RecordWatch: AsyncSequence, Sendable {
         let watcher: UInt64
 
         init(
-            query: RecordQuery, start: WatchStart, reader: RecordReader, cache: RecordCache, hub: ChangeHub,
+            query: StoreQuery, start: WatchStart, reader: RecordReader, cache: RecordCache, hub: ChangeHub,
             path: String
         ) {
             self.query = query
@@ -93,7 +93,7 @@ public struct RecordWatch: AsyncSequence, Sendable {
         }
 
         /// Converts a change to an event of this watch's selection; nil if the selection is not affected.
-        func event(for change: Change) -> WatchEvent? {
+        func event(for change: Change) -> RecordWatchEvent? {
             let new = change.kind == .deleted ? nil : change.record
             let isNew = new.map { query.matches($0) } ?? false
             guard let old = change.previous, query.matches(old) else {
@@ -110,7 +110,7 @@ public struct RecordWatch: AsyncSequence, Sendable {
         private static let stretch = 256
 
         private let feed: Feed
-        private var pending: ArraySlice<WatchEvent> = []
+        private var pending: ArraySlice<RecordWatchEvent> = []
         /// The revision up to which all events are sent or pending; nil until the initial state is complete.
         public private(set) var position: Int64?
         private var listed: ContinueToken?
@@ -122,14 +122,14 @@ public struct RecordWatch: AsyncSequence, Sendable {
         }
 
         /// Returns the next event; nil at the end.
-        public mutating func next() async throws(StoreError) -> WatchEvent? {
+        public mutating func next() async throws(StoreError) -> RecordWatchEvent? {
             try await next(isolation: nil)
         }
 
         /// Returns the next event; nil at the end.
         public mutating func next(
             isolation actor: isolated (any Actor)?
-        ) async throws(StoreError) -> WatchEvent? {
+        ) async throws(StoreError) -> RecordWatchEvent? {
             while true {
                 if let event = try await nextPresent() { return event }
                 guard !Task.isCancelled, let position else { return nil }
@@ -140,7 +140,7 @@ public struct RecordWatch: AsyncSequence, Sendable {
 
         /// Returns the next event if it is available now; nil when the watch is up to date, the task is cancelled or
         /// the store was closed.
-        public mutating func nextPresent() async throws(StoreError) -> WatchEvent? {
+        public mutating func nextPresent() async throws(StoreError) -> RecordWatchEvent? {
             while true {
                 if let event = pending.popFirst() { return event }
                 guard !Task.isCancelled else { return nil }

@@ -12,7 +12,7 @@ public protocol WatchReceiver: AnyObject, Sendable {
     ///   - events: The events in order; a bookmark only if it was requested.
     ///   - former: The revision up to which all events were received before.
     ///   - revision: The revision up to which the events are now complete.
-    func receive(_ events: [WatchEvent], after former: Int64, upTo revision: Int64)
+    func receive(_ events: [RecordWatchEvent], after former: Int64, upTo revision: Int64)
 
     /// Reports that the next changes are no longer in memory. The registration has ended; the receiver must read on
     /// itself.

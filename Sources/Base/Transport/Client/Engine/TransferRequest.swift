@@ -17,7 +17,7 @@ struct TransferRequest: Sendable {
         /// No body.
         case none
         /// A complete body.
-        case bytes(RequestBody)
+        case bytes(PinnedBody)
         /// A body that the observer supplies in parts, with its size if it is known.
         case streamed(byteCount: Int?)
     }
@@ -58,7 +58,7 @@ struct TransferRequest: Sendable {
 /// The bytes of a request at a fixed memory address, so that libcurl does not copy them.
 ///
 /// `@unchecked Sendable` is correct because the bytes never change after `init`.
-final class RequestBody: @unchecked Sendable {
+final class PinnedBody: @unchecked Sendable {
     let base: UnsafeMutableRawPointer
     let byteCount: Int
 

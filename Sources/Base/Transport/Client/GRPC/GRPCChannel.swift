@@ -40,7 +40,7 @@ public struct GRPCChannel: Sendable {
         var call = TransferRequest(
             kind: .call, method: "POST", path: method,
             fields: try GRPCRequestHeaders.make(endpoint, method: method, metadata: options.metadata),
-            body: .bytes(RequestBody(framing: request)), deadline: .after(options.timeout), lane: options.lane,
+            body: .bytes(PinnedBody(framing: request)), deadline: .after(options.timeout), lane: options.lane,
             isIdempotent: options.isIdempotent)
         // Frequent small questions spare the server a timer; they are reset when their time is over.
         if !call.isShared { call.serverGrace = .milliseconds(100) }

@@ -26,7 +26,7 @@ public final class GRPCStream: AsyncSequence, Sendable {
         call = GRPCStreamCall(verdict)
         var sent = TransferRequest(
             kind: .stream, method: "POST", path: method,
-            body: request.map { .bytes(RequestBody(framing: $0)) } ?? .streamed(byteCount: nil),
+            body: request.map { .bytes(PinnedBody(framing: $0)) } ?? .streamed(byteCount: nil),
             deadline: .after(options.timeout), idleTimeout: options.idleTimeout?.limited,
             isIdempotent: options.isIdempotent)
         do {
@@ -47,7 +47,7 @@ public final class GRPCStream: AsyncSequence, Sendable {
     ///
     /// It waits in a buffer until the connection is open, and is ignored after the end of the stream.
     public func send(_ bytes: [UInt8]) {
-        if call.outbox.append(RequestBody(framing: bytes)) {
+        if call.outbox.append(PinnedBody(framing: bytes)) {
             engine.loop.post(.resume(transfer, sending: true))
         }
     }

@@ -3,7 +3,7 @@ import Synchronization
 /// The messages of a stream that were not sent yet.
 final class StreamOutbox: Sendable {
     private struct State {
-        var frames: [RequestBody] = []
+        var frames: [PinnedBody] = []
         var offset = 0
         var isFinished = false
         var isIdle = false
@@ -15,7 +15,7 @@ final class StreamOutbox: Sendable {
     /// Adds a frame.
     ///
     /// Returns true if the engine must be informed, because it had nothing to send.
-    func append(_ frame: RequestBody) -> Bool {
+    func append(_ frame: PinnedBody) -> Bool {
         state.withLock { state in
             if !state.isDiscarded && !state.isFinished {
                 state.frames.append(frame)

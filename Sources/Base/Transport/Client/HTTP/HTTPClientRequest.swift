@@ -75,7 +75,7 @@ public struct HTTPClientRequest: Sendable {
         let isSupplied = kind == .call && idleTimeout != nil && content?.isEmpty == false
         return TransferRequest(
             kind: kind, method: method, path: path, headers: lines,
-            body: content.map { isSupplied ? .streamed(byteCount: $0.count) : .bytes(RequestBody($0)) } ?? .none,
+            body: content.map { isSupplied ? .streamed(byteCount: $0.count) : .bytes(PinnedBody($0)) } ?? .none,
             deadline: .after(timeout),
             idleTimeout: idleTimeout?.limited, isIdempotent: isIdempotent)
     }

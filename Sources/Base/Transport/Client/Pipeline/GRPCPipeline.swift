@@ -97,7 +97,7 @@ public final class GRPCPipeline {
     ///
     /// - Throws: `GRPCError` if the connection broke. Calls that were sent may have taken effect.
     public func send(_ messages: [[UInt8]]) throws(GRPCError) {
-        for message in messages { calls.add(RequestBody(framing: message), headers) }
+        for message in messages { calls.add(PinnedBody(framing: message), headers) }
         try advance([])
     }
 
@@ -106,7 +106,7 @@ public final class GRPCPipeline {
     /// - Throws: `GRPCError` if the metadata is invalid or the connection broke.
     public func send(_ message: [UInt8], method: String, metadata: [(name: String, value: String)]) throws(GRPCError) {
         calls.add(
-            RequestBody(framing: message), try GRPCRequestHeaders.make(endpoint, method: method, metadata: metadata))
+            PinnedBody(framing: message), try GRPCRequestHeaders.make(endpoint, method: method, metadata: metadata))
         try advance([])
     }
 

@@ -16,9 +16,9 @@ final class OrderedCalls: HTTP2Delegate {
     /// The number of calls so far.
     private(set) var count: Int = 0
     /// The calls that have not begun, the next one last, and those that were added after them.
-    private var next: [(body: RequestBody, headers: HTTP2Headers)] = []
-    private var later: [(body: RequestBody, headers: HTTP2Headers)] = []
-    private var writing: (id: Int32, body: RequestBody, offset: Int)?
+    private var next: [(body: PinnedBody, headers: HTTP2Headers)] = []
+    private var later: [(body: PinnedBody, headers: HTTP2Headers)] = []
+    private var writing: (id: Int32, body: PinnedBody, offset: Int)?
     private var open: [Int32: GRPCUnaryAnswer] = [:]
 
     init(_ verdict: GRPCVerdict) { self.verdict = verdict }
@@ -27,7 +27,7 @@ final class OrderedCalls: HTTP2Delegate {
     var unanswered: Int { open.count + next.count + later.count }
 
     /// Adds a call after all others.
-    func add(_ body: RequestBody, _ headers: HTTP2Headers) {
+    func add(_ body: PinnedBody, _ headers: HTTP2Headers) {
         later.append((body, headers))
         count += 1
     }

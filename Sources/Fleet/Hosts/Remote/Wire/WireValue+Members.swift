@@ -111,16 +111,16 @@ extension MemberChange: WireRecord {
     static let fields: [WireField<Self>] = [.init("identity", \.identity), .init("state", \.state)]
 }
 
-extension MemberReport.Process: WireRecord {
-    static let blank = MemberReport.Process(hasFlagsOfSpec: false)
+extension HostedMemberReport.Process: WireRecord {
+    static let blank = HostedMemberReport.Process(hasFlagsOfSpec: false)
     static let fields: [WireField<Self>] = [
         .init("version", \.version), .init("hasFlagsOfSpec", \.hasFlagsOfSpec), .init("resources", \.resources),
         .init("hasStorageOfSpec", \.hasStorageOfSpec),
     ]
 }
 
-extension MemberReport: WireRecord {
-    static let blank = MemberReport(state: .stopped)
+extension HostedMemberReport: WireRecord {
+    static let blank = HostedMemberReport(state: .stopped)
     static let fields: [WireField<Self>] = [
         .init("state", \.state), .init("process", \.process), .init("memoryKills", \.memoryKills),
     ]

@@ -2,7 +2,7 @@ import Model
 import Transport
 
 /// One event of a watch.
-struct WatchEvent: Sendable {
+struct APIWatchEvent: Sendable {
     /// The types of events.
     enum Kind: String, Sendable {
         /// The record was created, or now matches the selection.
@@ -26,7 +26,7 @@ struct WatchEvent: Sendable {
 /// Reads the events of one watch.
 ///
 /// The server sends each event as one line of JSON.
-struct WatchStream {
+struct WatchEventReader {
     private var chunks: HTTPClientStream.Iterator
     private var buffer: [UInt8] = []
     private var hasEnded = false
@@ -40,7 +40,7 @@ struct WatchStream {
     /// A new watch can then continue from the last revision.
     ///
     /// - Throws: `APIError` for an error that the server reports in the stream, such as a compacted revision.
-    mutating func next() async throws -> WatchEvent? {
+    mutating func next() async throws -> APIWatchEvent? {
         while true {
             if let end = buffer.firstIndex(of: UInt8(ascii: "\n")) {
                 let line = Array(buffer[..<end])
@@ -58,14 +58,14 @@ struct WatchStream {
         }
     }
 
-    private func event(_ line: [UInt8]) throws -> WatchEvent {
+    private func event(_ line: [UInt8]) throws -> APIWatchEvent {
         guard let value = try? Value(json: line), let type = value["type"]?.string, let object = value["object"] else {
             throw APIError.unintelligible("the server sent a line in the watch stream that is not an event")
         }
-        if type == "ERROR" { throw APIError.refused(APIStatus(status: object)) }
-        guard let kind = WatchEvent.Kind(rawValue: type) else {
+        if type == "ERROR" { throw APIError.refused(APIRejection(status: object)) }
+        guard let kind = APIWatchEvent.Kind(rawValue: type) else {
             throw APIError.unintelligible("the server sent a watch event of the unknown type \"\(type)\"")
         }
-        return WatchEvent(kind: kind, object: object)
+        return APIWatchEvent(kind: kind, object: object)
     }
 }

@@ -1,5 +1,5 @@
 /// Gives numbers to a limited count of names, so that requests can be counted without strings.
-struct NameTable {
+struct NameNumbers {
     /// The number for a name that the log does not have.
     static let unknown: Int = 0
     /// The number for all names that came after the table was full.

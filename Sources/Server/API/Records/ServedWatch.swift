@@ -8,7 +8,7 @@ import Transport
 /// A task sends the initial state and missed changes. When the stream is up to date, it registers as a receiver at the
 /// store, and needs no task and no timer while nothing changes. If the client reads too slowly, a task takes over again
 /// and waits for the client.
-final class WatchStream: WatchReceiver {
+final class ServedWatch: WatchReceiver {
     /// The options of a watch.
     struct Options: Sendable {
         /// Whether the watch starts with the current state, which is encoded for this stream alone.
@@ -99,7 +99,7 @@ final class WatchStream: WatchReceiver {
 
     // MARK: Without a task
 
-    func receive(_ events: [WatchEvent], after former: Int64, upTo revision: Int64) {
+    func receive(_ events: [RecordWatchEvent], after former: Int64, upTo revision: Int64) {
         let behind = state.withLock { state -> Int64? in
             state.position = former
             guard let writer = state.writer else { return nil }
@@ -157,7 +157,7 @@ final class WatchStream: WatchReceiver {
     // MARK: Lines
 
     /// Returns the line for an event; empty for a bookmark that the client did not request.
-    private func line(for event: WatchEvent, _ state: inout State) -> [UInt8] {
+    private func line(for event: RecordWatchEvent, _ state: inout State) -> [UInt8] {
         switch event {
         case .added(let record): return line(.added, record, &state)
         case .modified(let record, from: _): return line(.modified, record, &state)

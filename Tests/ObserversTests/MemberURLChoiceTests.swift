@@ -4,7 +4,7 @@ import Testing
 @testable import Observers
 
 /// Who answers at a URL, and what its Status contains.
-struct MemberAddressTests {
+struct MemberURLChoiceTests {
     @Test(
         "The URL of a member is the one at which that member answers",
         arguments: [
@@ -15,9 +15,9 @@ struct MemberAddressTests {
             ([("a", .unknown), ("b", .unknown)], "a"),
             ([("a", .member(1)), ("b", .member(3))], "a"),
             ([], nil),
-        ] as [([(String, MemberAddress.Respondent)], String?)])
-    func choice(answers: [(String, MemberAddress.Respondent)], expected: String?) {
-        #expect(MemberAddress.choose(for: 2, from: answers.map { (url: $0.0, respondent: $0.1) }) == expected)
+        ] as [([(String, MemberURLChoice.Respondent)], String?)])
+    func choice(answers: [(String, MemberURLChoice.Respondent)], expected: String?) {
+        #expect(MemberURLChoice.choose(for: 2, from: answers.map { (url: $0.0, respondent: $0.1) }) == expected)
     }
 
     @Test(

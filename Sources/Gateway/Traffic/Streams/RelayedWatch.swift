@@ -1,6 +1,6 @@
 /// One watch of a client, and how far the client has got.
-final class Watch {
-    let request: WatchRequest.Creation
+final class RelayedWatch {
+    let request: ClientWatchMessage.Creation
     /// The ID that the client knows; nil until the client has the confirmation.
     var clientID: Int64?
     /// The ID at the present member; nil until that member has confirmed the watch.
@@ -22,9 +22,9 @@ final class Watch {
     /// Whether its start is a revision of a cluster that has been replaced.
     var isOfFormerHistory: Bool = false
 
-    init(_ request: WatchRequest.Creation) { self.request = request }
+    init(_ request: ClientWatchMessage.Creation) { self.request = request }
 
-    var size: Int { WatchRequest.create(request).size }
+    var size: Int { ClientWatchMessage.create(request).size }
 
     /// Notes that the client has all events up to `revision`.
     func advance(to revision: Int64) {

@@ -5,18 +5,18 @@ import Etcd
 /// At a new member each watch starts again at its position, and the events that the client has are dropped. Starting
 /// one revision later would leave progress requests unanswered until the next write. The client keeps its IDs and sees
 /// no second confirmation. Times are monotonic nanoseconds.
-package final class WatchStream {
+package final class RelayedWatchStream {
     /// The limit for the watches and waiting requests of one stream: about 100,000 watches with short keys.
     static let largestState: Int = 32 << 20
 
     /// The watches that the client knows, by its IDs.
-    private var watches: [Int64: Watch] = [:]
+    private var watches: [Int64: RelayedWatch] = [:]
     /// The watches that the member has confirmed, by its IDs.
-    private var confirmed: [Int64: Watch] = [:]
+    private var confirmed: [Int64: RelayedWatch] = [:]
     /// The watches that were sent to the member; it confirms them in this order.
-    private var unconfirmed: ArraySlice<Watch> = []
+    private var unconfirmed: ArraySlice<RelayedWatch> = []
     /// A cancellation or progress request waits for the confirmations before it, and later requests wait behind it.
-    private var waiting: ArraySlice<WatchRequest> = []
+    private var waiting: ArraySlice<ClientWatchMessage> = []
     private var nextID: Int64 = 0
     private var stateBytes: Int = 0
     private var reader: WatchAnswerReader = WatchAnswerReader()
@@ -116,8 +116,8 @@ package final class WatchStream {
     /// - Throws: the end of the stream, if the message is damaged or the stream has too many watches.
     package func request(_ message: UnsafeRawBufferPointer, now: Int64, to outlet: some StreamOutlet) throws(StreamEnd)
     {
-        let read: WatchRequest?
-        do { read = try WatchRequest.read(message) } catch { throw .unreadableRequest }
+        let read: ClientWatchMessage?
+        do { read = try ClientWatchMessage.read(message) } catch { throw .unreadableRequest }
         guard let read else { return }
         stateBytes += read.size
         guard stateBytes <= Self.largestState else {
@@ -130,7 +130,7 @@ package final class WatchStream {
     private func proceed(now: Int64, to outlet: some StreamOutlet) {
         while isAttached, let request = waiting.first {
             switch request {
-            case .create(let creation): send(Watch(creation), now: now, to: outlet)
+            case .create(let creation): send(RelayedWatch(creation), now: now, to: outlet)
             case .cancel(let id):
                 guard unconfirmed.isEmpty, !isInsideAnswer else { return }
                 cancel(id, to: outlet)
@@ -141,7 +141,7 @@ package final class WatchStream {
                 // Without a watch, only old members answer.
                 if !confirmed.isEmpty || place?.hasReliableProgress != true {
                     progress.noteClients(now: now)
-                    outlet.toMember(encoded: WatchRequest.encodedProgress)
+                    outlet.toMember(encoded: ClientWatchMessage.encodedProgress)
                 }
                 stateBytes -= request.size
             }
@@ -149,7 +149,7 @@ package final class WatchStream {
         }
     }
 
-    private func send(_ watch: Watch, now: Int64, to outlet: some StreamOutlet) {
+    private func send(_ watch: RelayedWatch, now: Int64, to outlet: some StreamOutlet) {
         if now == historyChanged, watch.request.start > 0 { watch.isOfFormerHistory = true }
         watch.repeatsThrough = watch.position ?? 0
         watch.firstProgress = progress.sent + 1
@@ -161,12 +161,12 @@ package final class WatchStream {
         guard let watch = watches.removeValue(forKey: id) else { return }
         guard let memberID = watch.memberID else { return confirmCancellation(of: watch, to: outlet) }
         watch.isCancelled = true
-        outlet.toMember(encoded: WatchRequest.encodedCancel(memberID))
+        outlet.toMember(encoded: ClientWatchMessage.encodedCancel(memberID))
     }
 
     private func requestProgress(now: Int64, to outlet: some StreamOutlet) {
         progress.noteOwn(now: now)
-        outlet.toMember(encoded: WatchRequest.encodedProgress)
+        outlet.toMember(encoded: ClientWatchMessage.encodedProgress)
     }
 
     // MARK: Answers
@@ -275,13 +275,13 @@ package final class WatchStream {
         outlet.toClient(encoded: head.encoded(id: head.id))
     }
 
-    private func removeFromMember(_ watch: Watch, to outlet: some StreamOutlet) {
+    private func removeFromMember(_ watch: RelayedWatch, to outlet: some StreamOutlet) {
         guard let id = watch.memberID else { return }
         (watch.memberID, confirmed[id]) = (nil, nil)
-        outlet.toMember(encoded: WatchRequest.encodedCancel(id))
+        outlet.toMember(encoded: ClientWatchMessage.encodedCancel(id))
     }
 
-    private func endAsCompacted(_ watch: Watch, at revision: Int64, to outlet: some StreamOutlet) {
+    private func endAsCompacted(_ watch: RelayedWatch, at revision: Int64, to outlet: some StreamOutlet) {
         (watch.isCompacted, hasLostWatch) = (true, true)
         removeFromMember(watch, to: outlet)
         var end = WatchHead(header: header, isCancelled: true, compactRevision: max(revision, 1))
@@ -289,7 +289,7 @@ package final class WatchStream {
         outlet.toClient(encoded: end.encoded(id: watch.clientID ?? WatchHead.noID))
     }
 
-    private func confirmCancellation(of watch: Watch, to outlet: some StreamOutlet) {
+    private func confirmCancellation(of watch: RelayedWatch, to outlet: some StreamOutlet) {
         stateBytes -= watch.size
         let confirmation = WatchHead(header: header, isCancelled: true)
         outlet.toClient(encoded: confirmation.encoded(id: watch.clientID ?? WatchHead.noID))

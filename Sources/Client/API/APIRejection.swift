@@ -2,7 +2,7 @@ import Manifests
 import Model
 
 /// The reason why the server rejected a request: the `Status` object of the Kubernetes API.
-struct APIStatus: Sendable, Equatable {
+struct APIRejection: Sendable, Equatable {
     /// A problem with one field of the record.
     struct Cause: Sendable, Equatable {
         /// The path of the field, such as `spec.endpoints[0]`.
@@ -75,13 +75,13 @@ extension FieldPath {
 
 extension Manifest {
     /// The problems that the server reported for this manifest, each with the line of its field.
-    func problems(_ status: APIStatus) -> [ManifestProblem] {
+    func problems(_ status: APIRejection) -> [ManifestProblem] {
         guard !status.causes.isEmpty else { return [problem(at: FieldPath(), status.message)] }
         return status.causes.map { problem(at: FieldPath(parsing: $0.field), $0.message) }
     }
 }
 
-extension APIStatus {
+extension APIRejection {
     /// The managers that own the fields of a rejected apply; empty if the request was rejected for another reason.
     var conflictingOwners: Set<String> {
         let lead = "conflict with \""

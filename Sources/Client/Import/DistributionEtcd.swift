@@ -1,7 +1,7 @@
 /// The etcd of a Kubernetes distribution, as the files on one of its nodes describe it.
 ///
 /// All paths are paths on this machine, not in a container.
-struct InstalledEtcd: Sendable, Equatable {
+struct DistributionEtcd: Sendable, Equatable {
     /// A client certificate with its key.
     struct KeyPair: Sendable, Equatable {
         var certificate: String
@@ -30,7 +30,7 @@ struct InstalledEtcd: Sendable, Equatable {
     var server: RancherServer?
 }
 
-extension InstalledEtcd {
+extension DistributionEtcd {
     /// Describes a member by its flags, without a client certificate.
     ///
     /// - Parameters:

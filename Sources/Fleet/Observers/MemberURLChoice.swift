@@ -27,7 +27,7 @@ extension EvidenceFailure {
 }
 
 /// Chooses the URL of a member that advertises several.
-enum MemberAddress {
+enum MemberURLChoice {
     /// Who answers at a URL.
     enum Respondent: Sendable, Equatable {
         /// The member with this ID.

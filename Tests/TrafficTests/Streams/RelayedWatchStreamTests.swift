@@ -4,10 +4,10 @@ import Testing
 
 @testable import Traffic
 
-struct WatchStreamTests {
+struct RelayedWatchStreamTests {
     /// A stream between a scripted client and scripted members.
     final class Script {
-        let stream = WatchStream()
+        let stream = RelayedWatchStream()
         let outlet = RecordedOutlet()
         var place: StreamPlace
         var now: Int64 = 0

@@ -1,7 +1,7 @@
 public import Model
 
 /// The selection of records for a list or a watch.
-public struct RecordQuery: Sendable {
+public struct StoreQuery: Sendable {
     /// The kind.
     public var kind: Kind
     /// The namespace; nil for all.

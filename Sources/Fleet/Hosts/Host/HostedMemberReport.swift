@@ -1,7 +1,7 @@
 public import Model
 
 /// What a host reports about the process of a member.
-public struct MemberReport: Sendable, Equatable {
+public struct HostedMemberReport: Sendable, Equatable {
     /// The settings of a running process.
     public struct Process: Sendable, Equatable {
         /// The version of its binary; nil if the binary was moved or replaced since the start.
@@ -30,7 +30,7 @@ public struct MemberLogPart: Sendable, Equatable {
     public var end: Int
 }
 
-extension MemberReport {
+extension HostedMemberReport {
     /// Compares what a supervisor sees of a member with its spec.
     init(of member: MemberSpec, in home: MemberDirectory, under supervisor: MemberSupervisor, _ installed: [EtcdBinary])
         async

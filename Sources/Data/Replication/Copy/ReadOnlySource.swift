@@ -1,7 +1,7 @@
 internal import Etcd
 
 /// The source of a copy, which is only read.
-struct CopySource: Sendable {
+struct ReadOnlySource: Sendable {
     /// The name of the source in messages.
     static let subject = "the source"
 

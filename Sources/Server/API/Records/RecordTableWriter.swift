@@ -2,7 +2,7 @@ import Model
 import Store
 
 /// Records as a table (`meta.k8s.io/v1 Table`) for `kubectl get`, written directly as JSON.
-struct RecordTable: Sendable {
+struct RecordTableWriter: Sendable {
     let kind: RegisteredKind
     let inclusion: RecordForm.Inclusion
     let cells: RowCells

@@ -2,7 +2,7 @@
 import Model
 import Testing
 
-struct ApplicationTests {
+struct ManifestApplicationTests {
     @Test("A manifest replaces the spec whole, adds labels and annotations, and leaves the rest of the record")
     func merge() {
         let current: Value = [
@@ -16,7 +16,7 @@ struct ApplicationTests {
             "apiVersion": "v", "kind": "X", "metadata": ["name": "n", "namespace": "default", "labels": ["x": "2"]],
             "spec": ["a": 1],
         ]
-        let merged = Application.merge(manifest, into: current)
+        let merged = ManifestApplication.merge(manifest, into: current)
         #expect(merged["spec"] == ["a": 1])
         #expect(merged["status"] == ["phase": "Running"])
         #expect(merged["extra"] == nil)
@@ -30,7 +30,7 @@ struct ApplicationTests {
     func unchanged() {
         let current: Value = ["kind": "X", "metadata": ["name": "n", "uid": "u"], "spec": ["a": 1, "b": ["c": "d"]]]
         let manifest: Value = ["spec": ["b": ["c": "d"], "a": 1], "kind": "X", "metadata": ["name": "n"]]
-        #expect(Application.merge(manifest, into: current) == current)
+        #expect(ManifestApplication.merge(manifest, into: current) == current)
     }
 
     @Test(
@@ -51,9 +51,9 @@ struct ApplicationTests {
             #"{"kind":"Status","reason":"Invalid","message":"m","details":{"causes":[{"field":"f","message":"c"}]}}"#
                 .utf8)
         #expect(
-            APIStatus(code: 422, body: body)
-                == APIStatus(code: 422, reason: "Invalid", message: "m", causes: [.init(field: "f", message: "c")]))
-        #expect(APIStatus(code: 502, body: Array("Bad gateway\n".utf8)).message == "Bad gateway")
-        #expect(APIStatus(code: 500, body: []).message == "the server answered 500 and gave no reason")
+            APIRejection(code: 422, body: body)
+                == APIRejection(code: 422, reason: "Invalid", message: "m", causes: [.init(field: "f", message: "c")]))
+        #expect(APIRejection(code: 502, body: Array("Bad gateway\n".utf8)).message == "Bad gateway")
+        #expect(APIRejection(code: 500, body: []).message == "the server answered 500 and gave no reason")
     }
 }

@@ -1,7 +1,7 @@
 package import Model
 
 /// A server-side apply by one manager: first the resulting record, then, after validation, its field owners.
-package struct Application: Sendable {
+package struct ManagedApply: Sendable {
     /// The resulting record, before validation: the applied fields, and the existing fields that the manager did not
     /// remove.
     package let document: Value

@@ -1,7 +1,7 @@
 import Etcd
 
 /// A message of a client on a watch stream.
-enum WatchRequest: Equatable {
+enum ClientWatchMessage: Equatable {
     case create(Creation)
     case cancel(Int64)
     case progress
@@ -57,8 +57,8 @@ enum WatchRequest: Equatable {
     /// Reads a request; nil for one that etcd ignores.
     ///
     /// Of several kinds in one message the last counts, as in etcd.
-    static func read(_ bytes: UnsafeRawBufferPointer) throws(ProtobufError) -> WatchRequest? {
-        var request: WatchRequest?
+    static func read(_ bytes: UnsafeRawBufferPointer) throws(ProtobufError) -> ClientWatchMessage? {
+        var request: ClientWatchMessage?
         var reader = ProtobufReader(bytes)
         while let field = try reader.next() {
             switch field.number {
