@@ -17,4 +17,12 @@ package enum JobState<Progress: Sendable, Output: Sendable>: Sendable {
         case .absent, .succeeded, .failed, .cancelled: false
         }
     }
+
+    /// Whether the job has a result, which stays on its board until it is collected.
+    package var hasEnded: Bool {
+        switch self {
+        case .succeeded, .failed, .cancelled: true
+        case .absent, .waiting, .running: false
+        }
+    }
 }

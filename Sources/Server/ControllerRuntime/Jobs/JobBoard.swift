@@ -59,6 +59,7 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
     public nonisolated let name: String
     private let limit: Int
     private let wakeups: Wakeups
+    private let clock: any JobClock
     private let logger: Logger
     private var entries: [Key: Entry] = [:]
     private var failures: [Key: JobFailures] = [:]
@@ -78,12 +79,14 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
     ///   - name: The name of this group of jobs, for logs.
     ///   - limit: How many jobs run at once.
     ///   - wakeups: Wakes the record when a job ends.
+    ///   - clock: The time of the jobs, and of the delays after their failures.
     ///   - logger: Logs failed jobs.
-    public init(_ name: String, limit: Int, wakeups: Wakeups, logger: Logger) {
+    public init(_ name: String, limit: Int, wakeups: Wakeups, clock: any JobClock = SystemClock(), logger: Logger) {
         precondition(limit > 0, "a board must run at least one job at a time")
         self.name = name
         self.limit = limit
         self.wakeups = wakeups
+        self.clock = clock
         self.logger = logger
         (inbox, outbox) = AsyncStream.makeStream()
     }
@@ -119,8 +122,8 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
         guard entries[key] == nil else { return false }
         let order = Order(
             key: key, record: RecordID(of: record), generation: record.metadata.generation, resource: resource,
-            retries: retries, handle: JobHandle<Progress>(), work: work)
-        if let due = failures[key]?.due(generation: order.generation), due > .now {
+            retries: retries, handle: JobHandle<Progress>(clock: clock), work: work)
+        if let due = failures[key]?.due(generation: order.generation), due > clock.instant {
             entries[key] = .delayed(order, until: due)
             outbox.yield(.release(key, at: due))
         } else {
@@ -195,7 +198,7 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
 
     private func release(_ key: Key, at time: ContinuousClock.Instant) async {
         // The sleep fails only if the board stops. The job may have been cancelled and started again meanwhile.
-        guard (try? await Task.sleep(until: time, clock: .continuous)) != nil,
+        guard (try? await clock.sleep(for: time - clock.instant)) != nil,
             case .delayed(let job, let due) = entries[key], due <= time
         else { return }
         enqueue(job)
@@ -257,7 +260,7 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
         dropOldResults()
         if case .success = result { failures[job.key] = nil }
         if case .failure(let error) = result, !(error is CancellationError) {
-            let now = ContinuousClock.now
+            let now: ContinuousClock.Instant = clock.instant
             failures[job.key] = JobFailures(
                 error, after: failures[job.key], generation: job.generation, retries: job.retries, at: now)
             if failures.count > Self.keptResults { failures = failures.filter { !$0.value.isForgotten(at: now) } }

@@ -1,12 +1,14 @@
 import Synchronization
 
-/// Connects a job with its board: the job reports progress, and the board can cancel the job.
+/// Connects a job with its board: the job reads the time and reports progress, and the board can cancel the job.
 public final class JobHandle<Progress: Sendable>: Sendable {
+    public let clock: any JobClock
     private let reported = Mutex<Progress?>(nil)
     private let cancellation: AsyncStream<Never>
     private let canceller: AsyncStream<Never>.Continuation
 
-    init() {
+    init(clock: any JobClock) {
+        self.clock = clock
         (cancellation, canceller) = AsyncStream.makeStream()
     }
 
