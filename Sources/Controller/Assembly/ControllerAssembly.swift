@@ -327,10 +327,9 @@ public struct ControllerAssembly: Sendable {
         let boards = BackupBoards(transfers: jobs, checks: presence, chores: chores)
         return BackupReconciler(
             reader: BackupReader(store: store, access: access, reach: reach, archives: archives, boards: boards),
-            executor: BackupExecutor(
-                access: access, keys: BackupKeys(store: store), archives: archives, origins: origins,
-                settings: { [store] in try await BackedUpSettings(store: store).document(of: $0, member: $1, at: $2) },
-                boards: boards, wakeups: wakeups), events: events)
+            access: access, keys: BackupKeys(store: store), archives: archives, origins: origins,
+            settings: { [store] in try await BackedUpSettings(store: store).document(of: $0, member: $1, at: $2) },
+            boards: boards, wakeups: wakeups, events: events)
     }
 
     /// Notes that this controller leads now, after another one may have made backups.
@@ -346,14 +345,11 @@ public struct ControllerAssembly: Sendable {
     }
 
     var inspectionReconciler: InspectionReconciler {
-        let boards = ReadingBoards(snapshots: readings, watches: watches)
-        return InspectionReconciler(
-            reader: InspectionReader(
-                store: store, access: access, observer: observing, boards: boards, traffic: traffic, etcd: installedEtcd
-            ),
-            executor: InspectionExecutor(
-                observations: observations, boards: boards, origins: origins, scratch: archives.scratchDirectory),
-            leaks: leaks, events: events)
+        InspectionReconciler(
+            observer: InspectionObserver(
+                store: store, access: access, observer: observing, traffic: traffic, etcd: installedEtcd),
+            observations: observations, boards: ReadingBoards(snapshots: readings, watches: watches), origins: origins,
+            scratch: archives.scratchDirectory, leaks: leaks, events: events)
     }
 
     /// The component that deletes the profiles of deleted clusters.
@@ -403,7 +399,7 @@ public struct ControllerAssembly: Sendable {
 
     var gatewayReconciler: GatewayReconciler {
         GatewayReconciler(
-            reader: GatewayReader(store: store, hosts: local.hosts, instances: gatewayInstances, board: gatewayBoard),
+            reader: GatewayReader(store: store, hosts: local.hosts, instances: gatewayInstances), board: gatewayBoard,
             configurator: gatewayConfigurator, instances: gatewayInstances, traffic: trafficBoard, events: events,
             policies: trafficPolicies)
     }

@@ -9,19 +9,16 @@ struct GatewayReader: Sendable {
     let store: RecordStore
     let hosts: HostBoard
     let instances: GatewayInstances
-    let board: GatewayBoard
 
     /// The records and hosts that concern a gateway.
     func facts(of gateway: EtcdGateway, at now: Timestamp) async throws -> GatewayFacts {
         var facts = GatewayFacts()
-        let (namespace, names) = (gateway.metadata.namespace, Set([gateway.clusterName, gateway.spec.clusterRef.name]))
+        let namespace: String = gateway.metadata.namespace
         facts.hosts = hosts.views(at: now, withPodsFor: .gateway, of: gateway.metadata)
-        guard gateway.metadata.deletionTimestamp == nil else {
-            board.note(RecordID(of: gateway), serves: [])
-            return facts
+        guard gateway.metadata.deletionTimestamp == nil else { return facts }
+        for name in gateway.followedClusters {
+            facts.clusters[name] = try await store.find(EtcdCluster.self, named: name, in: namespace)
         }
-        board.note(RecordID(of: gateway), serves: names)
-        for name in names { facts.clusters[name] = try await store.find(EtcdCluster.self, named: name, in: namespace) }
         facts.migrations = try await store.list(EtcdMigration.self, in: namespace)
         if gateway.status.instances.contains(where: { $0.startTime == nil }) {
             // A new instance must not start with the cluster that a migration has just left.

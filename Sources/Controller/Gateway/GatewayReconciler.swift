@@ -3,10 +3,15 @@ import Crypto
 import Members
 import Model
 import Plans
+import Store
 
 /// Keeps the instances of each gateway running with the configuration that its record and its cluster ask for.
-struct GatewayReconciler: Reconciler {
+struct GatewayReconciler: StageReconciler {
+    typealias Decider = GatewayStep
+    typealias Object = EtcdGateway
+
     let reader: GatewayReader
+    let board: GatewayBoard
     let configurator: GatewayConfigurator
     let instances: GatewayInstances
     let traffic: TrafficBoard
@@ -21,7 +26,7 @@ struct GatewayReconciler: Reconciler {
             group.addTask {
                 var gateway = stored
                 do {
-                    let outcome = try await pass(&gateway)
+                    let outcome = try await runStage(&gateway)
                     return (gateway, .success(outcome))
                 } catch {
                     return (gateway, .failure(error))
@@ -38,23 +43,32 @@ struct GatewayReconciler: Reconciler {
         return try result.1.get()
     }
 
-    private func pass(_ gateway: inout EtcdGateway) async throws -> Outcome {
-        var facts = try await reader.facts(of: gateway, at: .now)
-        if let next = take(GatewayStep.route(gateway, facts, now: .now), &gateway) { return next }
-        var shared = try await prepare(gateway, &facts)
-        let round = try await policies.begin(gateway, at: .now)
-        if shared?.cluster.quota == nil { shared?.cluster.quota = round.quota }
-        // A switch reaches the instances before any host is asked for room.
-        let results = await call(GatewayStep.calls(to: gateway, facts), of: gateway, shared, round.limits)
-        // Cancelled calls look like silent hosts.
-        try Task.checkCancellation()
-        policies.end(round, of: gateway, results: results)
-        try await AbandonedHolds(store: reader.store, instances: instances).release(in: results, of: gateway)
-        facts.trafficFindings = await traffic.findings(of: gateway, after: results)
-        let sites = try await sites(for: gateway, &facts)
-        try Task.checkCancellation()
-        let next = take(GatewayStatusStep.step(gateway, facts, results: results, sites: sites, now: .now), &gateway)
-        return next ?? .settled
+    func facts(of gateway: EtcdGateway, in now: Timestamp) async throws -> GatewayFacts {
+        try await reader.facts(of: gateway, at: now)
+    }
+
+    func perform(_ effect: GatewayEffect, for gateway: EtcdGateway, noting facts: inout GatewayFacts) async throws {
+        switch effect {
+        case .follow(let clusters): board.note(RecordID(of: gateway), serves: clusters)
+        case .configure(let cluster): try await configure(gateway, for: cluster, &facts)
+        case .call(let calls):
+            var shared: GatewayConfiguration? = facts.configuration
+            let round: TrafficPolicyRound = try await policies.begin(gateway, at: .now)
+            if shared?.cluster.quota == nil { shared?.cluster.quota = round.quota }
+            facts.results = await call(calls, of: gateway, shared, round.limits)
+            // Cancelled calls look like silent hosts.
+            try Task.checkCancellation()
+            policies.end(round, of: gateway, results: facts.results)
+        case .releaseAbandonedHolds:
+            try await AbandonedHolds(store: reader.store, instances: instances).release(in: facts.results, of: gateway)
+        case .judgeTraffic:
+            facts.trafficFindings = await traffic.findings(of: gateway, after: facts.results)
+            try Task.checkCancellation()
+        case .askForRoom: facts.objections = try await reader.objections(to: gateway, on: facts.hosts)
+        case .allocatePorts(let sites):
+            try await allocatePorts(at: sites, &facts)
+            try Task.checkCancellation()
+        }
     }
 
     /// Whether only times and counts changed.
@@ -78,28 +92,20 @@ struct GatewayReconciler: Reconciler {
         return quiet == old
     }
 
-    private func take(_ step: GatewayStep.Result, _ gateway: inout EtcdGateway) -> Outcome? {
-        gateway = step.record
-        events.record(step.events, for: gateway)
-        return step.next
-    }
-
-    /// The part of the configuration that all instances share; nil if they keep the one that they have.
-    private func prepare(_ gateway: EtcdGateway, _ facts: inout GatewayFacts) async throws -> GatewayConfiguration? {
-        guard let cluster = GatewayStep.servedCluster(of: gateway, facts) else { return nil }
+    private func configure(_ gateway: EtcdGateway, for name: String, _ facts: inout GatewayFacts) async throws {
+        guard let cluster = facts.clusters[name] else { return }
         do {
             let material = try await configurator.material(of: gateway, for: cluster, at: .now)
-            (facts.front, facts.problem, facts.certificateExpires) = (
-                material.front, material.problem, material.expires
-            )
+            facts.configuration = material.configuration
+            facts.front = material.front
+            facts.problem = material.problem
+            facts.certificateExpires = material.expires
             if material.isRenewed { events.normal(gateway, "Certificates", "clients get a new certificate") }
-            return material.configuration
         } catch let problem as AccessProblem {
             facts.problem = problem
         } catch let error as CryptoError {
             facts.problem = AccessProblem(reason: "CertificateMissing", description: "\(error)")
         }
-        return nil
     }
 
     /// The configuration of one instance.
@@ -132,7 +138,7 @@ struct GatewayReconciler: Reconciler {
                         case (.run, let own?): await instances.run(instance, with: own)
                         default: await instances.ask(instance, of: gateway, GatewayOrder())
                         }
-                    let (switches, key) = (reader.board.switches, gateway.key(of: instance))
+                    let (switches, key) = (board.switches, gateway.key(of: instance))
                     if case .report(let report) = result { switches.note(report.epoch, of: key) }
                     if call == .remove { switches.note(nil, of: key) }
                     return (instance.number, result)
@@ -142,11 +148,8 @@ struct GatewayReconciler: Reconciler {
         }
     }
 
-    /// The places of missing instances, with their ports.
-    private func sites(for gateway: EtcdGateway, _ facts: inout GatewayFacts) async throws -> [GatewayPlacer.Site] {
-        guard GatewayPlacer(gateway, facts, now: .now)?.needsInstance ?? false else { return [] }
-        facts.objections = try await reader.objections(to: gateway, on: facts.hosts)
-        var sites = GatewayPlacer(gateway, facts, now: .now)?.sites ?? []
+    private func allocatePorts(at sites: [GatewayPlacer.Site], _ facts: inout GatewayFacts) async throws {
+        var sites: [GatewayPlacer.Site] = sites
         for index in sites.indices where sites[index].port == nil {
             do {
                 sites[index].port = try await instances.allocatePort(on: sites[index].host)
@@ -154,6 +157,6 @@ struct GatewayReconciler: Reconciler {
                 facts.objections[sites[index].host] = "gives no port (\("\(error)".withoutFullStop))"
             }
         }
-        return sites
+        facts.sites = sites
     }
 }

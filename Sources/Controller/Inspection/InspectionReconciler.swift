@@ -1,32 +1,63 @@
+import Archive
 import ControllerRuntime
+import Inspectors
 import Model
+import Observers
 import Plans
 
 /// Runs one inspection whenever it is due, as ``InspectionStep`` decides.
-struct InspectionReconciler: Reconciler {
-    let reader: InspectionReader
-    let executor: InspectionExecutor
+struct InspectionReconciler: StageReconciler {
+    typealias Decider = InspectionStep
+    typealias Object = EtcdInspection
+
+    let observer: InspectionObserver
+    let observations: ObservationBoard
+    let boards: ReadingBoards
+    let origins: BackupOrigins
+    /// The directory for snapshots while they are read.
+    let scratch: String
     let leaks: LeakProfiler
     let events: EventRecorder
 
-    func reconcile(_ inspection: inout EtcdInspection) async throws -> Outcome {
-        let (key, now) = (inspection.clusterKey, Timestamp.now)
-        let readings = await reader.endedReadings(of: inspection)
-        let first = InspectionStep.begin(inspection, readings, now: now)
-        if let outcome = try await executor.take(first, &inspection, events: events) { return outcome }
-        let run: InspectionRun
-        // Observations that others asked for count too, so that all records show the same state.
-        if let seen = await reader.newRun(of: inspection, key) {
-            run = seen
-        } else {
-            let wait = InspectionStep.wait(inspection, readings, reader.news(of: key), now: now)
-            if let outcome = try await executor.take(wait, &inspection, events: events) { return outcome }
-            run = await reader.observe(inspection, key, at: now)
+    func facts(of inspection: EtcdInspection, in _: Timestamp) async -> InspectionStep.Facts {
+        var jobs: [DataReading.Kind: JobState<Never, DataReading>] = [:]
+        for kind in DataReading.Kind.allCases where kind.inspection == inspection.spec.type {
+            jobs[kind] = await boards[kind].peek(kind.rawValue, for: inspection)
         }
-        let last = InspectionStep.step(inspection, run, now: .now)
-        let outcome = try await executor.take(last, &inspection, events: events)
-        leaks.note(inspection)
-        return outcome ?? .settled
+        return InspectionStep.Facts(jobs: jobs)
+    }
+
+    func perform(
+        _ effect: InspectionEffect, for inspection: EtcdInspection, noting facts: inout InspectionStep.Facts
+    ) async {
+        switch effect {
+        case .collect(let kind): _ = await boards[kind].collect(kind.rawValue, for: inspection)
+        case .takeObservation:
+            facts.run = await observer.takeRun(of: inspection, inspection.clusterKey)
+            facts.news = observer.news(of: inspection.clusterKey)
+        case .observe: facts.run = await observer.observe(inspection, inspection.clusterKey, at: .now)
+        case .profileLeaks: leaks.note(inspection)
+        case .noteReading(let kind, let failure): observations.noteReading(failure, of: kind, at: inspection.clusterKey)
+        case .read(let kind): await start(kind, for: inspection, nil)
+        case .readIfFree(let kind, let backups):
+            // The others follow with their next run, so that the databases of a large fleet are not read all at once,
+            // and a user's request does not wait for hundreds of watches.
+            let counts = await boards[kind].counts
+            if kind == .keyspace ? counts == (0, 0) : counts.waiting == 0 {
+                await start(kind, for: inspection, backups)
+            }
+        case .compareKeys(let members, let evidence, let cluster):
+            let pairs = MemberComparison.pairs(in: evidence).filter { members.contains($0.member.member) }
+            await boards.snapshots.start(
+                KeyComparisonJob(cluster: cluster, pairs: pairs, origins: origins, scratch: scratch), for: inspection)
+        case .remember(let memory): observations.put(memory, for: inspection.metadata.uid, at: inspection.clusterKey)
+        }
+    }
+
+    private func start(_ kind: DataReading.Kind, for inspection: EtcdInspection, _ backups: [EtcdBackup]?) async {
+        let job = CheckupReading(
+            kind: kind, inspection: inspection, backups: backups ?? [], origins: origins, scratch: scratch)
+        await boards[kind].start(job, for: inspection)
     }
 
     /// Whether a run had the same result as the run before it, except for figures.

@@ -26,11 +26,13 @@ extension StageWorker {
     ///
     /// - Returns: The end of the pass; nil if it continues.
     /// - Throws: The error that ends the pass. The record is stored all the same.
-    func run(_ record: inout Decider.Record, in pass: inout Decider.Pass, events: EventRecorder) async throws
-        -> Outcome?
-    {
+    func run(
+        _ record: inout Decider.Record, in pass: inout Decider.Pass, events: EventRecorder,
+        beforeEachTurn update: (inout Decider.Pass) -> Void = { _ in }
+    ) async throws -> Outcome? {
         var driver: StageDriver<Decider> = StageDriver()
         while true {
+            update(&pass)
             switch driver.next(&record, &pass) {
             case .read:
                 do { driver.take(try await facts(of: record, in: pass)) } catch { driver.fail(with: error) }

@@ -10,8 +10,10 @@ package enum BackupFacts: Sendable {
     case noCluster
     /// The cluster of a pending backup, the storage with all defaults, and why it cannot be used.
     case pending(EtcdCluster, BackupStorageSpec, obstacle: (any Error)? = nil)
-    /// The cluster of a running backup that has no job, and the backup's location or why its storage cannot be opened.
-    case startable(EtcdCluster, location: Result<String, any Error>)
+    /// The cluster of a running backup that has no job.
+    case startable(EtcdCluster)
+    /// The answer to ``BackupEffect/transfer(_:)``: where the job writes, or why the storage cannot be opened.
+    case started(location: Result<String, any Error>)
     /// The job of a running backup.
     case transfer(JobState<TransferProgress, StoredBackup>)
     case finished(BackupPresence.Facts)
@@ -19,12 +21,30 @@ package enum BackupFacts: Sendable {
     case busy(isRunning: Bool)
     /// The job that removes the files of a deleted backup, its cluster, and the directory for backups without a storage.
     case deleted(removal: JobState<Never, RetentionListing>, EtcdCluster?, defaultDirectory: String)
+
+    /// The job whose result these facts hold.
+    var endedJob: BackupJob? {
+        switch self {
+        case .transfer(let job): job.hasEnded ? .transfer : nil
+        case .finished(let facts): facts.check.hasEnded ? .check : nil
+        case .deleted(let job, _, _): job.hasEnded ? .removal : nil
+        case .none, .unreadable, .noCluster, .pending, .startable, .started, .busy: nil
+        }
+    }
+}
+
+package enum BackupJob: Sendable {
+    case transfer
+    case check
+    case removal
 }
 
 /// What is done for a backup.
 package enum BackupEffect: Sendable, Equatable {
-    /// Makes the backup in a job, unless the storage has its manifest already.
-    case transfer
+    /// Removes the result of a job from its board, so that the job can start again.
+    case collect(BackupJob)
+    /// Opens the storage, and makes the backup in a job unless the storage has its manifest already.
+    case transfer(EtcdCluster)
     /// Looks for the backup in a job; `isWhole` verifies all its bytes, and the result repeats `request`.
     case check(BackupStorageSpec, isWhole: Bool, request: String?)
     /// Cancels the jobs that make, check or remove the backup.

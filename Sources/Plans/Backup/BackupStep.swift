@@ -7,7 +7,11 @@ package import Model
 ///
 /// A backup exists when its manifest exists, which is written last. So the job looks for the manifest before it starts,
 /// and a controller that was killed makes no backup twice.
-package struct BackupStep {
+package struct BackupStep: TimedStage {
+    package typealias Record = EtcdBackup
+    package typealias Facts = BackupFacts
+    package typealias Effect = BackupEffect
+
     /// The finalizer under which a running backup is cancelled and stored files are removed if the record asks for
     /// that.
     package static let finalizer: String = "lodestone.dev/backup"
@@ -35,12 +39,13 @@ package struct BackupStep {
     ) -> Step<EtcdBackup, BackupEffect> {
         var plan = BackupStep(step: Step(backup), now: now)
         if backup.metadata.deletionTimestamp == nil { plan.status.observedGeneration = backup.metadata.generation }
+        if let job = facts.endedJob { plan.step.effects.append(.collect(job)) }
         let next = plan.advance(by: facts)
         plan.step.next = next
         return plan.step
     }
 
-    private mutating func advance(by facts: BackupFacts) -> Outcome {
+    private mutating func advance(by facts: BackupFacts) -> Outcome? {
         switch facts {
         case .none: return .settled
         case .unreadable(let error):
@@ -52,7 +57,11 @@ package struct BackupStep {
                 ? "does not exist in namespace \"\(backup.metadata.namespace)\"" : "was deleted while it was backed up"
             return fail("EtcdCluster \"\(backup.spec.clusterRef.name)\" \(cause)")
         case .pending(let cluster, let storage, let obstacle): return begin(cluster, storage, obstacle)
-        case .startable(let cluster, let location): return start(cluster, location)
+        case .startable(let cluster): return start(cluster)
+        case .started(.failure(let error)): return stop(at: error)
+        case .started(.success(let location)):
+            status.location = location
+            return .again(after: Self.pollInterval, because: "the backup is running")
         case .transfer(let job): return follow(job)
         case .finished(let facts): return BackupPresence.check(&step, facts, now: now)
         case .busy(let isRunning):
@@ -85,7 +94,7 @@ package struct BackupStep {
     }
 
     /// Whether the cluster is the one whose backup began; the job checks the ending, which names the history.
-    package static func isSame(_ cluster: EtcdCluster, as backup: EtcdBackup) -> Bool {
+    private static func isSame(_ cluster: EtcdCluster, as backup: EtcdBackup) -> Bool {
         "\(backup.status.incarnation)-".hasPrefix("\(cluster.status.incarnation)-")
     }
 
@@ -129,7 +138,8 @@ package struct BackupStep {
             ? "waiting until the cluster has formed" : "waiting for EtcdCluster \"\(cluster.metadata.name)\": \(cause)"
     }
 
-    private mutating func start(_ cluster: EtcdCluster, _ location: Result<String, any Error>) -> Outcome {
+    /// Asks for the job; nil if the step continues with the answer.
+    private mutating func start(_ cluster: EtcdCluster) -> Outcome? {
         guard Self.isSame(cluster, as: backup) else {
             // A pass that accepts a restored cluster asks for a backup before it stores the new incarnation.
             if status.location.isEmpty {
@@ -140,12 +150,9 @@ package struct BackupStep {
                 "EtcdCluster \"\(backup.spec.clusterRef.name)\" was created again since the backup started; make a "
                     + "new backup")
         }
-        switch location {
-        case .failure(let error): return stop(at: error)
-        case .success(let location): status.location = location
-        }
-        step.effects.append(.transfer)
-        return .again(after: Self.pollInterval, because: "the backup is running")
+        step.effects.append(.transfer(cluster))
+        step.isAskedAgain = true
+        return nil
     }
 
     private mutating func follow(_ job: JobState<TransferProgress, StoredBackup>) -> Outcome {

@@ -1,7 +1,25 @@
 package import Model
 
-/// What a pass over a gateway knows before it calls the instances.
-package struct GatewayFacts: Sendable {
+/// What is done for a gateway, in the order of a pass.
+package enum GatewayEffect: Equatable, Sendable {
+    /// Lets a change of these clusters wake the gateway.
+    case follow(clusters: Set<String>)
+    /// Issues the certificates that are due; answers with the configuration and the front, or with a problem.
+    case configure(cluster: String)
+    /// Calls the hosts of the instances with these numbers at once; answers with the results.
+    case call([Int: GatewayCall])
+    /// Releases the holds in the results that no migration needs.
+    case releaseAbandonedHolds
+    /// Asks the instances that have reported for their traffic; answers with its findings.
+    case judgeTraffic
+    /// Asks the hosts whether they can take an instance; answers with their objections.
+    case askForRoom
+    /// Allocates the ports that are missing; answers with the sites, and the objections of hosts that gave none.
+    case allocatePorts([GatewayPlacer.Site])
+}
+
+/// What a pass over a gateway has read, and what its effects have answered so far.
+package struct GatewayFacts: RoundFacts {
     /// The clusters that the route and the spec name, by name; those without a record are missing.
     package var clusters: [String: EtcdCluster] = [:]
     /// The migrations of the namespace.
@@ -10,6 +28,9 @@ package struct GatewayFacts: Sendable {
     package var isSwitched: Bool = false
     /// The hosts, the controller's own first.
     package var hosts: [HostView] = []
+    package var done: [GatewayEffect] = []
+    /// The part of the configuration that all instances share; nil if they keep the one that they have.
+    package var configuration: GatewayConfiguration?
     /// How clients connect to the gateway; nil if the instances cannot be configured now.
     package var front: GatewayFront?
     /// Why the instances cannot be configured although the cluster serves.
@@ -20,6 +41,10 @@ package struct GatewayFacts: Sendable {
     package var certificateExpires: Timestamp?
     /// What the analysis of the traffic has found.
     package var trafficFindings: [Finding] = []
+    /// What the hosts have answered, by the number of the instance.
+    package var results: [Int: GatewayResult] = [:]
+    /// The places of missing instances; nil until their ports were asked for.
+    package var sites: [GatewayPlacer.Site]?
 
     package init() {}
 
@@ -69,6 +94,11 @@ package struct GatewayFront: Equatable, Sendable {
 }
 
 extension EtcdGateway {
+    /// The names of the clusters on which a pass depends.
+    package var followedClusters: Set<String> {
+        metadata.deletionTimestamp == nil ? [clusterName, spec.clusterRef.name] : []
+    }
+
     /// The annotation that ends the use of the authorities of former clusters.
     ///
     /// Its value is the name of the present cluster, so it has no effect after a switch to another one.

@@ -14,8 +14,45 @@ package enum GatewayCall: Equatable, Sendable {
 ///
 /// A pass takes ``route(_:_:now:)``, makes the ``calls(to:_:)`` and ends with `GatewayStatusStep`, which also places
 /// new instances. A route and an instance are stored before any host hears of them.
-package enum GatewayStep {
+package enum GatewayStep: TimedStage {
+    package typealias Record = EtcdGateway
+    package typealias Facts = GatewayFacts
+    package typealias Effect = GatewayEffect
     package typealias Result = Step<EtcdGateway, Never>
+
+    package static func step(
+        _ gateway: EtcdGateway, _ facts: GatewayFacts, now: Timestamp
+    ) -> Step<EtcdGateway, GatewayEffect> {
+        guard !facts.done.isEmpty else {
+            var step: Step<EtcdGateway, GatewayEffect> = Step(adopting: route(gateway, facts, now: now))
+            step.effects = [.follow(clusters: gateway.followedClusters)]
+            step.isAskedAgain = true
+            return step
+        }
+        do throws(Awaited<GatewayEffect>) {
+            try askHosts(about: gateway, facts, now: now)
+        } catch {
+            return error.step(gateway)
+        }
+        return Step(
+            adopting: GatewayStatusStep.step(gateway, facts, results: facts.results, sites: facts.sites ?? [], now: now)
+        )
+    }
+
+    private static func askHosts(
+        about gateway: EtcdGateway, _ facts: GatewayFacts, now: Timestamp
+    ) throws(Awaited<GatewayEffect>) {
+        if let cluster = servedCluster(of: gateway, facts) {
+            try facts.after(.configure(cluster: cluster.metadata.name))
+        }
+        // A switch reaches the instances before any host is asked for room.
+        try facts.after(.call(calls(to: gateway, facts)), .releaseAbandonedHolds, .judgeTraffic)
+        guard facts.sites == nil, let placer = GatewayPlacer(gateway, facts, now: now), placer.needsInstance else {
+            return
+        }
+        try facts.after(.askForRoom)
+        throw Awaited(effect: .allocatePorts(placer.sites))
+    }
 
     /// Decides which cluster gets the requests.
     package static func route(_ gateway: EtcdGateway, _ facts: GatewayFacts, now: Timestamp) -> Result {

@@ -2,7 +2,7 @@ package import Inspectors
 package import Model
 
 /// The jobs that have ended for an inspection, in the order of their kinds.
-package typealias EndedReadings = [(kind: DataReading.Kind, result: Result<DataReading, any Error>)]
+typealias EndedReadings = [(kind: DataReading.Kind, result: Result<DataReading, any Error>)]
 
 /// What has happened to the members of a cluster, as far as it sets the pace of inspections.
 package struct MemberNews: Sendable {
@@ -59,6 +59,12 @@ package struct InspectionRun: Sendable {
 
 /// What is done for an inspection.
 package enum InspectionEffect: Sendable {
+    /// Removes the result of a reading from its board, so that the reading can start again.
+    case collect(DataReading.Kind)
+    /// Takes the newest observation that the inspection has not judged; answers with the news, and the run if any.
+    case takeObservation
+    /// Observes the cluster, or joins a running observation; answers with the run.
+    case observe
     /// Notes the end of a reading, with its failure if it has one.
     case noteReading(DataReading.Kind, EvidenceFailure?)
     /// Starts the reading that a user has asked for.
@@ -69,4 +75,6 @@ package enum InspectionEffect: Sendable {
     case compareKeys(of: [String], [MemberEvidence], EtcdCluster)
     /// Keeps what a checkup remembers for its next round.
     case remember(CheckupMemory)
+    /// Keeps profiles of the members in which the findings name a leak.
+    case profileLeaks
 }

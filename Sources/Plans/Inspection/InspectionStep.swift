@@ -3,15 +3,58 @@ package import Model
 
 /// Decides when an inspection runs, and writes its verdict.
 ///
-/// A pass takes `begin`, then `wait` unless there is a new observation, and ends with `step`.
+/// The step is asked up to three times in a pass: it takes the results of readings, asks for an observation if there is
+/// no new one and a run is due, and judges the run.
 ///
 /// A member that differed stays accused until a comparison shows that it agrees, also while the member is down or the
 /// inspection is suspended.
-package enum InspectionStep {
-    package typealias Change = Step<EtcdInspection, InspectionEffect>
+package enum InspectionStep: TimedStage {
+    package typealias Record = EtcdInspection
+    package typealias Effect = InspectionEffect
+    typealias Change = Step<EtcdInspection, InspectionEffect>
+
+    package struct Facts: Sendable {
+        /// The readings whose jobs have ended, also by cancellation.
+        fileprivate var ended: [DataReading.Kind] = []
+        fileprivate var readings: EndedReadings = []
+        /// The answer to ``InspectionEffect/takeObservation``.
+        package var news: MemberNews?
+        /// The answer to that effect if there is a new observation, or else to ``InspectionEffect/observe``.
+        package var run: InspectionRun?
+
+        package init(jobs: [DataReading.Kind: JobState<Never, DataReading>]) {
+            for kind in DataReading.Kind.allCases {
+                guard let job = jobs[kind], job.hasEnded else { continue }
+                ended.append(kind)
+                if case .succeeded(let reading) = job { readings.append((kind, .success(reading))) }
+                if case .failed(let error) = job { readings.append((kind, .failure(error))) }
+            }
+        }
+    }
+
+    package static func step(
+        _ inspection: EtcdInspection, _ facts: Facts, now: Timestamp
+    ) -> Step<EtcdInspection, InspectionEffect> {
+        var step: Change
+        if let run = facts.run {
+            step = judge(inspection, run, now: now)
+            step.effects.append(.profileLeaks)
+        } else if let news = facts.news {
+            step = wait(inspection, facts.readings, news, now: now)
+            if !step.endsPass { step.effects.append(.observe) }
+        } else {
+            step = begin(inspection, facts.readings, now: now)
+            // The results of a suspended inspection stay until it is resumed.
+            if !inspection.spec.suspend { step.effects = facts.ended.map(InspectionEffect.collect) + step.effects }
+            // Observations that others asked for count too, so that all records show the same state.
+            if !step.endsPass { step.effects.append(.takeObservation) }
+        }
+        step.isAskedAgain = !step.endsPass
+        return step
+    }
 
     /// Takes the results of readings and the request of a user; ends the pass if no run can follow yet.
-    package static func begin(_ inspection: EtcdInspection, _ readings: EndedReadings, now: Timestamp) -> Change {
+    private static func begin(_ inspection: EtcdInspection, _ readings: EndedReadings, now: Timestamp) -> Change {
         var step = Change(inspection)
         // The label makes the inspection selectable by its cluster.
         if inspection.metadata.labels[EtcdCluster.label] != inspection.spec.clusterRef.name {
@@ -52,7 +95,7 @@ package enum InspectionStep {
     }
 
     /// Ends the pass unless a run is due.
-    package static func wait(
+    static func wait(
         _ inspection: EtcdInspection, _ readings: EndedReadings, _ news: MemberNews, now: Timestamp
     ) -> Change {
         var step = Change(inspection)
@@ -72,7 +115,7 @@ package enum InspectionStep {
     }
 
     /// Judges a run, and ends the pass.
-    package static func step(_ inspection: EtcdInspection, _ run: InspectionRun, now: Timestamp) -> Change {
+    private static func judge(_ inspection: EtcdInspection, _ run: InspectionRun, now: Timestamp) -> Change {
         var step = Change(inspection)
         guard let result = InspectionResult(of: inspection, run, &step.effects, at: now) else {
             step.next =

@@ -11,7 +11,7 @@ struct BackupStartTests {
         var (backup, cluster) = (EtcdBackup(), EtcdCluster())
         (backup.status.phase, backup.status.incarnation, backup.status.location) = (.running, "old", location)
         cluster.status.incarnation = "new"
-        let step = BackupStep.step(backup, .startable(cluster, location: .success("")), now: .now)
+        let step = BackupStep.step(backup, .startable(cluster), now: .now)
         #expect(step.record.status.phase == phase && step.record.status.incarnation == incarnation)
         #expect(step.effects.isEmpty)
     }

@@ -61,30 +61,42 @@ struct GatewayWorld {
 
     /// Takes one pass, as `GatewayReconciler` does.
     mutating func pass() {
-        guard take(GatewayStep.route(gateway, facts, now: now)) else { return }
-        var facts = facts
-        if GatewayStep.servedCluster(of: gateway, facts) == nil { facts.front = nil }
-        var results: [Int: GatewayResult] = [:]
-        let planned = GatewayStep.calls(to: gateway, facts)
-        for instance in gateway.status.instances {
-            guard let call = planned[instance.number] else { continue }
-            calls.append("\(call) \(instance.name)")
-            var report = GatewayReport()
-            (report.startTime, report.leader) = (Timestamp(secondsSinceEpoch: 1_700_000_000), "orders-a")
-            (report.cluster, report.epoch) = (gateway.clusterName, gateway.route?.epoch ?? 0)
-            results[instance.number] = answers[instance.host] ?? (call == .remove ? .removed : .report(report))
+        var driver = StageDriver<GatewayStep>()
+        while true {
+            switch driver.next(&gateway, &now) {
+            case .read:
+                var read = facts
+                read.front = nil
+                driver.take(read)
+            case .perform(let effect, var known):
+                perform(effect, noting: &known)
+                driver.take(known)
+            case .record(let events): reasons += events.map(\.reason)
+            case .end: return
+            }
         }
-        var sites = GatewayPlacer(gateway, facts, now: now)?.sites ?? []
-        for index in sites.indices where sites[index].port == nil {
-            sites[index].port = nextPort
-            nextPort += 1
-        }
-        _ = take(GatewayStatusStep.step(gateway, facts, results: results, sites: sites, now: now))
     }
 
-    private mutating func take(_ step: GatewayStep.Result) -> Bool {
-        gateway = step.record
-        reasons += step.events.map(\.reason)
-        return step.next == nil
+    private mutating func perform(_ effect: GatewayEffect, noting known: inout GatewayFacts) {
+        switch effect {
+        case .follow, .releaseAbandonedHolds, .judgeTraffic, .askForRoom: break
+        case .configure: known.front = facts.front
+        case .call(let planned):
+            for instance in gateway.status.instances {
+                guard let call = planned[instance.number] else { continue }
+                calls.append("\(call) \(instance.name)")
+                var report = GatewayReport()
+                (report.startTime, report.leader) = (Timestamp(secondsSinceEpoch: 1_700_000_000), "orders-a")
+                (report.cluster, report.epoch) = (gateway.clusterName, gateway.route?.epoch ?? 0)
+                known.results[instance.number] =
+                    answers[instance.host] ?? (call == .remove ? .removed : .report(report))
+            }
+        case .allocatePorts(var sites):
+            for index in sites.indices where sites[index].port == nil {
+                sites[index].port = nextPort
+                nextPort += 1
+            }
+            known.sites = sites
+        }
     }
 }

@@ -154,7 +154,12 @@ final class BackupWorld {
 
     private func pass(over entry: Entry) throws {
         let before = entry.record
-        let step = BackupStep.step(before, facts(of: entry), now: life.now)
+        var step = BackupStep.step(before, facts(of: entry), now: life.now)
+        if step.isAskedAgain {
+            step.include(BackupStep.step(step.record, .started(location: .success(entry.storedName)), now: life.now)) {
+                $0
+            }
+        }
         for event in step.events { life.count(event.reason, "\(before.name): \(event.reason): \(event.message)") }
         for effect in step.effects {
             perform(effect, for: entry, step.record)
@@ -190,16 +195,16 @@ final class BackupWorld {
             guard case (.absent, .absent) = (transfer, check) else {
                 return .busy(isRunning: transfer.isUnderway || check.isUnderway)
             }
-            return .deleted(removal: entry.removal.collect(Self.job), cluster, defaultDirectory: Self.directory)
+            return .deleted(removal: entry.removal.peek(Self.job), cluster, defaultDirectory: Self.directory)
         }
         switch backup.status.phase {
         case .failed: return .none
-        case .succeeded, .lost: return .finished(BackupPresence.Facts(check: entry.check.collect(Self.job)))
+        case .succeeded, .lost: return .finished(BackupPresence.Facts(check: entry.check.peek(Self.job)))
         case .pending:
             return .pending(cluster, BackupStep.wantedStorage(of: backup, cluster).resolved(in: Self.directory))
         case .running:
-            let job = entry.transfer.collect(Self.job)
-            if case .absent = job { return .startable(cluster, location: .success(entry.storedName)) }
+            let job = entry.transfer.peek(Self.job)
+            if case .absent = job { return .startable(cluster) }
             return .transfer(job)
         }
     }
@@ -207,6 +212,9 @@ final class BackupWorld {
     private func perform(_ effect: BackupEffect, for entry: Entry, _ backup: EtcdBackup) {
         let name = entry.storedName
         switch effect {
+        case .collect(.transfer): _ = entry.transfer.collect(Self.job)
+        case .collect(.check): _ = entry.check.collect(Self.job)
+        case .collect(.removal): _ = entry.removal.collect(Self.job)
         case .transfer:
             life.require(entry.record.status.phase == .running, .modelled, "\(name) is made before its start is stored")
             let storage = storage(backup.status.storage)

@@ -15,42 +15,8 @@ struct ReadingBoards: Sendable {
     subscript(kind: DataReading.Kind) -> JobBoard<Never, DataReading> { kind == .writes ? watches : snapshots }
 }
 
-/// Performs the effects of an inspection.
-struct InspectionExecutor: EffectExecutor {
-    let observations: ObservationBoard
-    let boards: ReadingBoards
-    let origins: BackupOrigins
-    /// The directory for snapshots while they are read.
-    let scratch: String
-
-    func perform(_ effect: InspectionEffect, for inspection: EtcdInspection) async {
-        switch effect {
-        case .noteReading(let kind, let failure): observations.noteReading(failure, of: kind, at: inspection.clusterKey)
-        case .read(let kind): await start(kind, for: inspection, nil)
-        case .readIfFree(let kind, let backups):
-            // The others follow with their next run, so that the databases of a large fleet are not read all at once,
-            // and a user's request does not wait for hundreds of watches.
-            let counts = await boards[kind].counts
-            if kind == .keyspace ? counts == (0, 0) : counts.waiting == 0 {
-                await start(kind, for: inspection, backups)
-            }
-        case .compareKeys(let members, let evidence, let cluster):
-            let pairs = MemberComparison.pairs(in: evidence).filter { members.contains($0.member.member) }
-            await boards.snapshots.start(
-                KeyComparisonJob(cluster: cluster, pairs: pairs, origins: origins, scratch: scratch), for: inspection)
-        case .remember(let memory): observations.put(memory, for: inspection.metadata.uid, at: inspection.clusterKey)
-        }
-    }
-
-    private func start(_ kind: DataReading.Kind, for inspection: EtcdInspection, _ backups: [EtcdBackup]?) async {
-        let job = CheckupReading(
-            kind: kind, inspection: inspection, backups: backups ?? [], origins: origins, scratch: scratch)
-        await boards[kind].start(job, for: inspection)
-    }
-}
-
 /// Reads a snapshot, or watches all writes for a short time, at the member that is best for backups.
-private struct CheckupReading: Job {
+struct CheckupReading: Job {
     let kind: DataReading.Kind
     let inspection: EtcdInspection
     let backups: [EtcdBackup]
@@ -87,7 +53,7 @@ private struct CheckupReading: Job {
 }
 
 /// Compares the members that hold different data key by key.
-private struct KeyComparisonJob: Job {
+struct KeyComparisonJob: Job {
     let cluster: EtcdCluster
     let pairs: [MemberComparison.Pair]
     let origins: BackupOrigins

@@ -9,32 +9,17 @@ import Services
 import Store
 
 /// Obtains the observations of an inspection's cluster, and the records that concern it.
-struct InspectionReader: Sendable {
+struct InspectionObserver: Sendable {
     let store: RecordStore
     let access: ClusterAccess
     let observer: ClusterObserver
-    let boards: ReadingBoards
     let traffic: TrafficReader
     let etcd: InstalledEtcd
 
-    /// Takes the results of the jobs that have ended; those of a suspended inspection stay.
-    func endedReadings(of inspection: EtcdInspection) async -> EndedReadings {
-        guard inspection.spec.type != .health, !inspection.spec.suspend else { return [] }
-        var ended: EndedReadings = []
-        for kind in DataReading.Kind.allCases where kind.inspection == inspection.spec.type {
-            switch await boards[kind].collect(kind.rawValue, for: inspection) {
-            case .succeeded(let reading): ended.append((kind, .success(reading)))
-            case .failed(let error): ended.append((kind, .failure(error)))
-            case .absent, .waiting, .running, .cancelled: break
-            }
-        }
-        return ended
-    }
-
     func news(of key: String) -> MemberNews { observer.board.news(of: key) }
 
-    /// The newest observation of the cluster, if this inspection has not judged it yet.
-    func newRun(of inspection: EtcdInspection, _ key: String) async -> InspectionRun? {
+    /// Takes the newest observation of the cluster, if this inspection has not judged it yet.
+    func takeRun(of inspection: EtcdInspection, _ key: String) async -> InspectionRun? {
         let (board, reader) = (observer.board, inspection.metadata.uid)
         let (facts, cluster, began): (InspectionFacts, EtcdCluster?, Timestamp)
         switch inspection.spec.type {
@@ -71,7 +56,7 @@ struct InspectionReader: Sendable {
             if let cluster {
                 if let obstacle = await ask(cluster, try await access.target(for: cluster), for: inspection, key) {
                     facts = obstacle
-                } else if let run = await newRun(of: inspection, key) {
+                } else if let run = await takeRun(of: inspection, key) {
                     return run
                 } else {
                     facts = .discarded
