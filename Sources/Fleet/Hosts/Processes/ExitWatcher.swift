@@ -1,9 +1,9 @@
-internal import CPlatform
 import Glibc
 import Model
 import Synchronization
 import System
 internal import Threads
+internal import Transport
 
 /// A thread that detects the end of every watched process at once, both for started and for adopted processes.
 final class ExitWatcher: Sendable {
@@ -22,26 +22,24 @@ final class ExitWatcher: Sendable {
 
     private let onExit: @Sendable () -> Void
     private let state = Mutex(State())
-    private let epoll: Int32
-    private let wake: Int32
+    private let poller: Poller
 
     /// Starts the thread.
     ///
     /// It calls `onExit` after each exit; `takeExits` then returns the exits.
     init(onExit: @escaping @Sendable () -> Void) {
         self.onExit = onExit
-        epoll = epoll_create1(Int32(EPOLL_CLOEXEC))
-        wake = eventfd(0, Int32(EFD_CLOEXEC))
-        precondition(
-            epoll >= 0 && wake >= 0, "Cannot create descriptors to watch processes: \(SystemError.text(errno)).")
-        precondition(add(wake), "Cannot watch the wake-up descriptor: \(SystemError.text(errno)).")
+        guard let poller = Poller() else {
+            preconditionFailure("Cannot create descriptors to watch processes: \(SystemError.text(errno)).")
+        }
+        self.poller = poller
         DetachedThread.start { [self] in loop() }
     }
 
     /// Watches a process until it ends.
     func watch(_ handle: ProcessHandle) throws(NodeError) {
         let failure = state.withLock { state -> NodeError? in
-            guard add(handle.descriptor) else {
+            guard poller.watch(handle.descriptor, tag: 0, reads: true, writes: false) else {
                 return NodeError.failed("epoll_ctl", "process \(handle.identity.pid)")
             }
             state.watched[handle.descriptor] = handle
@@ -63,26 +61,18 @@ final class ExitWatcher: Sendable {
     /// The watched processes continue to run.
     func stop() {
         state.withLock { $0.isStopped = true }
-        var one: UInt64 = 1
-        write(wake, &one, 8)
-    }
-
-    private func add(_ descriptor: Int32) -> Bool {
-        var event = epoll_event()
-        event.events = EPOLLIN.rawValue
-        event.data.fd = descriptor
-        return epoll_ctl(epoll, EPOLL_CTL_ADD, descriptor, &event) == 0
+        poller.wake()
     }
 
     private func loop() {
-        var events = [epoll_event](repeating: epoll_event(), count: 64)
+        var events: [Poller.Event] = []
         while true {
-            let count = epoll_wait(epoll, &events, Int32(events.count), -1)
+            poller.wait(milliseconds: nil, into: &events)
             let now = Timestamp.now
             let isStopped = state.withLock { state in
-                for event in events.prefix(Int(max(0, count))) {
-                    guard let handle = state.watched.removeValue(forKey: event.data.fd) else { continue }
-                    epoll_ctl(epoll, EPOLL_CTL_DEL, handle.descriptor, nil)
+                for event in events {
+                    guard let handle = state.watched.removeValue(forKey: event.descriptor) else { continue }
+                    poller.forget(handle.descriptor)
                     state.exits.append(
                         Exit(process: handle.identity, status: Self.reap(handle.identity.pid), at: now))
                 }
@@ -91,8 +81,7 @@ final class ExitWatcher: Sendable {
             if isStopped { break }
             onExit()
         }
-        close(epoll)
-        close(wake)
+        poller.close()
     }
 
     /// The exit status of a child process.

@@ -1,9 +1,9 @@
 import CPlatform
 import Glibc
 
-/// Waits for events on sockets, and for a signal from other threads (epoll and eventfd).
+/// Waits for events on sockets or processes, and for a signal from other threads (epoll and eventfd).
 ///
-/// The value contains only two file descriptors. Only the thread of its owner may call functions other than `wake()`.
+/// The value contains only two file descriptors. Only one thread may wait, and none may use it after `close()`.
 package struct Poller: Sendable {
     /// An event on a socket.
     package struct Event {
@@ -31,11 +31,10 @@ package struct Poller: Sendable {
     package init?() {
         set = epoll_create1(Int32(EPOLL_CLOEXEC))
         bell = eventfd(0, Int32(EFD_CLOEXEC | EFD_NONBLOCK))
-        guard set >= 0, bell >= 0 else {
+        guard set >= 0, bell >= 0, watch(bell, tag: 0, reads: true, writes: false) else {
             close()
             return nil
         }
-        watch(bell, tag: 0, reads: true, writes: false)
     }
 
     /// Closes both file descriptors.
@@ -54,15 +53,15 @@ package struct Poller: Sendable {
         _ = write(bell, &one, 8)
     }
 
-    /// Watches a socket, or changes the events to watch for.
-    package func watch(_ descriptor: Int32, tag: Int, reads: Bool, writes: Bool) {
+    /// Watches a socket, or changes the events to watch for; returns false and sets `errno` if that fails.
+    @discardableResult
+    package func watch(_ descriptor: Int32, tag: Int, reads: Bool, writes: Bool) -> Bool {
         var event = epoll_event()
         event.events = (reads ? EPOLLIN.rawValue : 0) | (writes ? EPOLLOUT.rawValue : 0)
         event.data.u64 = UInt64(UInt32(bitPattern: descriptor)) | UInt64(tag) << 32
         // The socket is nearly always known, because idle connections are watched for their end.
-        if epoll_ctl(set, EPOLL_CTL_MOD, descriptor, &event) != 0, errno == ENOENT {
-            _ = epoll_ctl(set, EPOLL_CTL_ADD, descriptor, &event)
-        }
+        if epoll_ctl(set, EPOLL_CTL_MOD, descriptor, &event) == 0 { return true }
+        return errno == ENOENT && epoll_ctl(set, EPOLL_CTL_ADD, descriptor, &event) == 0
     }
 
     /// Watches a known socket only for the end of its connection, which is reported once, with the tag `idle`.
