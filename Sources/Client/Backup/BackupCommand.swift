@@ -54,8 +54,8 @@ struct BackupCommand: Command {
         }
         try session.console.note("etcdbackup/\(name) created")
         let finished = try await follow(record, named: name, connection, session)
-        try show(finished, session)
-        return finished[path: "status", "phase"] == "Succeeded" ? .success : .failure
+        try show(finished.document, session)
+        return finished.record.status.phase == .succeeded ? .success : .failure
     }
 
     /// Makes a backup for another command, and shows only its progress.
@@ -64,7 +64,7 @@ struct BackupCommand: Command {
     func make(_ connection: Connection, in session: Session) async throws -> EtcdBackup {
         let record = try await create(connection, session)
         let name = record[path: "metadata", "name"]?.string ?? ""
-        let backup = try EtcdBackup(answer: try await follow(record, named: name, connection, session))
+        let backup = try await follow(record, named: name, connection, session).record
         guard backup.status.phase == .succeeded else {
             throw CommandFailure("the backup \(name) failed: \(backup.status.message)")
         }
@@ -113,25 +113,21 @@ struct BackupCommand: Command {
 
     private func follow(
         _ record: Value, named name: String, _ connection: Connection, _ session: Session
-    ) async throws -> Value {
+    ) async throws -> FollowedRecord<EtcdBackup>.End {
         let query = RecordQuery(EtcdBackup.kind, namespace: connection.namespace, name: name)
-        let (console, limit) = (session.console, timeout)
-        return try await FollowedRecord(
-            client: connection.client, query: query, limit: limit,
+        var progress = ProgressLine(console: session.console)
+        return try await FollowedRecord<EtcdBackup>(
+            client: connection.client, query: query, limit: timeout,
             late: { seen in
-                "etcdbackup/\(name) is not finished after \(limit.goText) (\(seen)). The backup continues: see "
+                "etcdbackup/\(name) is not finished after \(timeout.goText) (\(seen)). The backup continues: see "
                     + connection.command("get eb \(name)")
             }, gone: "etcdbackup/\(name) was deleted before it was finished"
-        ).follow(from: record) { seen in
-            var progress = ProgressLine(console: console)
-            return { document in
-                let backup = try EtcdBackup(answer: document)
-                _ = seen.replace(with: backup.status.phase.rawValue)
-                try progress.show(backup.status)
-                guard [.succeeded, .failed].contains(backup.status.phase) else { return false }
-                try progress.finish()
-                return true
-            }
+        ).follow(after: record) { backup, seen in
+            seen.replace(with: backup.status.phase.rawValue)
+            try progress.show(backup.status)
+            guard [.succeeded, .failed].contains(backup.status.phase) else { return false }
+            try progress.finish()
+            return true
         }
     }
 

@@ -49,10 +49,9 @@ struct BackupVerifyCommand: Command {
             try session.console.show(record, as: output, or: "\(record.reference): verification requested")
             return .success
         }
-        let finished = try await session.console.waiting(for: "the verification of \(record.reference)") {
+        let (backup, finished) = try await session.console.waiting(for: "the verification of \(record.reference)") {
             try await follow(record, request, query, connection)
         }
-        let backup = try EtcdBackup(answer: finished)
         switch output {
         case .name: try session.console.print(finished.reference)
         case .json, .yaml: try session.console.write(output.text(of: finished))
@@ -80,12 +79,11 @@ struct BackupVerifyCommand: Command {
 
     private func follow(
         _ record: Value, _ request: String, _ query: RecordQuery, _ connection: Connection
-    ) async throws -> Value {
-        let (name, limit) = (backup, timeout)
-        return try await FollowedRecord(
-            client: connection.client, query: query, limit: limit,
-            late: { _ in "etcdbackup/\(name) is not verified after \(limit.goText). The verification continues" },
-            gone: "etcdbackup/\(name) was deleted before it was verified"
-        ).follow(from: record) { _ in { $0[path: "status", "verifyRequest"]?.string == request } }
+    ) async throws -> FollowedRecord<EtcdBackup>.End {
+        try await FollowedRecord<EtcdBackup>(
+            client: connection.client, query: query, limit: timeout,
+            late: { _ in "etcdbackup/\(backup) is not verified after \(timeout.goText). The verification continues" },
+            gone: "etcdbackup/\(backup) was deleted before it was verified"
+        ).follow(after: record) { latest, _ in latest.status.verifyRequest == request }
     }
 }

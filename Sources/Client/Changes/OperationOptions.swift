@@ -80,36 +80,34 @@ struct OperationOptions: Sendable {
         _ record: Value, _ operation: ClusterOperation, _ query: RecordQuery, _ connection: Connection,
         _ session: Session
     ) async throws -> ClusterOperation {
-        let (console, limit, name, type) = (session.console, timeout, query.name ?? "", operation.type.rawValue)
-        let finished = try await FollowedRecord(
-            client: connection.client, query: query, limit: limit,
+        let name: String = query.name ?? ""
+        let type: String = operation.type.rawValue
+        var progress = StatusLine(console: session.console)
+        let finished = try await FollowedRecord<EtcdCluster>(
+            client: connection.client, query: query, limit: timeout,
             late: { seen in
-                "\(type) of etcdcluster/\(name) has not ended after \(limit.goText) (\(seen)). It continues: see "
+                "\(type) of etcdcluster/\(name) has not ended after \(timeout.goText) (\(seen)). It continues: see "
                     + connection.command("describe ec \(name)")
             }, gone: "etcdcluster/\(name) was deleted before the end of the operation"
-        ).follow(from: record) { seen in
-            var progress = StatusLine(console: console)
-            return { document in
-                let cluster = try EtcdCluster(answer: document)
-                let present = cluster.status.operation
-                let isWaiting = cluster.metadata.annotations[EtcdCluster.operationKey] == operation.request
-                guard isWaiting || present?.id == operation.id else {
-                    guard cluster.metadata.annotations[EtcdCluster.operationKey] == nil else { return false }
-                    throw CommandFailure(
-                        "the request was removed from etcdcluster/\(name), or another operation has begun since: see "
-                            + connection.command("events --for ec/\(name)"))
-                }
-                let line = isWaiting ? Self.waiting(cluster) : Self.progress(cluster)
-                _ = seen.replace(with: line)
-                if present?.id == operation.id, present?.state != .running {
-                    try progress.finish()
-                    return true
-                }
-                try progress.show(line, in: line)
-                return false
+        ).follow(after: record) { cluster, seen in
+            let present = cluster.status.operation
+            let isWaiting = cluster.metadata.annotations[EtcdCluster.operationKey] == operation.request
+            guard isWaiting || present?.id == operation.id else {
+                guard cluster.metadata.annotations[EtcdCluster.operationKey] == nil else { return false }
+                throw CommandFailure(
+                    "the request was removed from etcdcluster/\(name), or another operation has begun since: see "
+                        + connection.command("events --for ec/\(name)"))
             }
+            let line = isWaiting ? Self.waiting(cluster) : Self.progress(cluster)
+            seen.replace(with: line)
+            if present?.id == operation.id, present?.state != .running {
+                try progress.finish()
+                return true
+            }
+            try progress.show(line, in: line)
+            return false
         }
-        return try EtcdCluster(answer: finished).status.operation ?? ClusterOperation()
+        return finished.record.status.operation ?? ClusterOperation()
     }
 
     private static func waiting(_ cluster: EtcdCluster) -> String {

@@ -90,30 +90,27 @@ struct BackupDrillCommand: Command {
     private func follow(
         _ record: Value, _ request: String, _ query: RecordQuery, _ connection: Connection, _ session: Session
     ) async throws -> DrillResult {
-        let (name, console, limit) = (cluster, session.console, timeout)
         // A request is a time. One trial restore answers all requests that were made before it began.
-        let answer = { @Sendable (drill: ClusterDrillStatus?) in drill?.history.last { $0.request >= request } }
-        let finished = try await FollowedRecord(
-            client: connection.client, query: query, limit: limit,
+        let answer = { (drill: ClusterDrillStatus?) in drill?.history.last { $0.request >= request } }
+        var progress = RestoreProgressLine(console: session.console)
+        let finished = try await FollowedRecord<EtcdCluster>(
+            client: connection.client, query: query, limit: timeout,
             late: { seen in
-                "the trial restore of etcdcluster/\(name) is not finished after \(limit.goText) (\(seen)). "
-                    + "It continues: see \(connection.command("describe ec \(name)"))"
-            }, gone: "etcdcluster/\(name) was deleted before the trial restore was finished"
-        ).follow(from: record) { seen in
-            var progress = RestoreProgressLine(console: console)
-            return { document in
-                guard let drill = try EtcdCluster(answer: document).status.drill else { return false }
-                if let running = drill.running {
-                    _ = seen.replace(with: running.message)
-                    try progress.show(running)
-                }
-                guard let answer = answer(drill), answer.request != drill.running?.request else { return false }
-                try progress.finish()
-                return true
+                "the trial restore of etcdcluster/\(cluster) is not finished after \(timeout.goText) (\(seen)). "
+                    + "It continues: see \(connection.command("describe ec \(cluster)"))"
+            }, gone: "etcdcluster/\(cluster) was deleted before the trial restore was finished"
+        ).follow(after: record) { latest, seen in
+            guard let drill = latest.status.drill else { return false }
+            if let running = drill.running {
+                seen.replace(with: running.message)
+                try progress.show(running)
             }
+            guard let answer = answer(drill), answer.request != drill.running?.request else { return false }
+            try progress.finish()
+            return true
         }
-        guard let result = answer(try EtcdCluster(answer: finished).status.drill) else {
-            throw CommandFailure("the trial restore of etcdcluster/\(name) has no result; run the command again")
+        guard let result = answer(finished.record.status.drill) else {
+            throw CommandFailure("the trial restore of etcdcluster/\(cluster) has no result; run the command again")
         }
         return result
     }

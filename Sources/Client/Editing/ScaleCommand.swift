@@ -72,9 +72,12 @@ struct ScaleCommand: Command {
     }
 
     private func follow(_ record: Value, _ query: RecordQuery, _ client: APIClient, _ console: Console) async throws {
-        let (reference, limit, seen): (String, Duration, LastSeen) = (record.reference, timeout, LastSeen())
-        let isFinished: @Sendable (Value) throws -> Bool = { document in
-            let cluster = try EtcdCluster(answer: document)
+        let reference: String = record.reference
+        try await FollowedRecord<EtcdCluster>(
+            client: client, query: query, limit: timeout,
+            late: { seen in "\(reference) is not scaled after \(timeout.goText) (\(seen)). The change continues" },
+            gone: "\(reference) was deleted before it was scaled"
+        ).follow(from: record) { cluster, seen in
             guard let condition = cluster.status.conditions[.progressing],
                 condition.observedGeneration ?? 0 >= cluster.metadata.generation ?? 0
             else { return false }
@@ -85,13 +88,6 @@ struct ScaleCommand: Command {
             }
             if seen.replace(with: condition.message) { try console.note("\(reference): \(condition.message)") }
             return false
-        }
-        if try !isFinished(record) {
-            _ = try await FollowedRecord(
-                client: client, query: query, limit: limit,
-                late: { _ in "\(reference) is not scaled after \(limit.goText) (\(seen.text)). The change continues" },
-                gone: "\(reference) was deleted before it was scaled"
-            ).follow(from: record) { _ in isFinished }
         }
         try console.print("\(reference) has \(size ?? 0) \(size == 1 ? "member" : "members")")
     }

@@ -88,23 +88,20 @@ struct HostDrainCommand: Command {
     }
 
     private func follow(_ record: Value, _ query: RecordQuery, _ client: APIClient, _ session: Session) async throws {
-        let (name, limit, progress) = (host, timeout, LastSeen())
-        let isDrained: @Sendable (Value) throws -> Bool = { document in
-            let host = try EtcdHost(answer: document)
+        let name: String = host
+        try await FollowedRecord<EtcdHost>(
+            client: client, query: query, limit: timeout,
+            late: { seen in
+                "etcdhost/\(name) still has members after \(timeout.goText) (\(seen)). The moves continue"
+            }, gone: "etcdhost/\(name) was deleted during the drain"
+        ).follow(from: record) { host, seen in
             guard host.spec.drained else { throw CommandFailure("etcdhost/\(name) was uncordoned during the drain") }
             guard let ready = host.status.conditions[.ready],
                 ready.observedGeneration ?? 0 >= host.metadata.generation ?? 0
             else { return false }
             if ready.reason == "Drained" { return true }
-            if progress.replace(with: ready.message) { try session.console.note(ready.message) }
+            if seen.replace(with: ready.message) { try session.console.note(ready.message) }
             return false
         }
-        guard try !isDrained(record) else { return }
-        _ = try await FollowedRecord(
-            client: client, query: query, limit: limit,
-            late: { _ in
-                "etcdhost/\(name) still has members after \(limit.goText) (\(progress.text)). The moves continue"
-            }, gone: "etcdhost/\(name) was deleted during the drain"
-        ).follow(from: record) { _ in isDrained }
     }
 }

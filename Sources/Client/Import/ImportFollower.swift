@@ -115,18 +115,15 @@ struct ImportFollower: Sendable {
 
     /// Returns the record when its state is the wanted one, or at the time limit.
     private func wait(
-        _ cluster: EtcdCluster, _ limit: Duration, until isWanted: @escaping @Sendable (State) -> Bool
+        _ cluster: EtcdCluster, _ limit: Duration, until isWanted: (State) -> Bool
     ) async throws -> EtcdCluster {
         if isWanted(state(of: cluster)) { return cluster }
         let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster.metadata.name)
-        let record = FollowedRecord(
+        let record = FollowedRecord<EtcdCluster>(
             client: connection.client, query: query, limit: limit, late: { $0 },
             gone: "etcdcluster/\(cluster.metadata.name) was deleted during the import")
         do {
-            let latest = try await record.follow(from: cluster.document) { _ in
-                { isWanted(state(of: try EtcdCluster(answer: $0))) }
-            }
-            return try EtcdCluster(answer: latest)
+            return try await record.follow(after: cluster.document) { latest, _ in isWanted(state(of: latest)) }.record
         } catch let failure as CommandFailure where failure.code == .timedOut {
             return try EtcdCluster(answer: try await connection.client.get(query))
         }

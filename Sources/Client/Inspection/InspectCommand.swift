@@ -190,27 +190,23 @@ struct InspectCommand: Command {
         guard let record = try await client.find(health), choice == nil || choice?.type == .health,
             let ran = try EtcdInspection(answer: record).status.lastRunTime
         else { return }
-        let deadline = ContinuousClock.now + .seconds(5)
-        while ContinuousClock.now < deadline {
-            let query = RecordQuery(EtcdCluster.kind, namespace: namespace, name: cluster)
-            guard let record = try await client.find(query) else { return }
-            if let observed = try EtcdCluster(answer: record).status.observedTime, observed >= ran { return }
-            try await Task.sleep(for: .milliseconds(100))
+        let query: RecordQuery = RecordQuery(EtcdCluster.kind, namespace: namespace, name: cluster)
+        try await pollState(every: .milliseconds(100), for: .seconds(5)) {
+            try await client.find(query).map(EtcdCluster.init(answer:))
+        } until: { latest in
+            guard let latest else { return true }
+            return latest.status.observedTime.map { $0 >= ran } ?? false
         }
     }
 
     private func wait(
         for query: RecordQuery, _ record: Value, _ client: APIClient, until deadline: ContinuousClock.Instant
     ) async throws {
-        let (name, limit) = (query.name ?? "", timeout)
-        _ = try await FollowedRecord(
+        let name: String = query.name ?? ""
+        try await FollowedRecord<EtcdInspection>(
             client: client, query: query, limit: max(.zero, deadline - .now),
-            late: { _ in "etcdinspection/\(name) has not run within \(limit.goText)" },
+            late: { _ in "etcdinspection/\(name) has not run within \(timeout.goText)" },
             gone: "etcdinspection/\(name) was deleted"
-        ).follow(from: record) { _ in
-            { document in
-                try EtcdInspection(answer: document).metadata.annotations[EtcdInspection.requestKey] == nil
-            }
-        }
+        ).follow(after: record) { inspection, _ in inspection.metadata.annotations[EtcdInspection.requestKey] == nil }
     }
 }

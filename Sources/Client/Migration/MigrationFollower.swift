@@ -24,32 +24,27 @@ struct MigrationFollower {
     func follow(
         _ record: Value, until goal: Goal, _ connection: Connection, _ session: Session
     ) async throws -> ExitCode {
-        let (name, limit, console) = (name, limit, session.console)
         let query = RecordQuery(EtcdMigration.kind, namespace: connection.namespace, name: name)
-        var latest = record
-        if !Self.hasReached(try EtcdMigration(answer: record), goal) {
-            latest = try await FollowedRecord(
+        var finished = try EtcdMigration(answer: record)
+        if !Self.hasReached(finished, goal) {
+            var progress = RestoreProgressLine(console: session.console)
+            finished = try await FollowedRecord<EtcdMigration>(
                 client: connection.client, query: query, limit: limit,
                 late: { seen in
                     "etcdmigration/\(name) is not finished after \(limit.goText) (\(seen)). It continues: see "
                         + connection.command("migrate watch \(name)")
                 }, gone: "etcdmigration/\(name) was deleted"
-            ).follow(from: record) { seen in
-                var progress = RestoreProgressLine(console: console)
-                return { document in
-                    let migration = try EtcdMigration(answer: document)
-                    _ = seen.replace(with: migration.status.presentWork)
-                    // The pause is not over, and its length is unknown, until the gateways have switched.
-                    if migration.status.gateways?.isSwitched != false || !migration.status.phase.isOver {
-                        try progress.show(migration.status)
-                    }
-                    guard Self.hasReached(migration, goal) else { return false }
-                    try progress.finish()
-                    return true
+            ).follow(after: record) { migration, seen in
+                seen.replace(with: migration.status.presentWork)
+                // The pause is not over, and its length is unknown, until the gateways have switched.
+                if migration.status.gateways?.isSwitched != false || !migration.status.phase.isOver {
+                    try progress.show(migration.status)
                 }
-            }
+                guard Self.hasReached(migration, goal) else { return false }
+                try progress.finish()
+                return true
+            }.record
         }
-        let finished = try EtcdMigration(answer: latest)
         for line in MigrationText(finished).lines(session.console.paint) { try session.console.print(line) }
         switch finished.status.phase {
         case .failed: throw CommandFailure("etcdmigration/\(name) failed: \(finished.status.message)")
@@ -71,21 +66,17 @@ struct MigrationFollower {
     /// Waits until the destination serves: after a failover, it can restart to raise its revision.
     private func awaitDestination(_ name: String, _ connection: Connection, _ session: Session) async throws {
         let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: name)
-        guard var record = try await connection.client.find(query) else { return }
-        let isDone: @Sendable (Value) throws -> Bool = { document in
-            let status = try EtcdCluster(answer: document).status
-            guard let restore = status.restore, restore.phase != .failed else { return true }
-            return restore.phase == .succeeded && (restore.revisionBump == nil || status.phase != .creating)
-        }
-        if try !isDone(record) {
-            record = try await FollowedRecord(
-                client: connection.client, query: query, limit: limit,
-                late: { [limit] _ in
-                    "etcdcluster/\(name) does not serve after \(limit.goText); see \(connection.command("describe ec \(name)"))"
-                }, gone: "etcdcluster/\(name) was deleted"
-            ).follow(from: record) { _ in isDone }
-        }
-        let destination = try EtcdCluster(answer: record)
+        guard let record = try await connection.client.find(query) else { return }
+        let destination: EtcdCluster = try await FollowedRecord<EtcdCluster>(
+            client: connection.client, query: query, limit: limit,
+            late: { _ in
+                "etcdcluster/\(name) does not serve after \(limit.goText); see "
+                    + connection.command("describe ec \(name)")
+            }, gone: "etcdcluster/\(name) was deleted"
+        ).follow(from: record) { latest, _ in
+            guard let restore = latest.status.restore, restore.phase != .failed else { return true }
+            return restore.phase == .succeeded && (restore.revisionBump == nil || latest.status.phase != .creating)
+        }.record
         if let restore = destination.status.restore, restore.phase == .failed {
             throw CommandFailure("etcdcluster/\(name) does not serve: \(restore.message)")
         }

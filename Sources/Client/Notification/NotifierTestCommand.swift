@@ -41,19 +41,17 @@ struct NotifierTestCommand: Command {
             try session.console.print("\(record.reference): test message requested\(isDryRun ? " (dry run)" : "")")
             return .success
         }
-        let (name, limit) = (notifier, timeout)
-        let document = try await session.console.waiting(for: "the delivery") {
-            try await FollowedRecord(
-                client: client, query: query, limit: limit,
+        let name: String = notifier
+        let tested: EtcdNotifier = try await session.console.waiting(for: "the delivery") {
+            try await FollowedRecord<EtcdNotifier>(
+                client: client, query: query, limit: timeout,
                 late: { _ in
-                    "the controller has not sent the message within \(limit.goText); see `lodestone get en \(name)`"
+                    "the controller has not sent the message within \(timeout.goText); see `lodestone get en \(name)`"
                 },
                 gone: "etcdnotifier/\(name) was deleted during the test"
-            ).follow(from: record) { _ in
-                { document in try EtcdNotifier(answer: document).status.test?.id == id }
-            }
+            ).follow(after: record) { latest, _ in latest.status.test?.id == id }.record
         }
-        let test = try EtcdNotifier(answer: document).status.test ?? NotifierTest()
+        let test = tested.status.test ?? NotifierTest()
         guard test.isDelivered else { throw CommandFailure("the test message was not delivered: \(test.message)") }
         try session.console.print("etcdnotifier/\(name): \(test.message)")
         return .success

@@ -1,5 +1,4 @@
 import Model
-import Synchronization
 
 /// `lodestone wait`: waits for a state of records or of the controller.
 struct WaitCommand: Command {
@@ -96,7 +95,7 @@ struct WaitCommand: Command {
                 return try await client.find(query)
             } catch let error as APIError where error.exitCode == .unreachable {
                 guard ContinuousClock.now + pause * 2 < deadline else { throw error }
-                _ = seen.replace(with: "\(error)")
+                seen.replace(with: "\(error)")
                 // The text of each attempt may contain its duration.
                 if !isShown { try session.console.note("\(error)") }
                 isShown = true
@@ -146,29 +145,13 @@ struct WaitCommand: Command {
                     session.result?.add(["ready": true])
                     return try session.console.print("the controller is ready")
                 } catch let error as APIError {
-                    _ = seen.replace(with: "\(error)")
+                    seen.replace(with: "\(error)")
                 } catch let error as CommandFailure {
-                    _ = seen.replace(with: "\(error)")
+                    seen.replace(with: "\(error)")
                 }
                 try await Task.sleep(for: .milliseconds(200))
             }
         }
         return .success
-    }
-}
-
-/// The last observed state, for the error message at the time limit.
-final class LastSeen: Sendable {
-    private let last = Mutex("its state is unknown")
-
-    /// The last state.
-    var text: String { last.withLock { $0 } }
-
-    /// Stores a state and returns whether it differs from the last one.
-    func replace(with text: String) -> Bool {
-        last.withLock { last in
-            defer { last = text }
-            return last != text
-        }
     }
 }

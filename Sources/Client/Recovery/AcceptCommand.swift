@@ -62,15 +62,13 @@ struct AcceptCommand: Command {
             return .success
         }
         let ended = try await session.console.waiting(for: "a member of \(subject)") {
-            try await FollowedRecord(
+            try await FollowedRecord<EtcdCluster>(
                 client: connection.client, query: query, limit: timeout,
                 late: { _ in "\(subject): the loss is accepted as soon as a member serves" },
                 gone: "\(subject) was deleted"
-            ).follow(from: asked) { _ in
-                { document in !(try EtcdCluster(answer: document).history?.wentBack ?? false) }
-            }
+            ).follow(after: asked) { latest, _ in latest.history?.wentBack != true }.record
         }
-        let revision = try EtcdCluster(answer: ended).history?.highestRevision ?? 0
+        let revision = ended.history?.highestRevision ?? 0
         try session.console.print("\(subject): the loss is accepted; the history continues at revision \(revision)")
         return .success
     }

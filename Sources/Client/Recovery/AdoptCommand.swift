@@ -78,30 +78,31 @@ struct AdoptCommand: Command {
     private func follow(
         _ query: RecordQuery, _ connection: Connection, since former: String?
     ) async throws -> EtcdCluster {
-        let deadline = ContinuousClock.now + timeout
-        while true {
+        let latest: EtcdCluster = try await pollState(every: .milliseconds(300), for: timeout) {
             guard let document = try await connection.client.find(query) else {
                 throw CommandFailure("etcdcluster/\(cluster) was deleted before its members were adopted")
             }
-            let latest = try EtcdCluster(answer: document)
-            let isAdopted = !latest.status.incarnation.isEmpty
-            if isAdopted, [.running, .degraded].contains(latest.status.phase) { return latest }
-            let isOver = ContinuousClock.now >= deadline
-            if let refusal = Self.refusal(of: latest), refusal != former || isOver {
-                // Without the request, the record reports its members again.
-                _ = try await connection.client.change(query) { (record: inout EtcdCluster) in
-                    record.metadata.annotations[EtcdCluster.adoptionKey] = nil
-                }
-                throw CommandFailure("etcdcluster/\(cluster): \(refusal)")
-            }
-            guard !isOver else {
-                let message = latest.status.conditions[.ready]?.message ?? ""
-                let state = isAdopted ? "has adopted its members, but they do not serve" : "has not adopted its members"
-                throw CommandFailure(
-                    "etcdcluster/\(cluster) \(state) after \(timeout.goText): \(message)", code: .timedOut)
-            }
-            try await Task.sleep(for: .milliseconds(300))
+            return try EtcdCluster(answer: document)
+        } until: { latest in
+            Self.serves(latest) || ![nil, former].contains(Self.refusal(of: latest))
         }
+        if Self.serves(latest) { return latest }
+        if let refusal = Self.refusal(of: latest) {
+            // Without the request, the record reports its members again.
+            _ = try await connection.client.change(query) { (record: inout EtcdCluster) in
+                record.metadata.annotations[EtcdCluster.adoptionKey] = nil
+            }
+            throw CommandFailure("etcdcluster/\(cluster): \(refusal)")
+        }
+        let message: String = latest.status.conditions[.ready]?.message ?? ""
+        let state: String =
+            latest.status.incarnation.isEmpty
+            ? "has not adopted its members" : "has adopted its members, but they do not serve"
+        throw CommandFailure("etcdcluster/\(cluster) \(state) after \(timeout.goText): \(message)", code: .timedOut)
+    }
+
+    private static func serves(_ cluster: EtcdCluster) -> Bool {
+        !cluster.status.incarnation.isEmpty && [.running, .degraded].contains(cluster.status.phase)
     }
 
     /// Why the controller refused the adoption; nil if it did not.

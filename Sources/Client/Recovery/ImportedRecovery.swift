@@ -105,28 +105,18 @@ struct ImportedRecovery {
 
     /// Follows the record until nothing is missing.
     private func wait(
-        until deadline: ContinuousClock.Instant, missing: @escaping @Sendable (EtcdCluster) -> String?
+        until deadline: ContinuousClock.Instant, missing: (EtcdCluster) -> String?
     ) async throws -> EtcdCluster {
         let document = try await connection.client.get(query)
-        let present = try EtcdCluster(answer: document)
-        guard let first = missing(present) else { return present }
-        let (name, limit, console, again) = (
-            name, command.timeout, session.console, connection.command("recover \(name)")
-        )
-        try console.note("waiting: \(first)")
-        let ended = try await FollowedRecord(
+        let again: String = connection.command("recover \(name)")
+        return try await FollowedRecord<EtcdCluster>(
             client: connection.client, query: query, limit: max(.zero, deadline - .now),
-            late: { "etcdcluster/\(name): after \(limit.goText), \($0); to continue, run \(again)" },
+            late: { "etcdcluster/\(name): after \(command.timeout.goText), \($0); to continue, run \(again)" },
             gone: "etcdcluster/\(name) was deleted"
-        ).follow(from: document) { seen in
-            _ = seen.replace(with: first)
-            return { document in
-                guard let lack = missing(try EtcdCluster(answer: document)) else { return true }
-                if seen.text != lack { try console.note("waiting: \(lack)") }
-                _ = seen.replace(with: lack)
-                return false
-            }
-        }
-        return try EtcdCluster(answer: ended)
+        ).follow(from: document) { latest, seen in
+            guard let lack = missing(latest) else { return true }
+            if seen.replace(with: lack) { try session.console.note("waiting: \(lack)") }
+            return false
+        }.record
     }
 }

@@ -22,33 +22,26 @@ struct RecoveryRequest {
     /// - Throws: `CommandFailure` if the operation fails, and at the time limit.
     func make(
         _ type: ClusterOperation.Kind, _ members: [String] = [],
-        progress: @escaping @Sendable (EtcdCluster) -> (phase: String, percent: Int64, message: String),
-        until isOver: @escaping @Sendable (EtcdCluster) -> Bool = { _ in true }
+        progress: (EtcdCluster) -> (phase: String, percent: Int64, message: String),
+        until isOver: (EtcdCluster) -> Bool = { _ in true }
     ) async throws -> EtcdCluster {
         let (id, asked) = try await send(type, members)
-        let (name, limit, console) = (cluster, limit, session.console)
-        let ended = try await FollowedRecord(
+        var line = RestoreProgressLine(console: session.console)
+        let record: EtcdCluster = try await FollowedRecord<EtcdCluster>(
             client: connection.client, query: query, limit: limit,
             late: { seen in
-                "etcdcluster/\(name) is not ready after \(limit.goText) (\(seen)). The controller continues: see "
-                    + connection.command("describe ec \(name)")
-            }, gone: "etcdcluster/\(name) was deleted"
-        ).follow(from: asked) { seen in
-            var line = RestoreProgressLine(console: console)
-            return { document in
-                let record = try EtcdCluster(answer: document)
-                guard let operation = record.status.operation, operation.id == id else { return false }
-                let (phase, percent, message) = progress(record)
-                _ = seen.replace(with: message)
-                if operation.state == .running { try line.show(phase, percent, message) }
-                guard operation.state == .failed || operation.state == .succeeded && isOver(record) else {
-                    return false
-                }
-                try line.finish()
-                return true
-            }
-        }
-        let record = try EtcdCluster(answer: ended)
+                "etcdcluster/\(cluster) is not ready after \(limit.goText) (\(seen)). The controller continues: see "
+                    + connection.command("describe ec \(cluster)")
+            }, gone: "etcdcluster/\(cluster) was deleted"
+        ).follow(after: asked) { latest, seen in
+            guard let operation = latest.status.operation, operation.id == id else { return false }
+            let (phase, percent, message) = progress(latest)
+            seen.replace(with: message)
+            if operation.state == .running { try line.show(phase, percent, message) }
+            guard operation.state == .failed || operation.state == .succeeded && isOver(latest) else { return false }
+            try line.finish()
+            return true
+        }.record
         if let operation = record.status.operation, operation.state == .failed {
             throw CommandFailure("etcdcluster/\(cluster): \(operation.message)")
         }

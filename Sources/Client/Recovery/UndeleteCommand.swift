@@ -125,21 +125,26 @@ struct UndeleteCommand: Command {
     ///
     /// If the controller refuses, the new record is removed: it has no members.
     private func follow(_ query: RecordQuery, _ connection: Connection) async throws -> EtcdCluster {
-        let deadline = ContinuousClock.now + timeout
-        while true {
-            let latest = try EtcdCluster(answer: try await connection.client.get(query))
-            if [.running, .degraded, .hibernated].contains(latest.status.phase) { return latest }
-            let ready = latest.status.conditions[.ready]
-            if ready?.reason == "UndeletionRefused", latest.status.incarnation.isEmpty {
-                _ = try await connection.client.delete(query, uid: latest.metadata.uid)
-                throw CommandFailure(ready?.message ?? "")
-            }
-            guard ContinuousClock.now < deadline else {
-                throw CommandFailure(
-                    "etcdcluster/\(latest.metadata.name) does not serve after \(timeout.goText): \(ready?.message ?? "")",
-                    code: .timedOut)
-            }
-            try await Task.sleep(for: .milliseconds(300))
+        let latest: EtcdCluster = try await pollState(every: .milliseconds(300), for: timeout) {
+            try EtcdCluster(answer: try await connection.client.get(query))
+        } until: { latest in
+            Self.isBack(latest) || Self.isRefused(latest)
         }
+        if Self.isBack(latest) { return latest }
+        let message: String = latest.status.conditions[.ready]?.message ?? ""
+        if Self.isRefused(latest) {
+            _ = try await connection.client.delete(query, uid: latest.metadata.uid)
+            throw CommandFailure(message)
+        }
+        throw CommandFailure(
+            "etcdcluster/\(latest.metadata.name) does not serve after \(timeout.goText): \(message)", code: .timedOut)
+    }
+
+    private static func isBack(_ cluster: EtcdCluster) -> Bool {
+        [.running, .degraded, .hibernated].contains(cluster.status.phase)
+    }
+
+    private static func isRefused(_ cluster: EtcdCluster) -> Bool {
+        cluster.status.conditions[.ready]?.reason == "UndeletionRefused" && cluster.status.incarnation.isEmpty
     }
 }

@@ -192,56 +192,55 @@ struct RestoreCommand: Command {
         return .success
     }
 
-    /// Returns the record after the members were observed at their own addresses and have their users, or after 15 seconds.
+    /// Returns the record when it has settled, or after 15 seconds.
     private func settled(_ record: EtcdCluster, _ connection: Connection) async throws -> EtcdCluster {
+        guard Self.isSettling(record) else { return record }
         let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
-        var latest = record
-        for _ in 0..<30 where latest.status.restore?.phase == .succeeded {
-            let users = latest.status.conditions["UsersReady"]
-            let isApplying =
-                latest.spec.auth?.enabled ?? false && ["Preparing", "Applying", nil].contains(users?.reason)
-            // Members that reject the controller stay unknown.
-            let isUnseen = latest.status.phase == .unknown && latest.status.restore?.authEnabled == false
-            guard isApplying || isUnseen else { break }
-            try await Task.sleep(for: .milliseconds(500))
-            guard let answer = try await connection.client.find(query) else { break }
-            latest = try EtcdCluster(answer: answer)
+        let latest: EtcdCluster? = try await pollState(every: .milliseconds(500), for: .seconds(15)) {
+            try await connection.client.find(query).map(EtcdCluster.init(answer:))
+        } until: { latest in
+            latest.map(Self.isSettling) != true
         }
-        return latest
+        return latest ?? record
+    }
+
+    /// Whether restored members have yet to be observed at their own addresses, or to get their users.
+    private static func isSettling(_ cluster: EtcdCluster) -> Bool {
+        guard cluster.status.restore?.phase == .succeeded else { return false }
+        let users = cluster.status.conditions["UsersReady"]
+        let isApplying = cluster.spec.auth?.enabled ?? false && ["Preparing", "Applying", nil].contains(users?.reason)
+        // Members that reject the controller stay unknown.
+        let isUnseen = cluster.status.phase == .unknown && cluster.status.restore?.authEnabled == false
+        return isApplying || isUnseen
     }
 
     private func follow(_ record: Value, _ connection: Connection, _ session: Session) async throws -> EtcdCluster {
         let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
-        let (name, console, limit) = (cluster, session.console, timeout)
-        let finished = try await FollowedRecord(
-            client: connection.client, query: query, limit: limit,
+        var progress = RestoreProgressLine(console: session.console)
+        return try await FollowedRecord<EtcdCluster>(
+            client: connection.client, query: query, limit: timeout,
             late: { seen in
-                "etcdcluster/\(name) is not restored after \(limit.goText) (\(seen)). The restore continues: see "
-                    + connection.command("get ec \(name)")
-            }, gone: "etcdcluster/\(name) was deleted before it was restored"
-        ).follow(from: record) { seen in
-            var progress = RestoreProgressLine(console: console)
-            return { document in
-                let latest = try EtcdCluster(answer: document)
-                // Only a person can install a version, so the command does not wait for it.
-                if let obstacle = [ConditionType.ready, .restored].lazy.compactMap({ latest.status.conditions[$0] })
-                    .first(where: { $0.reason == "VersionMissing" })
-                {
-                    throw CommandFailure(
-                        "etcdcluster/\(name) is not restored yet: \(obstacle.message); the restore continues when the "
-                            + "version is installed")
-                }
-                guard let restore = latest.status.restore else { return false }
-                _ = seen.replace(with: restore.message)
-                try progress.show(restore)
-                // A cluster with authentication but without --auth-secret is restored, but never becomes Ready.
-                let isUnderWay = [.pending, .creating, .restoring].contains(latest.status.phase)
-                guard restore.phase == .failed || restore.phase == .succeeded && !isUnderWay else { return false }
-                try progress.finish()
-                return true
+                "etcdcluster/\(cluster) is not restored after \(timeout.goText) (\(seen)). The restore continues: see "
+                    + connection.command("get ec \(cluster)")
+            }, gone: "etcdcluster/\(cluster) was deleted before it was restored"
+        ).follow(after: record) { latest, seen in
+            // Only a person can install a version, so the command does not wait for it.
+            if let obstacle = [ConditionType.ready, .restored].lazy.compactMap({ latest.status.conditions[$0] })
+                .first(where: { $0.reason == "VersionMissing" })
+            {
+                throw CommandFailure(
+                    "etcdcluster/\(cluster) is not restored yet: \(obstacle.message); the restore continues when the "
+                        + "version is installed")
             }
-        }
-        return try EtcdCluster(answer: finished)
+            guard let restore = latest.status.restore else { return false }
+            seen.replace(with: restore.message)
+            try progress.show(restore)
+            // A cluster with authentication but without --auth-secret is restored, but never becomes Ready.
+            let isUnderWay = [.pending, .creating, .restoring].contains(latest.status.phase)
+            guard restore.phase == .failed || restore.phase == .succeeded && !isUnderWay else { return false }
+            try progress.finish()
+            return true
+        }.record
     }
 }
 

@@ -111,10 +111,15 @@ struct UpgradeCommand: Command {
     private func follow(
         _ record: Value, _ query: RecordQuery, _ client: APIClient, _ session: Session
     ) async throws -> ExitCode {
-        let (name, wanted, limit) = (cluster, record[path: "spec", "version"]?.string ?? "", timeout)
-        let seen = LastSeen()
-        let isFinished: @Sendable (Value) throws -> Bool = { document in
-            let cluster = try EtcdCluster(answer: document)
+        let name: String = cluster
+        let wanted: String = record[path: "spec", "version"]?.string ?? ""
+        try await FollowedRecord<EtcdCluster>(
+            client: client, query: query, limit: timeout,
+            late: { seen in
+                "etcdcluster/\(name) has not changed to etcd \(wanted) after \(timeout.goText) (\(seen)). The "
+                    + "change continues"
+            }, gone: "etcdcluster/\(name) was deleted before the change was complete"
+        ).follow(from: record) { cluster, seen in
             let generation = cluster.metadata.generation ?? 0
             // Until the controller has taken a retry, the status shows the former attempt.
             guard cluster.metadata.annotations[EtcdCluster.retryKey] == nil else { return false }
@@ -129,15 +134,6 @@ struct UpgradeCommand: Command {
             }
             if seen.replace(with: condition.message) { try session.console.note("\(condition.message)") }
             return false
-        }
-        if try !isFinished(record) {
-            _ = try await FollowedRecord(
-                client: client, query: query, limit: limit,
-                late: { _ in
-                    "etcdcluster/\(name) has not changed to etcd \(wanted) after \(limit.goText) (\(seen.text)). The "
-                        + "change continues"
-                }, gone: "etcdcluster/\(name) was deleted before the change was complete"
-            ).follow(from: record) { _ in isFinished }
         }
         try session.console.print("etcdcluster/\(name) runs etcd \(wanted)")
         return .success

@@ -56,26 +56,18 @@ struct FleetRolloutTarget: Sendable {
     ///
     /// - Throws: `CommandFailure` unless it has done what its spec asks for.
     func follow(_ record: Value, _ connection: Connection, for limit: Duration, in session: Session) async throws {
-        let (name, seen) = (name, LastSeen())
-        let isFinished: @Sendable (Value) throws -> Bool = { document in
-            let rollout = try EtcdRollout(answer: document)
+        let rollout: EtcdRollout = try await FollowedRecord<EtcdRollout>(
+            client: connection.client, query: query(connection), limit: limit,
+            late: { seen in
+                "etcdrollout/\(name) has not ended after \(limit.goText) (\(seen.printable)). It continues"
+            }, gone: "etcdrollout/\(name) was deleted before its end"
+        ).follow(from: record) { rollout, seen in
             let status = rollout.status
             guard status.observedGeneration == rollout.metadata.generation else { return false }
             if status.phase.isFinal || status.phase == .stopped { return true }
             if seen.replace(with: status.message) { try session.console.note(status.message.printable) }
             return false
-        }
-        var last = record
-        if try !isFinished(record) {
-            last = try await FollowedRecord(
-                client: connection.client, query: query(connection), limit: limit,
-                late: { _ in
-                    "etcdrollout/\(name) has not ended after \(limit.goText) (\(seen.text.printable)). It continues"
-                },
-                gone: "etcdrollout/\(name) was deleted before its end"
-            ).follow(from: record) { _ in isFinished }
-        }
-        let rollout = try EtcdRollout(answer: last)
+        }.record
         let end = "etcdrollout/\(name) is \(rollout.status.phase.rawValue): \(rollout.status.message.printable)"
         guard ["Completed", "Reverted"].contains(rollout.status.reason) else {
             let advice = FleetRolloutText(rollout, paint: session.console.paint).advice

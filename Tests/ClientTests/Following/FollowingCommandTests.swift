@@ -162,6 +162,60 @@ struct FollowingCommandTests {
         }
     }
 
+    @Test(
+        "A command that follows a record ends when it is deleted, or when the user interrupts",
+        arguments: [true, false])
+    func endedEarly(isDeleted: Bool) async throws {
+        let controller = try await ControllerFixture()
+        try await controller.serving { _ in
+            _ = try await controller.run("apply -f -", input: Sample.cluster("orders"))
+            let session = controller.session()
+            let code = try await withThrowingTaskGroup { group in
+                group.addTask { await session.run("backup orders --name first") }
+                try await eventually("the backup is there") { session.errors.contains("etcdbackup/first created") }
+                if isDeleted { _ = try await controller.run("delete eb first") } else { group.cancelAll() }
+                return try await group.next()
+            }
+            #expect(code == (isDeleted ? .failure : .interrupted))
+            #expect(session.errors.contains("etcdbackup/first was deleted before it was finished") == isDeleted)
+        }
+    }
+
+    @Test("Adopt reports the time limit, a refusal, and members that serve")
+    func adopt() async throws {
+        let controller = try await ControllerFixture()
+        try await controller.serving { _ in
+            func isRequested() async throws -> Bool {
+                let record = try await controller.store.get(EtcdCluster.self, named: "orders", in: "default")
+                return record.metadata.annotations[EtcdCluster.adoptionKey] != nil
+            }
+            _ = try await controller.run("apply -f -", input: Sample.cluster("orders"))
+            let late = controller.session()
+            #expect(await late.run("adopt orders --timeout 1ms") == .timedOut)
+            #expect(late.errors.contains("etcdcluster/orders has not adopted its members after 1ms"))
+
+            try await change(EtcdCluster.self, "orders", controller.store) {
+                let refusal = Condition(.ready, .false, reason: "AdoptionRefused", message: "no members")
+                $0.conditions.set(refusal, at: .now, generation: 1)
+            }
+            let refused = controller.session()
+            #expect(await refused.run("adopt orders --timeout 1ms") == .failure)
+            #expect(refused.errors.contains("error: etcdcluster/orders: no members"))
+            #expect(try await !isRequested())
+
+            // The refusal of the earlier request is still in the status, and does not end this one.
+            let session = controller.session()
+            async let code = session.run("adopt orders")
+            try await eventually("the adoption is requested") { try await isRequested() }
+            try await change(EtcdCluster.self, "orders", controller.store) {
+                $0.incarnation = "one"
+                $0.phase = .running
+            }
+            let ended = await code
+            #expect(ended == .success, "\(session.errors)")
+        }
+    }
+
     @Test("Names of backups sort by time")
     func backupNames() {
         let name = BackupCommand.name(for: "orders", at: Timestamp(secondsSinceEpoch: 1_800_000_000))
