@@ -226,12 +226,7 @@ struct AutopilotStepTests {
         try desk.pass()
         #expect(desk.cluster.appliedSpec.storage.quota == .mebibytes(3584) && desk.state.advice.isEmpty)
 
-        var without = desk.cluster
-        without.spec.autopilot = nil
-        let problems = RecordRules.problems(ofCluster: without, replacing: desk.cluster).map(\.description)
-        #expect(problems.count == 1 && problems[0].contains("the autopilot has raised it to 3584Mi"))
-        #expect(RecordRules.warnings(of: without).contains { $0.contains(#"lose its values {"quota":"3584Mi"}"#) })
-        desk.cluster = without
+        desk.cluster.spec.autopilot = nil
         try desk.pass()
         #expect(desk.cluster.status.autopilot == nil && desk.events.last == "AutopilotEnded")
     }

@@ -1,3 +1,4 @@
+import Inspectors
 import Model
 import Hosts
 import Testing
@@ -340,5 +341,22 @@ struct ClusterPlanTests {
             #expect(
                 allows { () throws(ChangeRefusal) in try QuorumGuard.checkRemoval(of: 0, among: voters) } == isAllowed)
         }
+    }
+
+    @Test("A fourth voter beside size 3 does not match the spec")
+    func fourthVoter() throws {
+        let situation = Self.situation { Self.observe("guest-7", in: &$0) }
+        guard case .stop("UnplannedMembers", let message) = ClusterPlan(situation: situation).next() else {
+            Issue.record("the plan says \(ClusterPlan(situation: situation).next())")
+            return
+        }
+        #expect(message.contains("4 members vote") && message.contains("guest-7"))
+        var cluster = EtcdCluster()
+        cluster.metadata = ObjectMeta(name: "orders", namespace: "default")
+        (cluster.spec, cluster.status) = (situation.spec, situation.status)
+        let inspector = HealthInspector(thresholds: InspectionThresholds(), cluster: cluster)
+        let findings = inspector.inspect(try #require(situation.health)).findings
+        #expect(findings.map(\.code) == [.unplannedMembers])
+        #expect(findings.first?.remedy.contains("`lodestone remove-member orders guest-7`") ?? false)
     }
 }

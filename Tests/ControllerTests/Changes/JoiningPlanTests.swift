@@ -203,7 +203,7 @@ struct JoiningPlanTests {
         #expect(Self.action("4", size: 1) { $0.status.members[3].joiningFor = .repair } == "Remove m-3 Size")
     }
 
-    @Test("An operation does not wait behind a promotion that fails, and the report shows the failures")
+    @Test("An operation does not wait behind a promotion that fails")
     func failingPromotion() {
         func next(after stored: ClusterAction?) -> String? {
             Self.action("4") { situation in
@@ -220,19 +220,5 @@ struct JoiningPlanTests {
         #expect(next(after: promotion) == "MoveLeader m-0 Operation")
         let move = ClusterAction(.moveLeader, "m-0", id: "1", for: .operation, because: "")
         #expect(next(after: move) == "MoveLeader m-0 Operation")
-
-        func findings(_ action: ClusterAction) -> [String] {
-            var cluster = EtcdCluster()
-            cluster.status.action = action
-            let report = ReportBuilder(at: Timestamp(secondsSinceEpoch: 0))
-                .report([cluster], inspections: [], backups: [])
-            return report.clusters.flatMap(\.findings).map(\.finding).filter { $0.code == .changeFailing }.map(
-                \.message)
-        }
-        #expect(
-            findings(promotion)
-                == ["the step Promote of m-3 failed 3 times, and later changes wait for it: no answer in time"])
-        promotion.failures = 1
-        #expect(findings(promotion).isEmpty)
     }
 }

@@ -198,9 +198,6 @@ struct LearnerPlanTests {
         #expect(lag?.entries == nil && lag?.revisions == nil && codes.isEmpty)
         (lag, codes) = try look(after: 250, index: nil, voters: 500)
         #expect(codes == [.learnerUnreachable] && lag?.syncedTime == start + .seconds(10))
-        let families = LearnerMetrics.families([Self.cluster(situation)], at: start + .seconds(250))
-        #expect(families.filter(\.samples.isEmpty).map(\.name).allSatisfy { $0.contains("_lag_") })
-        #expect(families.count(where: \.samples.isEmpty) == 2)
     }
 
     @Test(

@@ -165,7 +165,4 @@ struct ClusterPassTests {
         pass.end(&cluster)
         #expect(cluster.spec.tls == nil)
     }
-
-    @Test("The placement expects as much disk space for a member as its host requires")
-    func overhead() { #expect(Placement.memberOverhead == Int64(FileSystemSpace.memberOverhead)) }
 }

@@ -16,10 +16,13 @@ struct UnheardHostsTests {
         isPod: Bool = false, members: Int64?, isFirstCall: Bool = false,
         _ change: (inout EtcdCluster, inout EtcdHost) -> Void = { _, _ in }
     ) -> Bool {
-        var (cluster, host) = (PoolWorld.cluster("orders"), EtcdHost())
+        var cluster = EtcdCluster()
+        cluster.metadata = ObjectMeta(name: "orders", namespace: "default")
+        cluster.spec.version = "3.5.30"
+        cluster.spec.place(in: isPod ? "main" : "")
+        var host = EtcdHost()
         host.metadata.name = "b"
         if isPod { host.spec.pod = HostPod(in: "main", for: .member, of: cluster.metadata) }
-        if !isPod { cluster.spec.place(in: "") }
         change(&cluster, &host)
         if let members {
             var status = EtcdHostStatus()

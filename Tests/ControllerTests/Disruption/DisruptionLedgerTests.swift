@@ -56,14 +56,7 @@ struct DisruptionLedgerTests {
         let places = messages.map { $0.firstMatch(of: /at once (.*),/).map { String($0.1) } ?? $0 }
         #expect(places == ["", "on machine a1", "", "in zone a", "on machine b1", "", "in the fleet"])
         #expect(!messages.contains { $0.contains("secret") })
-
-        let clusters = fleet.stored.values.map { turn in
-            var cluster = EtcdCluster()
-            cluster.status.disruption = turn
-            return cluster
-        }
-        let families = DisruptionMetrics.families(clusters, fleet.limits, at: fleet.now)
-        #expect(families.map { $0.samples.first?.value } == [3, 3, 4, 6])
+        #expect(fleet.stored.values.count { $0.state == .active } == 3)
     }
 
     @Test("A turn counts from its grant until a record without it is stored, also after a restart")

@@ -11,10 +11,9 @@ struct GatewayAdmissionTests {
     @Test("Ports, addresses, machines and routes of gateways are protected")
     func admission() async throws {
         try await ControllerParts.run { parts in
-            var world = GatewayWorld()
-            world.settle()
-            var stored = try await parts.store.create(world.gateway)
-            stored.status = world.gateway.status
+            let gateway = GatewayRecords.gateway()
+            var stored = try await parts.store.create(gateway)
+            stored.status = gateway.status
             stored = try await parts.store.updateStatus(stored)
             func refused(_ record: some Resource, rights: String) async -> [String] {
                 await parts.services.reach.admit(
@@ -48,7 +47,7 @@ struct GatewayAdmissionTests {
             }
             stored.point(to: "next", continuesHistory: true, cause: "migration move")
             try await parts.store.update(stored)
-            let warnings = await admission.warnings(world.gateway.document, of: EtcdGateway.kind)
+            let warnings = await admission.warnings(gateway.document, of: EtcdGateway.kind)
             #expect(warnings.first?.contains("lodestone expose orders --name orders --switch") == true)
 
             let mistakes: [(gateway: String, prefix: String, fields: [String])] = [
@@ -68,11 +67,9 @@ struct GatewayAdmissionTests {
 
     @Test("The report shows a gateway with its cluster, and an old status as unknown")
     func report() throws {
-        var world = GatewayWorld()
-        world.settle()
-        let records = FleetRecords(clusters: [GatewayWorld.cluster("orders")], gateways: [world.gateway])
+        let records = FleetRecords(clusters: [GatewayRecords.cluster("orders")], gateways: [GatewayRecords.gateway()])
         for (age, state) in [(10, "Serving"), (600, "Unknown")] {
-            let cluster = try #require(records.report(at: world.now + .seconds(age)).clusters.first)
+            let cluster = try #require(records.report(at: GatewayRecords.now + .seconds(age)).clusters.first)
             #expect(cluster.gateways.map(\.state) == [state])
             #expect(cluster.findings.contains { $0.finding.code == .gatewayUnknown } == (state == "Unknown"))
         }

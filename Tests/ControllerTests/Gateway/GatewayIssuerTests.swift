@@ -28,11 +28,10 @@ struct GatewayIssuerTests {
         _ credentials: ClusterCredentials, cluster: String = "orders", after time: Duration = .zero,
         _ edit: (inout EtcdGateway) -> Void = { _ in }
     ) -> GatewayIssuer {
-        var world = GatewayWorld(replicas: 1)
-        world.settle()
-        edit(&world.gateway)
+        var gateway = GatewayRecords.gateway(on: ["a"])
+        edit(&gateway)
         return GatewayIssuer(
-            gateway: world.gateway, cluster: GatewayWorld.cluster(cluster), credentials: credentials, now: .now + time)
+            gateway: gateway, cluster: GatewayRecords.cluster(cluster), credentials: credentials, now: .now + time)
     }
 
     private static func isSigned(_ pair: IssuedCertificate?, by credentials: ClusterCredentials) -> Bool {
@@ -124,19 +123,6 @@ struct GatewayIssuerTests {
         }
         try issuer.updateFront(&book)
         #expect(book.clientAuthorities.isEmpty && issuer.trustsFormerCluster(book), "clients need no certificate")
-
-        var (world, migration) = (GatewayWorld(), EtcdMigration())
-        (migration.spec.destinationRef.name, migration.status.rollbackUntil) = ("orders", world.now + Self.year)
-        world.facts.front?.trustsFormerCluster = true
-        func severities() -> [Severity] {
-            world.settle()
-            return world.gateway.status.findings.map(\.severity)
-        }
-        #expect(severities() == [.info])
-        world.now = world.now + .seconds(86_400)
-        #expect(severities() == [.warning])
-        world.facts.migrations = [migration]
-        #expect(severities() == [.info])
     }
 
     @Test("An authority that has not signed the client certificate of an Imported cluster verifies no client")

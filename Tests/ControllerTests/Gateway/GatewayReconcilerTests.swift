@@ -11,33 +11,32 @@ import Testing
 struct GatewayReconcilerTests {
     @Test("A switch is confirmed when the last instance has reported its epoch")
     func confirmation() throws {
-        var world = GatewayWorld()
-        world.settle()
-        world.gateway.point(to: "next", continuesHistory: true, cause: "migration move")
-        let (board, keys) = (SwitchBoard(), world.gateway.status.instances.map(world.gateway.key(of:)))
+        var gateway = GatewayRecords.gateway()
+        gateway.point(to: "next", continuesHistory: true, cause: "migration move")
+        let (board, keys) = (SwitchBoard(), gateway.status.instances.map(gateway.key(of:)))
         board.note(1, of: keys[0])
         board.note(0, of: keys[1])
-        #expect(board.confirmation(of: [world.gateway]) == nil)
+        #expect(board.confirmation(of: [gateway]) == nil)
         board.note(1, of: keys[1])
-        let time = try #require(board.confirmation(of: [world.gateway]))
+        let time = try #require(board.confirmation(of: [gateway]))
         board.note(1, of: keys[1])
-        #expect(board.confirmation(of: [world.gateway]) == time)
+        #expect(board.confirmation(of: [gateway]) == time)
     }
 
     @Test("A switch ends a pass that waits for a hanging instance")
     func switching() async throws {
         try await ControllerParts.run(machines: ["a"]) { parts in
-            var (host, world) = (EtcdHost(), GatewayWorld(replicas: 1))
+            var host = EtcdHost()
             host.metadata = ObjectMeta(name: "a", namespace: "")
             _ = try parts.services.local.hosts.connect(host)
             var cluster = try await parts.importCluster("orders", at: ["http://127.0.0.1:2"])
-            cluster.status = GatewayWorld.cluster("orders", members: ["a": "http://127.0.0.1:2"]).status
+            cluster.status = GatewayRecords.cluster("orders", at: "http://127.0.0.1:2").status
             _ = try await parts.store.updateStatus(cluster)
-            world.settle()
-            var gateway = try await parts.store.create(world.gateway)
-            gateway.status = world.gateway.status
+            let serving = GatewayRecords.gateway(on: ["a"])
+            var gateway = try await parts.store.create(serving)
+            gateway.status = serving.status
             gateway.status.route?.history = cluster.status.clusterID
-            (gateway.status.instances[0].host, gateway.status.instances[0].port) = ("a", TestMachine.hangingPort)
+            gateway.status.instances[0].port = TestMachine.hangingPort
             let stored = try await parts.store.updateStatus(gateway)
 
             async let passed = { [reconciler = parts.services.gatewayReconciler] in

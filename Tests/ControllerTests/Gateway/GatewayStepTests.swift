@@ -333,4 +333,20 @@ struct GatewayStepTests {
             #expect(world.gateway.followsTLS(of: cluster) == row.has, "\(row)")
         }
     }
+
+    @Test("Trust in the former cluster becomes a warning after a day, unless a migration may still roll back")
+    func formerTrust() {
+        var (world, migration) = (GatewayWorld(), EtcdMigration())
+        (migration.spec.destinationRef.name, migration.status.rollbackUntil) = ("orders", world.now + .seconds(365 * 86_400))
+        world.facts.front?.trustsFormerCluster = true
+        func severities() -> [Severity] {
+            world.settle()
+            return world.gateway.status.findings.map(\.severity)
+        }
+        #expect(severities() == [.info])
+        world.now = world.now + .seconds(86_400)
+        #expect(severities() == [.warning])
+        world.facts.migrations = [migration]
+        #expect(severities() == [.info])
+    }
 }

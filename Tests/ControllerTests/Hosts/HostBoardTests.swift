@@ -82,4 +82,7 @@ struct HostBoardTests {
         _ = try board.connect(record)
         #expect(!board.expectsAnswers, "an unchanged machine is not connected again")
     }
+
+    @Test("The placement expects as much disk space for a member as its host requires")
+    func overhead() { #expect(Placement.memberOverhead == Int64(FileSystemSpace.memberOverhead)) }
 }

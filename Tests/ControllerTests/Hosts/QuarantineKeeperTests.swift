@@ -10,7 +10,7 @@ struct QuarantineKeeperTests {
             (nil, 7), (.recovering, 7 + 10 + 1), (.failed, 7 + 10 + 1), (.waiting, 7 + 10 + 1), (.succeeded, 7),
         ] as [(ClusterRecoveryStatus.Phase?, Int64)])
     func recovery(phase: ClusterRecoveryStatus.Phase?, days: Int64) {
-        let now = BackupPlanTests.now
+        let now = Timestamp(secondsSinceEpoch: 1_800_000_000)
         var cluster = EtcdCluster()
         cluster.status.recovery = phase.map { phase in
             var recovery = ClusterRecoveryStatus()

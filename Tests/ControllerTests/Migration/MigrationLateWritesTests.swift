@@ -120,14 +120,6 @@ struct MigrationLateWritesTests {
             $0.status.proof?.verdict = .different
         }
         #expect(next(accepted) == .findLateWrites, "nothing is removed, so late writes are still copied")
-
-        func problems(_ conflicts: Int64) -> [String] {
-            RecordRules.problems(
-                ofMigration: removing,
-                replacing: migration { $0.status.lateWrites = writes(conflicts: conflicts) }
-            ).map(\.path.description)
-        }
-        #expect(problems(0).isEmpty && problems(1) == ["spec.cutover.source"])
     }
 
     @Test("Changes of a source that should not change are reported")

@@ -173,4 +173,23 @@ struct MigrationRulesTests {
         second(&forged)
         #expect(RecordRules.problems(ofMigration: forged, replacing: nil).map(\.path.description) == ["spec.reverses"])
     }
+
+    @Test(
+        "Moved keys cannot be removed while late writes have left a conflict",
+        arguments: [([], []), (["/a"], ["spec.cutover.source"])] as [([String], [String])])
+    func removalWithConflicts(conflicts: [String], fields: [String]) {
+        var old = EtcdMigration()
+        old.spec.cutover.freeze = .alarm
+        old.spec.cutover.source = .released
+        old.status.phase = .completed
+        old.status.frozenRevision = 100
+        old.status.proof = MigrationProof()
+        old.status.proof?.verdict = .equal
+        var removing = old
+        removing.spec.cutover.source = .removed
+        old.status.lateWrites = MigrationLateWrites()
+        old.status.lateWrites?.conflicts = conflicts
+        old.status.lateWrites?.conflictCount = Int64(conflicts.count)
+        #expect(RecordRules.problems(ofMigration: removing, replacing: old).map(\.path.description) == fields)
+    }
 }

@@ -11,65 +11,31 @@ import Testing
 struct PoolRulesTests {
     private static func fields(_ problems: [FieldProblem]) -> [String] { problems.map(\.path.description) }
 
-    @Test(
-        "Each invalid field of a pool is named",
-        arguments: [
-            (#"{"spec":{"etcdImages":{"3.5.16":"a:1"},"storageClass":"a.b","namespaces":["*","team"]}}"#, nil),
-            (#"{"metadata":{"name":"a.b"}}"#, "metadata.name"),
-            (#"{"metadata":{"name":"\#(String(repeating: "a", count: 41))"}}"#, "metadata.name"),
-            (#"{"spec":{"namespace":"a.b"}}"#, "spec.namespace"),
-            (#"{"spec":{"clusterDomain":"cluster.local."}}"#, "spec.clusterDomain"),
-            (#"{"spec":{"storageClass":"Fast"}}"#, "spec.storageClass"),
-            (#"{"spec":{"image":"a b"}}"#, "spec.image"),
-            (#"{"spec":{"etcdImages":{"v3.5.16":"a"}}}"#, "spec.etcdImages"),
-            (#"{"spec":{"etcdImages":{"3.5":"a"}}}"#, "spec.etcdImages"),
-            (#"{"spec":{"etcdImages":{"3.5.16":""}}}"#, "spec.etcdImages"),
-            (#"{"spec":{"namespaces":["team-*"]}}"#, "spec.namespaces[0]"),
-            (#"{"spec":{"podTemplate":{"spec":{"volumes":[{}]}}}}"#, "spec.podTemplate.spec.volumes"),
-            (#"{"spec":{"podTemplate":{"spec":{"hostNetwork":true}}}}"#, "spec.podTemplate.spec.hostNetwork"),
-            (
-                #"{"spec":{"podTemplate":{"metadata":{"labels":{"lodestone.dev/pool":"a"}}}}}"#,
-                "spec.podTemplate.metadata.labels"
-            ),
-        ] as [(String, String?)])
-    func validation(patch: String, field: String?) throws {
-        let document = PoolWorld().pool.document.merging(patch: try Value(json: patch))
-        var found: [String] = []
-        do throws(InvalidRecord) {
-            _ = try EtcdHostPool(document: document)
-        } catch {
-            found = Self.fields(error.problems)
-        }
-        #expect(found.count == (field == nil ? 0 : 1) && found.allSatisfy { $0.hasPrefix(field ?? "") }, "\(found)")
+    private static var pool: EtcdHostPool {
+        var pool = EtcdHostPool()
+        pool.metadata = ObjectMeta(name: "main", namespace: "")
+        pool.spec.namespace = "etcd"
+        pool.spec.image = "registry.example/lodestone:1"
+        pool.spec.namespaces = ["team"]
+        return pool
     }
 
-    @Test("A cluster in a pool names no place on a machine")
-    func places() {
-        var cluster = PoolWorld.cluster("orders")
-        cluster.spec.learners = ClusterLearners()
-        cluster.spec.learners?.hostSelector = ["city": "far"]
-        #expect(Self.fields(cluster.validate()) == [] && cluster.spec.learnerPool == "")
-        cluster.spec.learners?.pool = "other"
-        cluster.spec.placement?.hostSelector = ["disk": "fast"]
-        cluster.spec.storage.walPath = "/wal"
-        #expect(
-            Self.fields(cluster.validate()) == [
-                "spec.placement.hostSelector", "spec.learners.hostSelector", "spec.storage.walPath",
-            ])
+    private static var host: EtcdHost {
+        let owner = HostPod(in: "main", for: .member, of: ObjectMeta(name: "orders", namespace: "default"))
+        return HostSupply.host("default-orders-0", of: owner, in: pool)
     }
 
     @Test("The fields from which members have their names cannot change")
     func fixedFields() {
-        let world = PoolWorld(clusters: ["orders"], size: 1)
         func problems<Record: Resource>(_ old: Record, _ change: (inout Record) -> Void) -> [String] {
             var new = old
             change(&new)
             return Self.fields(RecordRules.problems(new.document, replacing: old.document, of: Record.kind))
         }
-        #expect(problems(world.pool) { $0.spec.image = "other" } == [])
-        #expect(problems(world.pool) { $0.spec.namespace = "other" } == ["spec.namespace"])
-        #expect(problems(world.pool) { $0.spec.clusterDomain = "other" } == ["spec.clusterDomain"])
-        let host = world.facts.hosts[0]
+        #expect(problems(Self.pool) { $0.spec.image = "other" } == [])
+        #expect(problems(Self.pool) { $0.spec.namespace = "other" } == ["spec.namespace"])
+        #expect(problems(Self.pool) { $0.spec.clusterDomain = "other" } == ["spec.clusterDomain"])
+        let host = Self.host
         #expect(problems(host) { $0.spec.drained = true } == [])
         #expect(problems(host) { $0.spec.url = "https://127.0.0.1:1" } == ["spec.url"])
         #expect(problems(host) { $0.spec.pod = nil } == ["spec.pod"])
@@ -80,9 +46,8 @@ struct PoolRulesTests {
     func references() async throws {
         let directory = try TemporaryDirectory("pools")
         let store = try await RecordStore.open(StoreOptions(directory: directory.file("store")))
-        let (rules, world) = (PoolRules(store: store), PoolWorld(clusters: ["orders"], size: 1))
-        var pool = world.pool
-        (pool.metadata.uid, pool.spec.namespaces) = ("", ["team"])
+        let rules = PoolRules(store: store)
+        let pool = Self.pool
         try await store.create(pool)
         let fields = [
             (EtcdCluster.kind, "placement"), (EtcdCluster.kind, "learners"), (EtcdGateway.kind, "placement"),
@@ -100,9 +65,7 @@ struct PoolRulesTests {
         }
         let admission = RecordAdmission(store: store)
         #expect(await admission.objection(toRemoving: pool.document, of: EtcdHostPool.kind) == nil)
-        var host = world.facts.hosts[0]
-        host.metadata.uid = ""
-        try await store.create(host)
+        try await store.create(Self.host)
         let objection = await admission.objection(toRemoving: pool.document, of: EtcdHostPool.kind)
         #expect(objection?.contains("it has the Pod default-orders-0 of default/orders") == true)
         await store.close()

@@ -11,10 +11,15 @@ struct SharedNodeTests {
             ("aa", nil), ("--a", nil),
         ] as [(String, Int?)])
     func nodes(places: String, mover: Int?) {
-        var cluster = PoolWorld.cluster("orders")
+        var cluster = EtcdCluster()
+        cluster.metadata = ObjectMeta(name: "orders", namespace: "default")
         let now = Timestamp(secondsSinceEpoch: 1_800_000_000)
-        cluster.status.members = places.enumerated().map { [cluster] number, node in
-            var member = PoolWorld.member(number, of: cluster)
+        cluster.status.members = places.enumerated().map { number, node in
+            var member = MemberStatus()
+            member.name = "orders-\(number)"
+            member.host = "default-orders-\(number)"
+            member.peerURL = "http://\(member.host):2380"
+            member.role = number == 0 ? .leader : .follower
             member.node = node == "-" ? "" : String(node)
             return member
         }

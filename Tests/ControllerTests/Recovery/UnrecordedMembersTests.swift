@@ -1,5 +1,4 @@
 import Etcd
-import Inspectors
 import Model
 import Hosts
 import Testing
@@ -86,21 +85,5 @@ struct UnrecordedMembersTests {
             try MemberRemains.requireNoSuccessor(of: [member], on: ["h1"])
         }
         #expect(refusal?.description.contains("lodestone host remove h1") ?? false)
-    }
-
-    @Test("A fourth voter beside size 3 does not match the spec")
-    func fourthVoter() throws {
-        let situation = ClusterPlanTests.situation { ClusterPlanTests.observe("guest-7", in: &$0) }
-        guard case .stop("UnplannedMembers", let message) = ClusterPlan(situation: situation).next() else {
-            Issue.record("the plan says \(ClusterPlan(situation: situation).next())")
-            return
-        }
-        #expect(message.contains("4 members vote") && message.contains("guest-7"))
-        var cluster = Self.cluster
-        (cluster.spec, cluster.status) = (situation.spec, situation.status)
-        let inspector = HealthInspector(thresholds: InspectionThresholds(), cluster: cluster)
-        let findings = inspector.inspect(try #require(situation.health)).findings
-        #expect(findings.map(\.code) == [.unplannedMembers])
-        #expect(findings.first?.remedy.contains("`lodestone remove-member orders guest-7`") ?? false)
     }
 }

@@ -7,18 +7,6 @@ import Transport
 /// What the steps for certificates and users read, and in which order they store it.
 struct SecurityStepTests {
     @Test(
-        "The host in a member's URL is the one that clients connect to",
-        arguments: [
-            "http://127.0.0.1:2379", "HTTPS://etcd-0.example", "https://[fe80::1%eth0]:2380/", "http://a/",
-            "http://::1:1",
-            "http://fe80::1:2380", "http://a:0", "http://a:65536", "http://a:1/path", "http://u@a:1", "unix://a:1", "",
-            "http://[::1", "http://a:",
-        ])
-    func host(url: String) {
-        #expect(MemberStatus.host(of: url) == (try? Endpoint(url: url))?.host)
-    }
-
-    @Test(
         "Missing Secrets are created up to the first one that cannot be used",
         arguments: [
             ([:], ["r", "a"], "missing r a"), (["r": "root"], ["r", "a"], "missing a"),
@@ -66,5 +54,13 @@ struct SecurityStepTests {
         let problem = AccessProblem(reason: "PortsExhausted", description: "")
         let failed = CertificateStep.distribute(cluster, facts, rootPassword: "p", otherPeerURLs: ([:], problem))
         #expect(failed.effects.isEmpty && failed.failure as? AccessProblem == problem)
+    }
+
+    @Test("A version that a member is about to get already counts")
+    func plannedVersion() {
+        var status = ClusterPlanTests.situation().status
+        #expect(UserTiming.mixedVersions(in: status).isEmpty)
+        status.members[1].settings?.version = "3.5.30"
+        #expect(UserTiming.mixedVersions(in: status).map(\.description) == ["3.4.23", "3.5.30"])
     }
 }

@@ -81,12 +81,4 @@ struct UserKeeperTests {
             #expect(cluster.status.conditions[.usersReady]?.reason == reason)
         }
     }
-
-    @Test("A version that a member is about to get already counts")
-    func plannedVersion() {
-        var status = ClusterPlanTests.situation().status
-        #expect(UserTiming.mixedVersions(in: status).isEmpty)
-        status.members[1].settings?.version = "3.5.30"
-        #expect(UserTiming.mixedVersions(in: status).map(\.description) == ["3.4.23", "3.5.30"])
-    }
 }
