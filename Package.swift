@@ -214,6 +214,7 @@ let package = Package(
         tests(of: "Gateway", ["Model", "Telemetry", "Crypto", "HTTP2", "Transport", "Etcd", "Traffic", "TestSupport"]),
         tests(of: "LogAnalysis", ["Model", "TestSupport"]),
         tests(of: "Observers", ["TestSupport", "Model", "Inspectors", "Transport", "Etcd", "Crypto"]),
+        tests(of: "Plans", ["Model", "Inspectors", "TestSupport"]),
         tests(
             of: "Controller",
             [

@@ -1,4 +1,5 @@
 import Model
+import Plans
 
 /// The records of a gateway that serves, and of its cluster.
 enum GatewayRecords {

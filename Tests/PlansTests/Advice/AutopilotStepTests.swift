@@ -2,7 +2,6 @@ import Inspectors
 import Model
 import Testing
 
-@testable import Admission
 @testable import Plans
 
 /// What the autopilot decides in a pass, and how its values meet those of users.

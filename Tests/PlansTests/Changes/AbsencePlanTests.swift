@@ -1,7 +1,6 @@
 import Model
 import Testing
 
-@testable import Controller
 @testable import Plans
 
 /// What is done while a member is missing that may never serve again, as a table of situations.

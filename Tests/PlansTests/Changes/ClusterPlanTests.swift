@@ -1,9 +1,7 @@
 import Inspectors
 import Model
-import Hosts
 import Testing
 
-@testable import Controller
 @testable import Plans
 
 /// The plan of a cluster's changes, as a table of situations.

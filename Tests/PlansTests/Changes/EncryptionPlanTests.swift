@@ -1,7 +1,6 @@
 import Model
 import Testing
 
-@testable import Controller
 @testable import Plans
 
 /// How a cluster changes between connections with and without TLS, simulated with the plan alone.

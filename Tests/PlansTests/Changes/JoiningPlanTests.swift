@@ -1,9 +1,6 @@
 import Model
-import Hosts
-import Report
 import Testing
 
-@testable import Controller
 @testable import Plans
 
 /// The decisions about members that have no vote yet, and about those that are starting.

@@ -1,8 +1,6 @@
 import Model
-import Telemetry
 import Testing
 
-@testable import Controller
 @testable import Inspectors
 @testable import Plans
 

@@ -1,8 +1,6 @@
 import Model
 import Testing
 
-@testable import Admission
-@testable import Controller
 @testable import Plans
 
 /// The steps of the operations that users request, as a table of situations.

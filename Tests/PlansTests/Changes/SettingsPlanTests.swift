@@ -1,7 +1,6 @@
 import Model
 import Testing
 
-@testable import Controller
 @testable import Plans
 
 /// How members get other settings when something else goes wrong at the same time.

@@ -1,7 +1,6 @@
 import Model
 import Testing
 
-@testable import Controller
 @testable import Plans
 
 /// What is done about full databases and by `spec.maintenance`, as a table of situations.

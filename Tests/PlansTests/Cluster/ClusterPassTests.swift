@@ -1,5 +1,4 @@
 import Model
-import Hosts
 import Testing
 
 @testable import Plans

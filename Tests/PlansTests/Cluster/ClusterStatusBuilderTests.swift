@@ -2,7 +2,6 @@ import Inspectors
 import Model
 import Testing
 
-@testable import Controller
 @testable import Plans
 
 struct ClusterStatusBuilderTests {

@@ -2,9 +2,7 @@ import Model
 import TestSupport
 import Testing
 
-@testable import Controller
 @testable import Plans
-@testable import Telemetry
 
 /// Who gets a turn in the budget of disruption.
 struct DisruptionLedgerTests {

@@ -1,8 +1,6 @@
-import Archive
 import Model
 import Testing
 
-@testable import Controller
 @testable import Plans
 
 /// The verdict of a trial restore, by the cluster it restored.

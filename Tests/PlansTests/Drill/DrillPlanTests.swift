@@ -1,7 +1,6 @@
 import Model
 import Testing
 
-@testable import Controller
 @testable import Plans
 
 /// When trial restores are due, and the condition that reports them.

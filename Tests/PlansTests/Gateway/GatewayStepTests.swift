@@ -337,7 +337,9 @@ struct GatewayStepTests {
     @Test("Trust in the former cluster becomes a warning after a day, unless a migration may still roll back")
     func formerTrust() {
         var (world, migration) = (GatewayWorld(), EtcdMigration())
-        (migration.spec.destinationRef.name, migration.status.rollbackUntil) = ("orders", world.now + .seconds(365 * 86_400))
+        (migration.spec.destinationRef.name, migration.status.rollbackUntil) = (
+            "orders", world.now + .seconds(365 * 86_400)
+        )
         world.facts.front?.trustsFormerCluster = true
         func severities() -> [Severity] {
             world.settle()

@@ -1,7 +1,6 @@
 import Model
 import Testing
 
-@testable import Controller
 @testable import Plans
 
 /// Where members run, as tables of machines.

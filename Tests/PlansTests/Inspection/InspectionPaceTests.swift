@@ -1,9 +1,7 @@
 import Inspectors
 import Model
-import Observers
 import Testing
 
-@testable import Controller
 @testable import Plans
 
 struct InspectionPaceTests {

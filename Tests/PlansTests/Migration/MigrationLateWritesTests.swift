@@ -1,8 +1,6 @@
 import Model
 import Testing
 
-@testable import Admission
-@testable import Controller
 @testable import Plans
 
 /// How a completed migration watches its source.

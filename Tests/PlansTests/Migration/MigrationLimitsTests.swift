@@ -1,6 +1,5 @@
 import Testing
 
-@testable import Controller
 @testable import Plans
 
 struct MigrationLimitsTests {

@@ -1,7 +1,6 @@
 import Model
 import Testing
 
-@testable import Controller
 @testable import Plans
 
 /// The actions of a cluster that a migration fills.

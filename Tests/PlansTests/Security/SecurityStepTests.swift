@@ -1,6 +1,5 @@
 import Model
 import Testing
-import Transport
 
 @testable import Plans
 

@@ -1,4 +1,3 @@
-import Admission
 import Model
 import Testing
 

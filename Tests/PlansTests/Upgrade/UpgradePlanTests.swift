@@ -1,7 +1,6 @@
 import Model
 import Testing
 
-@testable import Controller
 @testable import Plans
 
 /// What happens before, during and after the change of the etcd version, as a table of situations.
