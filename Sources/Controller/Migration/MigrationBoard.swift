@@ -147,43 +147,4 @@ final class MigrationBoard: Sendable {
     func forget(_ uid: String) {
         allProgress.withLock { _ = $0.removeValue(forKey: uid) }
     }
-
-    /// Waits for a moment when the destination is nearly up to date, because clients cannot write while it catches up.
-    ///
-    /// - Throws: `MigrationFailure` if no such moment comes within `limit`; `CancellationError`.
-    func waitForSmallLag(of uid: String, within limit: Duration) async throws {
-        let start = ContinuousClock.now
-        while true {
-            let progress = progress(of: uid)
-            let waited = ContinuousClock.now - start
-            if let progress, progress.isFollowing, progress.lag ?? .zero <= MigrationPlan.lag(after: waited) { return }
-            guard waited < limit else {
-                throw MigrationFailure(
-                    "DestinationBehind",
-                    "the destination stayed \((progress?.lag ?? .zero).wholeMilliseconds.goText) behind the source for "
-                        + "\(limit.goText); the source was not frozen",
-                    .again)
-            }
-            try await Task.sleep(for: .milliseconds(2))
-        }
-    }
-
-    /// Waits until the destination of a migration has reached a revision of the source.
-    ///
-    /// - Throws: `MigrationFailure` at the deadline, `CancellationError`.
-    func wait(for revision: Int64, of uid: String, until deadline: ContinuousClock.Instant) async throws {
-        while true {
-            let progress = progress(of: uid)
-            if let progress, progress.applied >= revision { return }
-            guard ContinuousClock.now < deadline else {
-                throw MigrationFailure(
-                    "CutOverTooLong",
-                    "the destination reached revision \(progress?.applied ?? 0) of \(revision) before the time limit "
-                        + "of the freeze (spec.cutover.maxPause)",
-                    .again)
-            }
-            // Clients cannot write while this waits, so it polls every millisecond.
-            try await Task.sleep(for: .milliseconds(1))
-        }
-    }
 }

@@ -6,7 +6,7 @@ import Replication
 import Store
 
 /// Performs the effects of a migration's step.
-struct MigrationExecutor: EffectExecutor {
+struct MigrationExecutor: Sendable {
     let ends: MigrationEnds
     let jobs: JobBoard<Never, MigrationResult>
     let board: MigrationBoard
@@ -23,7 +23,7 @@ struct MigrationExecutor: EffectExecutor {
         switch effect {
         case .start(let id):
             await forget(id.name, of: migration)
-            await jobs.start(job(work(id, of: migration)), for: migration)
+            await jobs.start(QueuedMigrationJob(id: id) { job(work(id, of: migration, clock: $0)) }, for: migration)
         case .forget(let name): await forget(name, of: migration)
         case .forgetJobs: _ = await jobs.forget(migration)
         case .forgetProgress: board.forget(migration.metadata.uid)
@@ -42,13 +42,13 @@ struct MigrationExecutor: EffectExecutor {
     }
 
     /// What a job works with.
-    func work(_ id: MigrationJobID, of migration: EtcdMigration) -> MigrationWork {
+    func work(_ id: MigrationJobID, of migration: EtcdMigration, clock: any JobClock) -> MigrationWork {
         MigrationWork(
             id: id, migration: migration, ends: ends, board: board, spools: spools, connections: connections,
-            scratch: scratch, gateways: gateways)
+            scratch: scratch, gateways: gateways, clock: clock)
     }
 
-    private func job(_ work: MigrationWork) -> any Job<Never, MigrationResult> {
+    private func job(_ work: MigrationWork) -> any MigrationJob {
         switch work.id.kind {
         case .check: MigrationPreflight(work: work, hosts: hosts, staging: staging, events: events)
         case .record where work.migration.spec.reverses != nil: WayBackRecordingJob(work: work)
@@ -60,14 +60,14 @@ struct MigrationExecutor: EffectExecutor {
         case .verify: VerificationJob(work: work)
         case .keepSourceLeases: SourceLeaseJob(work: work)
         case .freeze where work.migration.status.wayBack != nil: WayBackClosingJob(work: work)
-        case .freeze: FreezeJob(work: work)
+        case .freeze: CutOverJob(work: work, purpose: .freeze)
         case .checkFreeze: FreezeCheckJob(work: work)
         case .thaw: ThawJob(work: work)
-        case .cutOver: CutOverJob(work: work)
+        case .cutOver: CutOverJob(work: work, purpose: .cutOver)
         case .lateWrites: LateWritesJob(work: work)
         case .remove: KeyRemovalJob(work: work)
         case .tidy: TidyingJob(work: work)
-        case .sealGateways: GatewaySealJob(work: work)
+        case .sealGateways: CutOverJob(work: work, purpose: .lossyRollback)
         case .switchGateways: GatewaySwitchJob(work: work)
         }
     }

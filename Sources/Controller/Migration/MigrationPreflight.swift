@@ -59,7 +59,7 @@ struct MigrationPreflight: MigrationJob {
             warnOfLimits(await source.flags().args, record.spec.args, Self.changeFlags(of: record))
             return .fit(source: source.clusterID, destination: "")
         case .copy, .v2ToV3:
-            if migration.spec.createsEmptyDestination, record.isStarting(at: .now) {
+            if migration.spec.createsEmptyDestination, record.isStarting(at: clock.now) {
                 return .fit(source: source.clusterID, destination: "")
             }
             let destination = try await work.destination()

@@ -13,7 +13,6 @@ struct MigrationReader: Sendable {
 
     /// The facts; a cluster is asked only for a step that needs its answer.
     func facts(of migration: EtcdMigration, at now: Timestamp) async throws -> MigrationFacts {
-        board.note(migration)
         guard migration.metadata.finalizers.contains(EtcdMigration.finalizer) else { return MigrationFacts() }
         let destination = try await ends.destinationRecord(of: migration)
         let source = try await ends.sourceRecord(of: migration)
@@ -54,9 +53,7 @@ struct MigrationReader: Sendable {
             case .waiting, .running: states[name] = .underway
             case .succeeded(let result): states[name] = .done(result)
             case .failed(let error): states[name] = .failed(MigrationFailure(error))
-            case .absent, .cancelled:
-                _ = await jobs.collect(name, for: migration)
-                states[name] = MigrationJobState.none
+            case .absent, .cancelled: states[name] = MigrationJobState.none
             }
         }
         return states

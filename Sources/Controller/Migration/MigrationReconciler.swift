@@ -11,12 +11,11 @@ public struct MigrationReconciler: Reconciler {
 
     /// Takes the migration one step further.
     public func reconcile(_ migration: inout EtcdMigration) async throws -> Outcome {
-        let now = Timestamp.now
-        var step = MigrationStep.step(migration, try await reader.facts(of: migration, at: now), now: now)
-        // If an effect fails, the record stays as it is: it must not lose its finalizer, or mention a freeze without
-        // holding the source.
-        while !step.effects.isEmpty { try await executor.perform(step.effects.removeFirst(), for: migration) }
-        return try await executor.take(step, &migration, events: executor.events) ?? .settled
+        // From now on, changes of the source and an observed freeze wake the migration.
+        executor.board.note(migration)
+        // The reader asks the step which facts it needs, so both have the same time.
+        var now: Timestamp = .now
+        return try await run(&migration, in: &now, events: executor.events) ?? .settled
     }
 
     /// Whether a pass changed only figures.
@@ -33,5 +32,17 @@ public struct MigrationReconciler: Reconciler {
         let judgements = zip(object.status.conditions, base.status.conditions)
         return new == old && object.status.conditions.count == base.status.conditions.count
             && judgements.allSatisfy { ($0.type, $0.status, $0.reason) == ($1.type, $1.status, $1.reason) }
+    }
+}
+
+extension MigrationReconciler: StageWorker {
+    typealias Decider = MigrationStep
+
+    func facts(of migration: EtcdMigration, in now: Timestamp) async throws -> MigrationFacts {
+        try await reader.facts(of: migration, at: now)
+    }
+
+    func perform(_ effect: MigrationEffect, for migration: EtcdMigration, noting _: inout MigrationFacts) async throws {
+        try await executor.perform(effect, for: migration)
     }
 }

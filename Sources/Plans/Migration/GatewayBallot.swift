@@ -20,22 +20,22 @@ package struct GatewayBallot: Sendable {
     }
 
     /// The gateways, as they were stored after the attempt was.
-    package let gateways: [EtcdGateway]
+    let gateways: [EtcdGateway]
     /// The name of the hold.
-    package let id: String
+    let id: String
     /// When the processes started that confirmed the hold; a restart forgets a hold.
     private var starts: [String: Timestamp?] = [:]
 
     /// Creates the ballot of an attempt.
-    package init(_ gateways: [EtcdGateway], id: String) { (self.gateways, self.id) = (gateways, id) }
+    init(_ gateways: [EtcdGateway], id: String) { (self.gateways, self.id) = (gateways, id) }
 
     /// Requires that every instance answers and reaches the next cluster.
-    package func requirePrepared(_ votes: [Vote]) throws(MigrationFailure) {
+    func requirePrepared(_ votes: [Vote]) throws(MigrationFailure) {
         for vote in votes { _ = try report(of: vote, refusal: "GatewayNotReady") }
     }
 
     /// Requires that every instance holds writes; with `isDrained`, also that none of its writes is under way.
-    package mutating func requireHeld(_ votes: [Vote], isDrained: Bool = true) throws(MigrationFailure) {
+    mutating func requireHeld(_ votes: [Vote], isDrained: Bool = true) throws(MigrationFailure) {
         for vote in votes {
             let report = try report(of: vote, refusal: "GatewayHoldEnded")
             switch phase(in: report) {
@@ -49,7 +49,7 @@ package struct GatewayBallot: Sendable {
     }
 
     /// Requires that every instance has sealed the hold that it confirmed.
-    package func requireSealed(_ votes: [Vote]) throws(MigrationFailure) {
+    func requireSealed(_ votes: [Vote]) throws(MigrationFailure) {
         for vote in votes {
             let report = try report(of: vote, refusal: "GatewayHoldEnded")
             guard phase(in: report) == .sealed, starts[vote.instance.name] == .some(report.startTime) else {

@@ -2,7 +2,7 @@ package import Model
 
 /// The part of a migration that sends the gateways of one cluster to the other.
 ///
-/// The cut-over job holds and seals the instances (``GatewayBallot``). The switch is stored with the end of the migration,
+/// ``CutOver`` holds and seals the instances. The switch is stored with the end of the migration,
 /// in `status.gateways`, and made before anything else. A hold is released only after the record shows that its attempt
 /// is over, and no later attempt has its name. So a delayed release cannot open an instance that must stay sealed.
 package enum GatewayHandover {

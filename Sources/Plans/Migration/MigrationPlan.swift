@@ -510,7 +510,7 @@ package enum MigrationPlan {
     ///
     /// The destination catches up at least as fast as the source made the changes, so this is also the longest time
     /// that it adds to the pause.
-    package static func lag(after waited: Duration) -> Duration {
+    static func lag(after waited: Duration) -> Duration {
         min(.milliseconds(500), .milliseconds(50) + waited / 10)
     }
 

@@ -43,6 +43,10 @@ package struct MigrationStep {
 
     private init(_ migration: EtcdMigration, _ facts: MigrationFacts, _ now: Timestamp) {
         (stored, self.facts, self.now, step) = (migration.status, facts, now, Step(migration))
+        // The record must not lose its finalizer, or mention a freeze without holding the source.
+        step.countsIfEffectFails = false
+        // A job that was cancelled is seen once.
+        step.effects = facts.jobs.filter { $0.value == .none }.keys.sorted().map(MigrationEffect.forget)
         let outcome: Outcome?
         switch (migration.metadata.deletionTimestamp, migration.metadata.finalizers.contains(EtcdMigration.finalizer)) {
         case (nil, false):
@@ -534,5 +538,13 @@ package struct MigrationStep {
         let isRemoving = spec.cutover.source == .removed && status.lateWrites?.conflictCount ?? 0 > 0
         guard MigrationPlan.watchesSource(spec, status) || isRemoving else { return .settled }
         return .again(after: wait, because: "clients may still write to the source")
+    }
+}
+
+extension MigrationStep: Stage {
+    package static func step(
+        _ migration: EtcdMigration, _ facts: MigrationFacts, in now: inout Timestamp
+    ) -> Step<EtcdMigration, MigrationEffect> {
+        step(migration, facts, now: now)
     }
 }

@@ -1,3 +1,4 @@
+import ControllerRuntime
 import Etcd
 import Model
 import Replication
@@ -38,7 +39,8 @@ struct CutOverCheckTests {
     }
 
     private func check(_ migration: EtcdMigration, _ executor: MigrationExecutor) async throws {
-        let work = executor.work(MigrationJobID(.cutOver, migration.status, isOpen: true), of: migration)
+        let work = executor.work(
+            MigrationJobID(.cutOver, migration.status, isOpen: true), of: migration, clock: SystemClock())
         let (source, destination) = (try await work.source(), try await work.destination())
         func write(_ old: String, _ new: String) async throws {
             try await source.endpoints.preferred.put("key", old)
@@ -56,14 +58,16 @@ struct CutOverCheckTests {
                 work.board.verified(migration) != nil
             }
             try await write("2", "2")
-            guard case .cutOver(3, _, let proof) = try await CutOverJob(work: work).run() else {
+            guard case .cutOver(3, _, let proof) = try await CutOverJob(work: work, purpose: .cutOver).run() else {
                 throw TestSupportError("no cut-over at revision 3")
             }
             #expect(proof.verdict == .equal && proof.hashRevision == 2 && proof.keys == 1, "\(proof)")
             try await work.freeze(of: source).deactivate()
 
             try await write("3", "different")
-            let failure = await #expect(throws: MigrationFailure.self) { try await CutOverJob(work: work).run() }
+            let failure = await #expect(throws: MigrationFailure.self) {
+                try await CutOverJob(work: work, purpose: .cutOver).run()
+            }
             #expect(failure?.reason == "EndsDiffer" && failure?.proof?.differences.map(\.code) == ["HashKV"])
             #expect(failure?.description.contains("different changes in revision 4") == true)
             #expect(try await !work.freeze(of: source).isActive())

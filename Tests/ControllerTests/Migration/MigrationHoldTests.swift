@@ -1,3 +1,4 @@
+import ControllerRuntime
 import Model
 import Store
 import Testing
@@ -44,9 +45,10 @@ struct MigrationHoldTests {
         migration = step.record
     }
 
-    private func freezeJob(of migration: EtcdMigration, in parts: ControllerParts) -> FreezeJob {
+    private func requireFreezeWanted(_ migration: EtcdMigration, in parts: ControllerParts) async throws {
         let id = MigrationJobID(.freeze, migration.status, isOpen: false)
-        return FreezeJob(work: parts.services.migrationReconciler.executor.work(id, of: migration))
+        let work = parts.services.migrationReconciler.executor.work(id, of: migration, clock: SystemClock())
+        try migration.requireFreezeWanted(by: try await work.storedMigration())
     }
 
     private func finalizers(_ parts: ControllerParts) async throws -> [String]? {
@@ -141,16 +143,14 @@ struct MigrationHoldTests {
         try await ControllerParts.run { parts in
             let frozen = try await migration("first", in: parts, frozen: true)
             let running = try await write(frozen, in: parts) { $0.status.phase = .cutOver }
-            let work = freezeJob(of: running, in: parts)
-            #expect(await work.isCuttingOver())
+            try await requireFreezeWanted(running, in: parts)
             // Another controller has completed the cut-over, and the source stays frozen.
             let completed = try await write(running, in: parts) { $0.status.phase = .completed }
-            #expect(await !work.isCuttingOver())
+            await #expect(throws: MigrationFailure.self) { try await requireFreezeWanted(running, in: parts) }
             // Without a cut-over it was a failover, after which a source that answers again is frozen.
-            let returned = freezeJob(of: completed, in: parts)
-            try await returned.requireCutOver()
+            try await requireFreezeWanted(completed, in: parts)
             _ = try await write(completed, in: parts) { $0.status.frozenRevision = 100 }
-            await #expect(throws: MigrationFailure.self) { try await returned.requireCutOver() }
+            await #expect(throws: MigrationFailure.self) { try await requireFreezeWanted(completed, in: parts) }
         }
     }
 

@@ -1,6 +1,7 @@
+import ControllerRuntime
+import Hosts
 import Members
 import Model
-import Hosts
 import Testing
 
 @testable import Controller
@@ -14,7 +15,8 @@ struct MigrationPreflightTests {
     ) async throws -> String? {
         let migration = EtcdMigration()
         let executor = parts.services.migrationReconciler.executor
-        let work = executor.work(MigrationJobID(.check, migration.status, isOpen: false), of: migration)
+        let work = executor.work(
+            MigrationJobID(.check, migration.status, isOpen: false), of: migration, clock: SystemClock())
         let preflight = MigrationPreflight(
             work: work, hosts: executor.hosts, staging: executor.staging, events: executor.events)
         do {
@@ -60,7 +62,8 @@ struct MigrationPreflightTests {
             source.networkEndpoint = endpoint
             let executor = parts.services.migrationReconciler.executor
             let preflight = MigrationPreflight(
-                work: executor.work(MigrationJobID(.check, migration.status, isOpen: false), of: migration),
+                work: executor.work(
+                    MigrationJobID(.check, migration.status, isOpen: false), of: migration, clock: SystemClock()),
                 hosts: executor.hosts, staging: executor.staging, events: executor.events)
             let isAccepted = (try? preflight.requireReach(of: EtcdCluster(), from: source)) != nil
             #expect(isAccepted != isRefused)

@@ -1,3 +1,4 @@
+import ControllerRuntime
 import Etcd
 import Model
 import Plans
@@ -14,7 +15,7 @@ struct ComparisonJob: MigrationJob {
     func run() async throws -> MigrationResult {
         let source = try await work.source()
         let destination = try await work.destination()
-        let start = ContinuousClock.now
+        let start = clock.instant
         do {
             // Most revisions are added here, while the source still accepts writes.
             if migration.spec.padRevisions {
@@ -25,7 +26,7 @@ struct ComparisonJob: MigrationJob {
             // A compaction or restart during the comparison proves nothing about the data.
             var proof = MigrationProof()
             proof.message = "\(error)"
-            proof.time = .now
+            proof.time = clock.now
             return .proof(proof)
         }
     }
@@ -51,7 +52,7 @@ struct ComparisonJob: MigrationJob {
             guard let reached = revision ?? work.progress?.applied, reached > 0 else {
                 throw MigrationFailure("NotFollowing", "the destination does not follow yet", .again)
             }
-            if let proof = Self.silence(source, destination) { return proof }
+            if let proof = silence(source, destination) { return proof }
             // The member's own counter: counting the keys would take a tenth of a second while writes are stopped.
             async let keys = EtcdPages(destination.members[0].client).keysTotal(timeout: .seconds(2))
             let evidence =
@@ -60,8 +61,8 @@ struct ComparisonJob: MigrationJob {
             proof = MigrationProof(evidence)
             proof.keys = try? await keys
         }
-        proof.time = .now
-        proof.duration = (ContinuousClock.now - start).wholeMilliseconds
+        proof.time = clock.now
+        proof.duration = (clock.instant - start).wholeMilliseconds
         return proof
     }
 
@@ -83,12 +84,12 @@ struct ComparisonJob: MigrationJob {
     }
 
     /// The result of an exact comparison that is not possible because a member does not serve; nil if all serve.
-    static func silence(_ source: MigrationEnd, _ destination: MigrationEnd) -> MigrationProof? {
+    func silence(_ source: MigrationEnd, _ destination: MigrationEnd) -> MigrationProof? {
         let silent = source.silent + destination.silent
         guard !silent.isEmpty else { return nil }
         var proof = MigrationProof()
         proof.message = "the comparison needs every member, but \(silent.joined(separator: ", ")) does not serve now"
-        proof.time = .now
+        proof.time = clock.now
         return proof
     }
 }

@@ -1,3 +1,4 @@
+import ControllerRuntime
 import Model
 import Plans
 import Replication
@@ -51,7 +52,7 @@ struct CutOverCheck {
 
     /// Compares both clusters at the revision of a source that takes no writes; the destination must have reached it.
     func finish(at revision: Int64, until deadline: ContinuousClock.Instant) async throws -> MigrationProof {
-        let start = ContinuousClock.now
+        let start = work.clock.instant
         var proof: MigrationProof
         switch rest {
         case .revisions(let verification):
@@ -69,20 +70,22 @@ struct CutOverCheck {
             if objects != nil, proof.verdict == .equal { proof.message += "; so are the Kubernetes objects" }
         case .everything: return try await whole(at: revision, deadline)
         }
-        (proof.time, proof.duration) = (.now, (ContinuousClock.now - start).wholeMilliseconds)
+        proof.time = work.clock.now
+        proof.duration = (work.clock.instant - start).wholeMilliseconds
         return proof
     }
 
     /// Leases without keys are copied every other second, so a missing one may only be late.
     private func whole(at revision: Int64, _ deadline: ContinuousClock.Instant) async throws -> MigrationProof {
-        let patience = min(deadline, .now + .seconds(6))
+        let patience = min(deadline, work.clock.instant + .seconds(6))
         while true {
-            let proof = try await ComparisonJob(work: work).compare(source, destination, at: revision, since: .now)
+            let proof = try await ComparisonJob(work: work).compare(
+                source, destination, at: revision, since: work.clock.instant)
             let isLate = proof.verdict == .different && proof.differences.allSatisfy { $0.code == "Leases" }
-            guard isLate, work.migration.spec.method == .exact, ContinuousClock.now < patience else {
+            guard isLate, work.migration.spec.method == .exact, work.clock.instant < patience else {
                 return try await addingPasswords(to: proof, deadline)
             }
-            try await Task.sleep(for: .milliseconds(100))
+            try await work.clock.sleep(for: .milliseconds(100))
         }
     }
 

@@ -1,106 +1,116 @@
+import ControllerRuntime
+import Members
 import Model
 import Plans
 import Replication
 import Store
 
-/// Freezes the source, copies the last changes, and proves that source and destination are equal.
-///
-/// Any failure lifts the freeze at once. Gateways let writes wait from before the freeze, and are sealed before the last
-/// check (``GatewayBallot``); the next steps switch or release them.
-///
-/// The source is frozen only when the destination is less than 0.05 s behind, or up to 0.5 s after ten seconds of
-/// waiting. The bulk of the data was verified before (``CutOverCheck``). If a person stops the writers, the source
-/// must not change for 12 seconds, or for half of `spec.cutover.maxPause` if that is shorter.
+/// Makes the calls of a ``CutOver``, which decides their order and what follows a failure.
 struct CutOverJob: MigrationJob {
     let work: MigrationWork
+    let purpose: CutOver.Purpose
 
     func run() async throws -> MigrationResult {
-        let source = try await work.source()
-        let destination = try await work.destination()
-        let pause = migration.spec.cutover.maxPause ?? MigrationCutover.usualPause
-        let used = migration.status.freezeTime.map { max(.zero, .now - $0) } ?? .zero
-        let deadline = ContinuousClock.now + pause - used
-        if let failure = try await work.ends.otherFreeze(than: migration) { throw failure }
-        let freezer = FreezeJob(work: work)
-        // With method Snapshot, writes were stopped before the copy, and no replication runs.
-        let isFrozen = try await freezer.isFrozen(source) || migration.spec.method == .snapshot
-        var hold = try await GatewayHold(work)
-        try await hold.prepare(for: destination.cluster)
-        let check = try CutOverCheck(work: work, source, destination)
-        if !isFrozen {
-            try await check.approach(until: deadline)
-            try await work.board.waitForSmallLag(of: migration.metadata.uid, within: min(.seconds(10), pause / 3))
-        }
-        var start = ContinuousClock.now
-        do {
-            if migration.spec.cutover.freeze == MigrationFreeze.none {
-                try await awaitRest(of: source, until: deadline)
+        var caller: CutOverCaller = CutOverCaller(work)
+        var cutOver: CutOver = CutOver(
+            purpose, of: migration, hasOtherControllers: work.ends.store.standing != nil, at: clock.now)
+        while true {
+            switch cutOver.turn {
+            case .call(let call):
+                do {
+                    let answer: CutOverCall.Answer = try await caller.answer(to: call)
+                    cutOver.take(answer, at: caller.elapsed)
+                } catch {
+                    cutOver.fail(with: error, at: caller.elapsed)
+                }
+            case .end(let result): return try result.get()
             }
-            let held = try await hold.begin(until: deadline)
-            let revision = try await freezer.freeze(source, &start)
-            start = min(start, held ?? start)
-            if migration.spec.method != .snapshot {
-                try await work.board.wait(for: revision, of: migration.metadata.uid, until: deadline)
-            }
-            // One more than the source, so that a client that missed only the last change is also behind it.
-            let padded = migration.spec.padRevisions ? try await work.pad(destination, to: revision + 1) : nil
-            let proof = try await check.finish(at: revision, until: deadline)
-            guard MigrationPlan.allows(proof, migration.spec) else {
-                // A difference would block further attempts, but one from a lease that has just expired is no fault.
-                if migration.spec.cutover.freeze == .gateway { try await requireUnchanged(source, at: revision) }
-                throw MigrationFailure("EndsDiffer", proof.message, .again, proof: proof)
-            }
-            // If the source is still at the revision after this, no client of a gateway has seen a later one.
-            try await hold.seal()
-            // Expiring keys change the index of a v2 store; its comparison distinguishes them from writers.
-            if migration.spec.method != .v2ToV3 { try await requireUnchanged(source, at: revision) }
-            if migration.spec.method == .snapshot {
-                // The snapshot of a frozen cluster contains the alarm.
-                try await SourceFreeze(destination.endpoints, tag: migration.freezeTag).deactivate()
-            }
-            if let padded {
-                try await RevisionPadding(destination.endpoints, name: work.copyName).endWatches(before: padded)
-            }
-            return .cutOver(
-                revision: revision, pause: (isFrozen ? used : .zero) + (ContinuousClock.now - start), proof)
-        } catch {
-            // The next pass lifts the freeze again and confirms it; this attempt only makes it sooner.
-            // With shared records, another controller may already have completed the cut-over, unknown to this one.
-            if migration.spec.cutover.freeze == .alarm, work.ends.store.standing == nil, await freezer.isCuttingOver() {
-                try? await work.freeze(of: source).deactivate()
-            }
-            throw error
         }
     }
+}
 
-    private func requireUnchanged(_ source: MigrationEnd, at revision: Int64) async throws {
-        let now = try await work.revision(of: source)
-        guard now != revision else { return }
-        let cause =
-            migration.spec.cutover.freeze == .gateway
-            ? "while its gateways held all writes: a lease expired, or a client writes directly to the members; connect "
-                + "all clients to a gateway"
-            : "although it should be frozen; stop its writers"
-        throw MigrationFailure(
-            "WritersActive", "the source changed from revision \(revision) to \(now) \(cause)", .again)
+/// Keeps what one attempt has found, so that no call looks for members while writes are stopped.
+private struct CutOverCaller {
+    private let work: MigrationWork
+    private let start: ContinuousClock.Instant
+    private var foundSource: MigrationEnd?
+    private var foundDestination: MigrationEnd?
+    private var takenCheck: CutOverCheck?
+
+    init(_ work: MigrationWork) {
+        self.work = work
+        start = work.clock.instant
     }
 
-    /// Waits until the source's revision has not changed for a while, which shows that its writers are stopped.
-    private func awaitRest(of source: MigrationEnd, until deadline: ContinuousClock.Instant) async throws {
-        let first = try await work.revision(of: source)
-        let rest = MigrationPlan.rest(within: migration.spec.cutover.maxPause ?? MigrationCutover.usualPause)
-        var (revision, since) = (first, ContinuousClock.now)
-        while ContinuousClock.now - since < rest {
-            try await Task.sleep(for: .milliseconds(200))
-            let now = try await work.revision(of: source)
-            if now != revision { (revision, since) = (now, .now) }
-            guard since + rest < deadline else {
-                throw MigrationFailure(
-                    "WritersActive",
-                    "the source still changes: it went from revision \(first) to \(revision); stop all its writers, and "
-                        + "wait until its leases have expired. The cut-over needs \(rest.goText) without any change",
-                    .again)
-            }
+    var elapsed: Duration { work.clock.instant - start }
+
+    mutating func answer(to call: CutOverCall) async throws -> CutOverCall.Answer {
+        let migration: EtcdMigration = work.migration
+        switch call {
+        case .findSource: return .cluster(try await source().cluster)
+        case .findDestination: return .cluster(try await destination().cluster)
+        case .findOtherFreeze: return .otherFreeze(try await work.ends.otherFreeze(than: migration))
+        case .listGateways:
+            return .gateways(try await work.gateways.store.list(EtcdGateway.self, in: migration.metadata.namespace))
+        case .readRecord: return .record(try await work.storedMigration())
+        case .readProgress: return .progress(work.progress)
+        case .readRevision: return .revision(try await work.revision(of: try await source()))
+        case .sleep(let duration): try await work.clock.sleep(for: duration)
+        case .prepare(let gateway, let next):
+            var order: GatewayOrder = GatewayOrder(.prepare)
+            order.cluster = try await work.gateways.upstream(next, gateway)
+            return await votes(on: order, of: [gateway])
+        case .hold(let order, let gateways):
+            try Task.checkCancellation()
+            work.gateways.noteStart(work.clock.instant, of: migration)
+            return await votes(on: order, of: gateways)
+        case .seal(let order, let gateways):
+            try Task.checkCancellation()
+            try work.gateways.seals.admit(gateways)
+            return await votes(on: order, of: gateways)
+        case .readAlarm: return .alarm(isActive: try await work.freeze(of: try await source()).isActive())
+        case .raiseAlarm(let replacesSharedTag):
+            let former: UInt64? = replacesSharedTag ? SourceFreeze.commonTag : nil
+            return .raised(at: try await work.freeze(of: try await source()).activate(insteadOf: former) - start)
+        case .liftAlarm: try await work.freeze(of: try await source()).deactivate()
+        case .liftCopiedAlarm: try await work.freeze(of: try await destination()).deactivate()
+        case .takeVerification: _ = try await check()
+        case .approach(let deadline): try await check().approach(until: start + deadline)
+        case .compare(let revision, let deadline):
+            return .proof(try await check().finish(at: revision, until: start + deadline))
+        case .pad(let revision): return .revision(try await work.pad(try await destination(), to: revision))
+        case .endWatches(let revision):
+            try await RevisionPadding(try await destination().endpoints, name: work.copyName)
+                .endWatches(before: revision)
         }
+        return .done
+    }
+
+    private mutating func source() async throws -> MigrationEnd {
+        if let foundSource { return foundSource }
+        let source: MigrationEnd = try await work.source()
+        foundSource = source
+        return source
+    }
+
+    private mutating func destination() async throws -> MigrationEnd {
+        if let foundDestination { return foundDestination }
+        let destination: MigrationEnd = try await work.destination()
+        foundDestination = destination
+        return destination
+    }
+
+    private mutating func check() async throws -> CutOverCheck {
+        if let takenCheck { return takenCheck }
+        let check: CutOverCheck = try CutOverCheck(work: work, try await source(), try await destination())
+        takenCheck = check
+        return check
+    }
+
+    private func votes(on order: GatewayOrder, of gateways: [EtcdGateway]) async -> CutOverCall.Answer {
+        .votes(
+            await work.gateways.instances.send(order, to: gateways).map {
+                GatewayBallot.Vote(gateway: $0.gateway, instance: $0.instance, report: $0.report, silence: $0.silence)
+            })
     }
 }

@@ -141,7 +141,7 @@ struct FollowingJob: MigrationJob {
     /// Gives a full destination the quota of the source, if that was raised and the migration names none.
     private func followQuota(of source: MigrationEnd) async {
         guard migration.spec.destination?.quota == nil, migration.spec.reverses == nil else { return }
-        while (try? await Task.sleep(for: .seconds(2))) != nil {
+        while (try? await clock.sleep(for: .seconds(2))) != nil {
             // A failure is repeated in the next round.
             if work.progress?.isFull ?? false { try? await raiseQuota(to: source) }
         }

@@ -1,3 +1,4 @@
+import ControllerRuntime
 import Model
 import Plans
 import Replication
@@ -24,15 +25,15 @@ struct LateWritesJob: MigrationJob {
 
     /// Waits for a lost source after a failover, because its clients write to it as soon as it answers.
     private func awaitReturn() async throws -> MigrationResult {
-        let end = ContinuousClock.now + Self.span
+        let end = clock.instant + Self.span
         while true {
             do {
                 let source = try await work.source()
                 if try await canFreeze(source) { return .freeze(isActive: false) }
                 return .late(revision: try await work.revision(of: source), migration.status.lateWrites)
             } catch  where MigrationFailure(error).reason == "ClusterUnavailable" {
-                guard ContinuousClock.now < end else { return .ended }
-                try await Task.sleep(for: .seconds(1))
+                guard clock.instant < end else { return .ended }
+                try await clock.sleep(for: .seconds(1))
             }
         }
     }

@@ -3,11 +3,12 @@ import Etcd
 import Model
 import Plans
 import Replication
+import Store
 
 /// A long job of a migration; it can be repeated from the start at any time.
 ///
 /// The code in `Replication` that the jobs run knows neither records nor processes.
-protocol MigrationJob: Job where Progress == Never, Output == MigrationResult {
+protocol MigrationJob: Sendable {
     var work: MigrationWork { get }
 
     /// Does the work, and ends early if its task is cancelled.
@@ -16,20 +17,31 @@ protocol MigrationJob: Job where Progress == Never, Output == MigrationResult {
 
 extension MigrationJob {
     var migration: EtcdMigration { work.migration }
-    var name: String { work.id.name }
+    var clock: any JobClock { work.clock }
+}
+
+/// A job of a migration while it is on its board, whose clock it gets when its turn comes.
+struct QueuedMigrationJob: Job {
+    let id: MigrationJobID
+    let make: @Sendable (any JobClock) -> any MigrationJob
+
+    var name: String { id.name }
     var retries: Backoff { .urgentJobs }
     /// Replications of many standbys must not keep a freeze from being lifted.
     var resource: String { isLasting ? "replication" : "" }
     private var isLasting: Bool {
-        [.follow, .record, .keepLeases, .lateWrites, .verify, .keepSourceLeases].contains(work.id.kind)
+        [.follow, .record, .keepLeases, .lateWrites, .verify, .keepSourceLeases].contains(id.kind)
     }
 
     @concurrent func run(_ handle: JobHandle<Never>) async throws -> MigrationResult {
-        guard isLasting else { return try await run() }
+        let job: any MigrationJob = make(handle.clock)
+        guard isLasting else { return try await job.run() }
         // The recording runs while the destination is created.
-        let spec = migration.spec
-        let clusters = [spec.sourceRef.name] + (work.id.kind == .record ? [] : [spec.destinationRef.name])
-        return try await work.connections.hold(clusters, in: migration.metadata.namespace) { try await run() }
+        let spec = job.migration.spec
+        let clusters = [spec.sourceRef.name] + (id.kind == .record ? [] : [spec.destinationRef.name])
+        return try await job.work.connections.hold(clusters, in: job.migration.metadata.namespace) {
+            try await job.run()
+        }
     }
 }
 
@@ -44,11 +56,17 @@ struct MigrationWork: Sendable {
     /// A directory for temporary files.
     let scratch: String
     let gateways: MigrationGatewayAccess
+    let clock: any JobClock
 
     func source() async throws -> MigrationEnd { try await ends.source(of: migration) }
     func destination() async throws -> MigrationEnd { try await ends.destination(of: migration) }
     func revision(of end: MigrationEnd) async throws -> Int64 { try await ends.revision(of: end, in: migration) }
     func freeze(of source: MigrationEnd) -> SourceFreeze { SourceFreeze(source.endpoints, tag: migration.freezeTag) }
+
+    /// The record of this name as it is stored now.
+    func storedMigration() async throws -> EtcdMigration? {
+        try await ends.store.find(EtcdMigration.self, named: migration.metadata.name, in: migration.metadata.namespace)
+    }
 
     var progress: MigrationProgress? { board.progress(of: migration.metadata.uid) }
     func report(_ progress: MigrationProgress) { board.note(progress, of: migration.metadata.uid) }
@@ -65,7 +83,7 @@ struct MigrationWork: Sendable {
     func users() async throws -> UserReplication {
         for _ in 0..<100 {
             if let users = board.userReplication(of: migration) { return users }
-            try await Task.sleep(for: .milliseconds(50))
+            try await clock.sleep(for: .milliseconds(50))
         }
         throw MigrationFailure("NotFollowing", "the destination does not follow now", .again)
     }

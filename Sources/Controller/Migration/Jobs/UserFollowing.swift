@@ -1,10 +1,10 @@
 import Archive
+import ControllerRuntime
 import Etcd
 import Model
 import Observers
 import Plans
 import Replication
-import Store
 import Transport
 
 /// Copies the changes of users, roles and passwords beside an exact replication.
@@ -59,12 +59,9 @@ struct UserFollowing: Sendable {
 
     /// Waits until the record shows that the users of the destination may no longer be those of its snapshot.
     @Sendable private func awaitNote() async throws {
-        let metadata = work.migration.metadata
         work.board.note(MigrationUsers(), of: work.migration)
-        while try await work.ends.store.find(EtcdMigration.self, named: metadata.name, in: metadata.namespace)?.status
-            .users == nil
-        {
-            try await Task.sleep(for: .milliseconds(100))
+        while try await work.storedMigration()?.status.users == nil {
+            try await work.clock.sleep(for: .milliseconds(100))
         }
     }
 }

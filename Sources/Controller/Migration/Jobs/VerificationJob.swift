@@ -1,3 +1,4 @@
+import ControllerRuntime
 import Etcd
 import Model
 import Plans
@@ -53,13 +54,13 @@ struct VerificationJob: MigrationJob {
                 // A compaction or restart during the comparison proves nothing about the data.
                 guard attempt < Self.attempts else { throw error }
             }
-            try await Task.sleep(for: .seconds(1))
+            try await clock.sleep(for: .seconds(1))
         }
         return .ended
     }
 
     private func verifyRevisions(_ source: MigrationEnd, _ destination: MigrationEnd) async throws -> MigrationResult {
-        if let proof = ComparisonJob.silence(source, destination) { return .proof(proof) }
+        if let proof = ComparisonJob(work: work).silence(source, destination) { return .proof(proof) }
         var earlier: ExactVerification.Earlier?
         if let proof = migration.status.proof, proof.verdict == .equal,
             let revision = proof.hashRevision ?? proof.revision,
@@ -71,10 +72,10 @@ struct VerificationJob: MigrationJob {
             source: source.endpoints, destination: destination.endpoints, leases: work.board.leases(of: migration))
         return try await verification.run(after: earlier, options: work.proofOptions) { bulk in
             var proof = MigrationProof(bulk)
-            proof.time = .now
+            proof.time = clock.now
             guard MigrationPlan.allows(proof, migration.spec) else { return .proof(proof) }
-            try await work.users().settle(until: .now + .seconds(3600))
-            try await verification.approach(until: .now + .seconds(60))
+            try await work.users().settle(until: clock.instant + .seconds(3600))
+            try await verification.approach(until: clock.instant + .seconds(60))
             return try await offer(Verified(.revisions(verification), source, destination))
         }
     }
@@ -87,12 +88,12 @@ struct VerificationJob: MigrationJob {
                 .run(sourceRevision: bulk.sourceRevision, targetRevision: bulk.targetRevision)
             var proof = MigrationProof(bulk)
             if let objects { proof.add(objects) }
-            proof.time = .now
+            proof.time = clock.now
             guard MigrationPlan.allows(proof, migration.spec) else { return .proof(proof) }
             if migration.spec.padRevisions { try await work.pad(destination, to: try await work.revision(of: source)) }
             var rest: Verified.Rest = proof.verdict == .equal ? .keys(verification, objects) : .everything
             do {
-                try await verification.approach(until: .now + .seconds(60))
+                try await verification.approach(until: clock.instant + .seconds(60))
             } catch let error as ReplicationError where error.code == .refused {
                 rest = .everything
             }
@@ -103,7 +104,7 @@ struct VerificationJob: MigrationJob {
     private func offer(_ verified: Verified) async throws -> MigrationResult {
         work.board.note(verified, of: migration)
         defer { work.board.note(nil as Verified?, of: migration) }
-        try await Task.sleep(for: Self.life)
+        try await clock.sleep(for: Self.life)
         return .ended
     }
 }

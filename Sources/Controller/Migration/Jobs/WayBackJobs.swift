@@ -1,3 +1,4 @@
+import ControllerRuntime
 import Model
 import Plans
 import Replication
@@ -14,11 +15,11 @@ struct SourceLeaseJob: MigrationJob {
                 while true {
                     try await source.renewLeases()
                     // No lease of etcd lives for less than 2 seconds by default.
-                    try await Task.sleep(for: .milliseconds(500))
+                    try await clock.sleep(for: .milliseconds(500))
                 }
             } catch {
                 // The way back reports a source that does not answer.
-                try await Task.sleep(for: .milliseconds(200))
+                try await clock.sleep(for: .milliseconds(200))
             }
         }
     }
@@ -64,11 +65,11 @@ struct WayBackRecordingJob: MigrationJob {
 
     private func awaitQuiet(_ old: OldSource) async throws {
         let rest = MigrationPlan.rest(within: migration.spec.cutover.maxPause ?? MigrationCutover.usualPause)
-        var (rejected, since) = (try await old.rejectedWrites(), ContinuousClock.now)
-        while ContinuousClock.now - since < rest {
-            try await Task.sleep(for: min(rest / 4, .seconds(1)))
+        var (rejected, since) = (try await old.rejectedWrites(), clock.instant)
+        while clock.instant - since < rest {
+            try await clock.sleep(for: min(rest / 4, .seconds(1)))
             let present = try await old.rejectedWrites()
-            if present != rejected { (rejected, since) = (present, .now) }
+            if present != rejected { (rejected, since) = (present, clock.instant) }
         }
         let expired = try await old.expiredLeases()
         guard expired == 0 else {
@@ -85,11 +86,11 @@ struct WayBackClosingJob: MigrationJob {
     let work: MigrationWork
 
     func run() async throws -> MigrationResult {
-        let (source, freezer) = (try await work.source(), FreezeJob(work: work))
+        let source: MigrationEnd = try await work.source()
         var isFrozen = try await work.freeze(of: source).isActive()
         if !isFrozen, migration.isSourceFrozen {
             do {
-                try await freezer.requireCutOver()
+                try migration.requireFreezeWanted(by: try await work.storedMigration())
                 try await work.freeze(of: source).activate()
                 isFrozen = true
             } catch let error as ReplicationError where error.code == .unsupported {

@@ -1,22 +1,8 @@
+import ControllerRuntime
 import Members
 import Model
 import Plans
 import Store
-
-/// Seals the gateways of the destination before a rollback that loses writes, so that only one cluster serves clients.
-///
-/// The destination may be broken, so writes that are under way there are waited for, but not required.
-struct GatewaySealJob: MigrationJob {
-    let work: MigrationWork
-
-    func run() async throws -> MigrationResult {
-        var hold = try await GatewayHold(work)
-        try await hold.prepare(for: try await work.source().cluster)
-        try await hold.begin(until: .now + .seconds(10), isDrained: false)
-        try await hold.seal()
-        return .sealed
-    }
-}
 
 /// Points the records of the gateways to the cluster that the migration has stored, and waits for their instances.
 struct GatewaySwitchJob: MigrationJob {
@@ -32,14 +18,14 @@ struct GatewaySwitchJob: MigrationJob {
             if let gateway = try await point(name, change) { gateways.append(gateway) }
         }
         // The instances are asked only if their reconciler takes long.
-        let usual = ContinuousClock.now + .seconds(1)
-        while !gateways.isEmpty, ContinuousClock.now < usual {
+        let usual = clock.instant + .seconds(1)
+        while !gateways.isEmpty, clock.instant < usual {
             if let end = work.gateways.confirmation(gateways) {
                 return .switched(pause: work.gateways.takeStart(of: migration).map { end - $0 }, late: [])
             }
-            try await Task.sleep(for: .milliseconds(10))
+            try await clock.sleep(for: .milliseconds(10))
         }
-        let deadline = ContinuousClock.now + Self.patience
+        let deadline = clock.instant + Self.patience
         var order = GatewayOrder()
         order.patience = .zero
         while true {
@@ -47,11 +33,11 @@ struct GatewaySwitchJob: MigrationJob {
                 let epoch = gateways.first { $0.metadata.name == answer.gateway }?.route?.epoch ?? 0
                 return answer.report?.epoch ?? -1 < epoch
             }
-            guard late.contains(where: { $0.report != nil }), ContinuousClock.now < deadline else {
-                let pause = work.gateways.takeStart(of: migration).map { ContinuousClock.now - $0 }
+            guard late.contains(where: { $0.report != nil }), clock.instant < deadline else {
+                let pause = work.gateways.takeStart(of: migration).map { clock.instant - $0 }
                 return .switched(pause: late.isEmpty ? pause : nil, late: late.map(\.instance.name))
             }
-            try await Task.sleep(for: .milliseconds(10))
+            try await clock.sleep(for: .milliseconds(10))
         }
     }
 
@@ -61,7 +47,7 @@ struct GatewaySwitchJob: MigrationJob {
         while var gateway = try await store.find(EtcdGateway.self, named: name, in: metadata.namespace) {
             guard gateway.clusterName == change.from else { return gateway.clusterName == change.to ? gateway : nil }
             // If this controller was suspended, a rollback may have brought the gateway back since.
-            let stored = try await store.find(EtcdMigration.self, named: metadata.name, in: metadata.namespace)
+            let stored = try await work.storedMigration()
             guard stored?.metadata.uid == metadata.uid, stored?.status.gateways == change else {
                 throw MigrationFailure("CutOverEnded", "another controller has switched the gateways", .again)
             }

@@ -1,0 +1,347 @@
+package import Model
+
+/// One attempt to stop the writes to a source, and to prove that the destination has them all.
+///
+/// It says which call comes next and takes its answer. It waits for nothing, so the controller and the simulation run
+/// the same order. A way back is a migration too, and cuts over in the same way.
+///
+/// Gateways let writes wait from before the freeze, and are sealed before the last check (``GatewayBallot``). No attempt
+/// releases them: later steps of the migration do, once its end is stored. A failure, a time-out or a cancellation
+/// only lifts the alarm.
+package struct CutOver {
+    package enum Purpose: Sendable {
+        /// Freeze the source, copy the last changes, and prove that both clusters are equal.
+        case cutOver
+        /// Only freeze the source: before method Snapshot copies it, or when it answers again after a failover.
+        case freeze
+        /// Seal the gateways of the destination before a rollback that loses writes, so that only one cluster serves.
+        case lossyRollback
+    }
+
+    package enum Turn {
+        /// Make the call, and pass its answer to ``take(_:at:)`` or its error to ``fail(with:at:)``.
+        case call(CutOverCall)
+        case end(Result<MigrationResult, any Error>)
+    }
+
+    private enum Part {
+        case findSource, findDestination, excludeOtherFreeze, readAlarm, findGateways, prepareGateways
+        case prepare(EtcdGateway)
+        case takeVerification, approach, awaitSmallLag
+        case beginPause, awaitRest, hold, confirmRecord, raiseAlarm, readRevision
+        case catchUp, pad, compare, seal, check, liftCopiedAlarm, endWatches
+        case refuse, liftAlarm
+    }
+
+    /// The order of an attempt; ``call(for:at:)`` leaves out the parts that a migration does not need.
+    private static func parts(for purpose: Purpose, _ status: EtcdMigrationStatus) -> [Part] {
+        let freeze: [Part] = [.confirmRecord, .raiseAlarm, .readRevision]
+        switch purpose {
+        case .cutOver:
+            let preparation: [Part] = [
+                .findSource, .findDestination, .excludeOtherFreeze, .readAlarm, .findGateways, .prepareGateways,
+                .takeVerification, .approach, .awaitSmallLag,
+            ]
+            // If the source is still at its revision after the seal, no client of a gateway has seen a later one.
+            let proof: [Part] = [.catchUp, .pad, .compare, .seal, .check]
+            return preparation + [.beginPause, .awaitRest, .hold] + freeze + proof + [.liftCopiedAlarm, .endWatches]
+        case .freeze where status.hasFailedOver: return [.findSource, .readAlarm] + freeze
+        case .freeze: return (status.phase == .cutOver ? [.findSource, .findGateways, .hold] : [.findSource]) + freeze
+        case .lossyRollback: return [.findGateways, .findSource, .prepareGateways, .hold, .seal]
+        }
+    }
+
+    /// How long a hold outlasts its attempt, so that the freeze is lifted before writes continue.
+    private static let holdMargin: Duration = .seconds(10)
+    /// How long the gateways may take to hold and seal before a rollback that loses writes.
+    private static let rollbackPause: Duration = .seconds(10)
+
+    package private(set) var turn: Turn = .call(.findSource)
+
+    private let purpose: Purpose
+    private let migration: EtcdMigration
+    private let hasOtherControllers: Bool
+    /// The time from the stored freeze to the start of this attempt.
+    private let freezeAge: Duration?
+    /// What is left to do; the call of ``turn`` belongs to the first part.
+    private var parts: [Part]
+    private var partStart: Duration = .zero
+    /// The error with which the attempt ends, once its alarm is lifted.
+    private var failure: (any Error)?
+
+    /// The cluster that the gateways will serve.
+    private var nextCluster: EtcdCluster?
+    private var ballot: GatewayBallot
+    private var hadAlarm: Bool = false
+    /// How much of `spec.cutover.maxPause` was gone when both clusters were found.
+    private var usedPause: Duration = .zero
+    private var deadline: Duration = .zero
+    /// When clients stopped being able to write; nil as long as a failure has nothing to undo.
+    private var pauseStart: Duration?
+    private var holdStart: Duration?
+    private var rest: SourceRest?
+    /// The revision at which the source is frozen.
+    private var revision: Int64 = 0
+    private var padded: Int64?
+    private var proof: MigrationProof = MigrationProof()
+
+    package init(_ purpose: Purpose, of migration: EtcdMigration, hasOtherControllers: Bool, at now: Timestamp) {
+        self.purpose = purpose
+        self.migration = migration
+        self.hasOtherControllers = hasOtherControllers
+        freezeAge = migration.status.freezeTime.map { now - $0 }
+        parts = Self.parts(for: purpose, migration.status)
+        ballot = GatewayBallot([], id: migration.holdID)
+        proceed(at: .zero)
+    }
+
+    /// Completes the call; `time` is counted from the start of the attempt.
+    package mutating func take(_ answer: CutOverCall.Answer, at time: Duration) {
+        if case .call(.sleep) = turn { return proceed(at: time) }
+        do {
+            if let pause = try judge(answer, at: time) {
+                turn = .call(.sleep(pause))
+            } else {
+                endPart(at: time)
+                proceed(at: time)
+            }
+        } catch {
+            fail(with: error, at: time)
+        }
+    }
+
+    /// Completes the call with an error, which may be a cancellation.
+    package mutating func fail(with error: any Error, at time: Duration) {
+        // The next pass lifts the freeze again and confirms it; this attempt only makes it sooner.
+        // With shared records, another controller may already have completed the cut-over, unknown to this one.
+        guard failure == nil, purpose == .cutOver, pauseStart != nil, usesAlarm, !hasOtherControllers else {
+            turn = .end(.failure(failure ?? error))
+            return
+        }
+        failure = error
+        parts = [.confirmRecord, .liftAlarm]
+        proceed(at: time)
+    }
+
+    // MARK: Calls
+
+    private var spec: EtcdMigrationSpec { migration.spec }
+    private var usesAlarm: Bool { spec.cutover.freeze == .alarm }
+    private var maxPause: Duration { spec.cutover.maxPause ?? MigrationCutover.usualPause }
+    /// Whether writes stopped before this attempt: with method Snapshot, or before a restart of the controller.
+    private var wasFrozen: Bool { hadAlarm || spec.method == .snapshot }
+    /// After a failover the freeze is checked repeatedly, and another alarm must not end it.
+    private var raisesAlarm: Bool { usesAlarm && !(purpose == .freeze && hadAlarm) }
+
+    private mutating func proceed(at time: Duration) {
+        do {
+            while let part = parts.first {
+                if let call = try call(for: part, at: time) {
+                    turn = .call(call)
+                    return
+                }
+                endPart(at: time)
+            }
+            turn = .end(failure.map { .failure($0) } ?? .success(result(at: time)))
+        } catch {
+            fail(with: error, at: time)
+        }
+    }
+
+    private mutating func endPart(at time: Duration) {
+        parts.removeFirst()
+        partStart = time
+    }
+
+    /// Returns nil if the part needs no call.
+    private mutating func call(for part: Part, at time: Duration) throws(MigrationFailure) -> CutOverCall? {
+        switch part {
+        case .findSource: return .findSource
+        case .findDestination: return .findDestination
+        case .excludeOtherFreeze: return .findOtherFreeze
+        case .readAlarm: return usesAlarm ? .readAlarm : nil
+        case .findGateways: return .listGateways
+        case .prepareGateways:
+            // A silent or cut-off instance is found before any client waits.
+            if migration.status.phase != .completed, let nextCluster,
+                let objection = GatewayHandover.objection(to: nextCluster, ballot.gateways)
+            {
+                throw objection
+            }
+            parts.insert(contentsOf: ballot.gateways.map(Part.prepare), at: 1)
+            return nil
+        case .prepare(let gateway): return nextCluster.map { .prepare(gateway, for: $0) }
+        case .takeVerification: return .takeVerification
+        case .approach: return wasFrozen ? nil : .approach(until: deadline)
+        case .awaitSmallLag: return wasFrozen ? nil : .readProgress
+        case .beginPause:
+            pauseStart = time
+            return nil
+        case .awaitRest: return spec.cutover.freeze == MigrationFreeze.none ? .readRevision : nil
+        case .hold: return ballot.gateways.isEmpty ? nil : hold(at: time)
+        case .confirmRecord: return raisesAlarm ? .readRecord : nil
+        // An older freeze has a shared tag. It belongs to this migration if the record mentions a freeze without one.
+        case .raiseAlarm: return raisesAlarm ? .raiseAlarm(replacingSharedTag: migration.status.freezeTag.isEmpty) : nil
+        case .readRevision: return .readRevision
+        // With method Snapshot, writes were stopped before the copy, and no replication runs.
+        case .catchUp: return spec.method == .snapshot ? nil : .readProgress
+        // One more than the source, so that a client that missed only the last change is also behind it.
+        case .pad: return spec.padRevisions ? .pad(to: revision + 1) : nil
+        case .compare: return .compare(at: revision, until: deadline)
+        case .seal: return ballot.gateways.isEmpty ? nil : .seal(GatewayOrder(.seal, id: ballot.id), ballot.gateways)
+        // Expiring keys change the index of a v2 store; its comparison distinguishes them from writers.
+        case .check: return spec.method == .v2ToV3 && MigrationPlan.allows(proof, spec) ? nil : .readRevision
+        case .liftCopiedAlarm: return spec.method == .snapshot ? .liftCopiedAlarm : nil
+        case .endWatches: return padded.map { .endWatches(before: $0) }
+        case .refuse: throw MigrationFailure("EndsDiffer", proof.message, .again, proof: proof)
+        case .liftAlarm: return .liftAlarm
+        }
+    }
+
+    private mutating func hold(at time: Duration) -> CutOverCall {
+        let pause: Duration =
+            switch purpose {
+            case .cutOver: max(.zero, deadline - time)
+            case .freeze: maxPause
+            case .lossyRollback: Self.rollbackPause
+            }
+        var order: GatewayOrder = GatewayOrder(.hold, id: ballot.id)
+        order.duration = pause + Self.holdMargin
+        holdStart = time
+        return .hold(order, ballot.gateways)
+    }
+
+    private func result(at time: Duration) -> MigrationResult {
+        switch purpose {
+        case .cutOver:
+            .cutOver(revision: revision, pause: (wasFrozen ? usedPause : .zero) + time - (pauseStart ?? time), proof)
+        case .freeze: .frozen(revision)
+        case .lossyRollback: .sealed
+        }
+    }
+
+    // MARK: Answers
+
+    /// Returns the time after which the call is repeated; nil if its part is done.
+    private mutating func judge(_ answer: CutOverCall.Answer, at time: Duration) throws(MigrationFailure) -> Duration? {
+        switch (parts.first, answer) {
+        case (.findSource, .cluster(let source)): nextCluster = source
+        case (.findDestination, .cluster(let destination)):
+            nextCluster = destination
+            usedPause = freezeAge.map { max(.zero, $0 + time) } ?? .zero
+            deadline = time + maxPause - usedPause
+        case (.excludeOtherFreeze, .otherFreeze(let objection)): if let objection { throw objection }
+        case (.readAlarm, .alarm(let isActive)): hadAlarm = isActive
+        case (.findGateways, .gateways(let all)): try choose(among: all)
+        case (.prepare, .votes(let votes)): try ballot.requirePrepared(votes)
+        case (.awaitSmallLag, .progress(let progress)): return try awaitSmallLag(progress, waited: time - partStart)
+        case (.awaitRest, .revision(let present)): return try awaitRest(at: present, time)
+        // The destination of a rollback may be broken, so its writes under way are waited for, but not required.
+        case (.hold, .votes(let votes)): try ballot.requireHeld(votes, isDrained: purpose != .lossyRollback)
+        case (.confirmRecord, .record(let stored)): try migration.requireFreezeWanted(by: stored)
+        case (.raiseAlarm, .raised(let request)): pauseStart = min(request, holdStart ?? request)
+        case (.readRevision, .revision(let present)): revision = present
+        case (.catchUp, .progress(let progress)): return try catchUp(from: progress?.applied, at: time)
+        case (.pad, .revision(let reached)): padded = reached
+        case (.compare, .proof(let found)): take(found)
+        case (.seal, .votes(let votes)): try ballot.requireSealed(votes)
+        case (.check, .revision(let present)): try requireUnchanged(present)
+        case (.takeVerification, .done), (.approach, .done), (.liftCopiedAlarm, .done), (.endWatches, .done),
+            (.liftAlarm, .done):
+            break
+        default: preconditionFailure("the answer does not belong to the call of the cut-over")
+        }
+        return nil
+    }
+
+    /// The attempt is stored, so these gateways get no new instances.
+    private mutating func choose(among all: [EtcdGateway]) throws(MigrationFailure) {
+        let gateways: [EtcdGateway] = GatewayHandover.moving(migration, among: all)
+        if migration.status.phase != .completed, let objection = GatewayHandover.objection(migration, gateways) {
+            throw objection
+        }
+        ballot = GatewayBallot(gateways, id: migration.holdID)
+    }
+
+    /// Waits for a moment when the destination is nearly up to date, because clients cannot write while it catches up.
+    private func awaitSmallLag(_ progress: MigrationProgress?, waited: Duration) throws(MigrationFailure) -> Duration? {
+        let lag: Duration = progress?.lag ?? .zero
+        if progress?.isFollowing == true, lag <= MigrationPlan.lag(after: waited) { return nil }
+        let limit: Duration = min(.seconds(10), maxPause / 3)
+        guard waited < limit else {
+            throw MigrationFailure(
+                "DestinationBehind",
+                "the destination stayed \(lag.wholeMilliseconds.goText) behind the source for \(limit.goText); the "
+                    + "source was not frozen", .again)
+        }
+        return .milliseconds(2)
+    }
+
+    /// Waits until the source's revision has not changed for a while, which shows that a person has stopped its writers.
+    private mutating func awaitRest(at present: Int64, _ time: Duration) throws(MigrationFailure) -> Duration? {
+        let needed: Duration = MigrationPlan.rest(within: maxPause)
+        var seen: SourceRest = rest ?? SourceRest(first: present, last: present, since: time)
+        if present != seen.last { seen = SourceRest(first: seen.first, last: present, since: time) }
+        guard rest == nil || seen.since + needed < deadline else {
+            throw MigrationFailure(
+                "WritersActive",
+                "the source still changes: it went from revision \(seen.first) to \(present); stop all its writers, and "
+                    + "wait until its leases have expired. The cut-over needs \(needed.goText) without any change",
+                .again)
+        }
+        rest = seen
+        return time - seen.since < needed ? .milliseconds(200) : nil
+    }
+
+    private func catchUp(from applied: Int64?, at time: Duration) throws(MigrationFailure) -> Duration? {
+        if let applied, applied >= revision { return nil }
+        guard time < deadline else {
+            throw MigrationFailure(
+                "CutOverTooLong",
+                "the destination reached revision \(applied ?? 0) of \(revision) before the time limit of the freeze "
+                    + "(spec.cutover.maxPause)", .again)
+        }
+        // Clients cannot write meanwhile.
+        return .milliseconds(1)
+    }
+
+    private mutating func take(_ found: MigrationProof) {
+        proof = found
+        guard !MigrationPlan.allows(found, spec) else { return }
+        // A difference would block further attempts, but one from a lease that has just expired is no fault.
+        parts = spec.cutover.freeze == .gateway ? [.compare, .check, .refuse] : [.compare, .refuse]
+    }
+
+    private func requireUnchanged(_ present: Int64) throws(MigrationFailure) {
+        guard present != revision else { return }
+        let cause: String =
+            spec.cutover.freeze == .gateway
+            ? "while its gateways held all writes: a lease expired, or a client writes directly to the members; connect "
+                + "all clients to a gateway"
+            : "although it should be frozen; stop its writers"
+        throw MigrationFailure(
+            "WritersActive", "the source changed from revision \(revision) to \(present) \(cause)", .again)
+    }
+}
+
+/// The revisions that a source had while its writers should be stopped, and since when it has the last one.
+private struct SourceRest {
+    let first: Int64
+    let last: Int64
+    let since: Duration
+}
+
+extension EtcdMigration {
+    /// Requires that the record which is stored now still asks for the freeze of this one.
+    ///
+    /// If this controller was suspended, another one may have ended or completed the cut-over since.
+    package func requireFreezeWanted(by stored: EtcdMigration?) throws(MigrationFailure) {
+        guard let stored, stored.metadata.uid == metadata.uid, stored.metadata.deletionTimestamp == nil,
+            stored.status.phase == status.phase, stored.wantsFreeze,
+            stored.status.cutoverFailures == status.cutoverFailures
+        else {
+            throw MigrationFailure(
+                "CutOverEnded", "the cut-over was ended by another controller; the source was not frozen", .again)
+        }
+    }
+}
