@@ -205,7 +205,7 @@ public struct ControllerAssembly: Sendable {
         let former = FormerMembers(store: store, reader: membership, executor: local.executor, events: events)
         return HostReconciler(
             reader: HostReader(store: store, hosts: local.hosts, pools: pools),
-            executor: HostExecutor(store: store, hosts: local.hosts, formerMembers: former, wakeups: wakeups),
+            store: store, hosts: local.hosts, formerMembers: former, wakeups: wakeups,
             events: events)
     }
 

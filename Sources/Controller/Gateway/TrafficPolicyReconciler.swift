@@ -4,20 +4,20 @@ import Plans
 import Store
 
 /// Writes the status of traffic policies; the pass over their gateway applies them.
-struct TrafficPolicyReconciler: Reconciler {
+struct TrafficPolicyReconciler: StageReconciler {
+    typealias Decider = TrafficPolicyStep
+    typealias Object = EtcdTrafficPolicy
+
     let store: RecordStore
     let keeper: TrafficPolicyKeeper
     let events: EventRecorder
 
-    func reconcile(_ policy: inout EtcdTrafficPolicy) async throws -> Outcome {
+    func facts(of policy: EtcdTrafficPolicy, in _: Timestamp) async throws -> TrafficPolicyStep.Facts {
         let (namespace, name) = (policy.metadata.namespace, policy.spec.gatewayRef.name)
         let gateway = try await store.find(EtcdGateway.self, named: name, in: namespace)
-        let step = TrafficPolicyStep.step(
-            policy, hasGateway: gateway != nil && gateway?.metadata.deletionTimestamp == nil,
-            round: keeper.round(of: RecordID(EtcdGateway.kind, namespace: namespace, name: name)), now: .now)
-        policy = step.record
-        events.record(step.events, for: policy)
-        return step.next ?? .settled
+        return TrafficPolicyStep.Facts(
+            hasGateway: gateway != nil && gateway?.metadata.deletionTimestamp == nil,
+            round: keeper.round(of: RecordID(EtcdGateway.kind, namespace: namespace, name: name)))
     }
 
     /// Whether only counts changed.

@@ -24,32 +24,22 @@ struct NotifierDelivery: Sendable {
         let description: String
     }
 
-    /// The answer of a receiver that accepted a message, or a part of it.
-    struct Answer {
-        /// What the receiver answered.
-        var text: String
-        /// Whether all its replicas accepted the message.
-        var isFromAll: Bool = true
-        /// The problems that it did not get.
-        var unsent: Set<Problem.ID> = []
-        /// Why it did not get them; nil if they only wait for the next message.
-        var failure: (any Error)?
-    }
-
     /// Sends a message and returns what the receiver answered.
     ///
     /// - Throws: `Failure`, `MailError` or `HTTPClientError`, whose texts are for users.
-    func send(_ message: Notification, by spec: EtcdNotifierSpec) async throws -> Answer {
+    func send(_ message: Notification, by spec: EtcdNotifierSpec) async throws -> NotifierReceipt {
         if let receiver = spec.alertmanager { return try await send(message, to: receiver) }
-        if let receiver = spec.webhook { return Answer(text: try await send(message, to: receiver)) }
-        if let receiver = spec.email { return Answer(text: try await send(message, to: receiver)) }
-        if let chat = spec.chat { return Answer(text: try await send(message, to: chat.receiver, of: chat.service)) }
+        if let receiver = spec.webhook { return NotifierReceipt(text: try await send(message, to: receiver)) }
+        if let receiver = spec.email { return NotifierReceipt(text: try await send(message, to: receiver)) }
+        if let chat = spec.chat {
+            return NotifierReceipt(text: try await send(message, to: chat.receiver, of: chat.service))
+        }
         if let receiver = spec.pagerDuty { return try await send(message, to: receiver) }
         throw Failure(description: "the notifier has no receiver")
     }
 
     /// Every replica of an Alertmanager gets the alerts; one that accepts them is enough.
-    private func send(_ message: Notification, to receiver: AlertmanagerReceiver) async throws -> Answer {
+    private func send(_ message: Notification, to receiver: AlertmanagerReceiver) async throws -> NotifierReceipt {
         let headers = try await credentials(receiver.credentialsSecretRef)
         let authority = try await authority(receiver.caSecretRef)
         let body = Array(message.alerts.json.utf8)
@@ -70,7 +60,7 @@ struct NotifierDelivery: Sendable {
         let failures = results.compactMap { if case .failure(let error) = $0 { "\(error)" } else { nil } }.sorted()
         guard failures.count < results.count else { throw Failure(description: failures.joined(separator: "; ")) }
         let count = "\(results.count - failures.count) of \(results.count) Alertmanagers accepted the alerts"
-        return Answer(text: ([count] + failures).joined(separator: "; "), isFromAll: failures.isEmpty)
+        return NotifierReceipt(text: ([count] + failures).joined(separator: "; "), isFromAll: failures.isEmpty)
     }
 
     private func send(_ message: Notification, to receiver: WebhookReceiver) async throws -> String {
@@ -96,11 +86,11 @@ struct NotifierDelivery: Sendable {
     }
 
     /// PagerDuty takes one event in a request, so it can get a part of a message.
-    private func send(_ message: Notification, to receiver: PagerDutyReceiver) async throws -> Answer {
+    private func send(_ message: Notification, to receiver: PagerDutyReceiver) async throws -> NotifierReceipt {
         let key = try await line("key", of: receiver.routingKeySecretRef)
         let authority = try await authority(receiver.caSecretRef)
         let events = PagerDutyEvents(message: message, uid: uid, routingKey: key)
-        var answer = Answer(text: "", unsent: Set(message.items.map(\.alert.id)))
+        var answer = NotifierReceipt(text: "", unsent: Set(message.items.map(\.alert.id)))
         func send(_ events: [Value]) async throws {
             for event in events {
                 answer.text = try await post(

@@ -6,7 +6,7 @@ import Store
 /// The open problems of the fleet, collected from its report for notifiers and metrics.
 actor ProblemBoard {
     /// How long the collection is used.
-    static let interval = Duration.seconds(10)
+    private static let interval: Duration = NotifierStep.interval
 
     private let store: RecordStore
     private let findings: @Sendable () async -> [Finding]

@@ -21,10 +21,11 @@ final class PoolBoard: Component {
         (self.store, self.engine, self.wakeups) = (store, engine, wakeups)
     }
 
-    /// The connection of a pool; a new one if the target has changed.
-    func connection(of pool: String, to target: PoolConnection.Target) -> PoolConnection {
+    func connection(of pool: String) -> PoolConnection? { connections.withLock { $0[pool] } }
+
+    /// Opens a connection, which replaces the one that the pool had.
+    func connect(_ pool: String, to target: PoolConnection.Target) -> PoolConnection {
         connections.withLock { connections in
-            if let known = connections[pool], known.target == target { return known }
             let connection = PoolConnection(of: pool, to: target, engine: engine, wakeups: wakeups)
             connections.updateValue(connection, forKey: pool)?.close()
             opened.continuation.yield(connection)

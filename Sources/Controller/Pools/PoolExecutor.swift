@@ -28,11 +28,12 @@ struct PoolExecutor: Sendable {
     /// Performs the effects in their order, and returns why some have failed.
     ///
     /// - Throws: `StoreError`, `CryptoError`.
-    func perform(_ effects: [PoolEffect], through connection: PoolConnection) async throws -> [String] {
+    func perform(_ step: PoolStep, through connection: PoolConnection) async throws -> [String] {
+        connection.foreignObjects.withLock { $0 = $0.filter { !step.owns($0.key) } }
         let end = ContinuousClock.now + Self.limit
         var (refusals, byHost): ([String], [String: String]) = ([], [:])
         var irreplaceable: Set<String> = []
-        for effect in effects where ContinuousClock.now < end {
+        for effect in step.effects where ContinuousClock.now < end {
             do {
                 try await perform(effect, connection)
             } catch let objection as Objection {

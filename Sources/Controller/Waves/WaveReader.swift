@@ -26,17 +26,6 @@ package final class WaveReader: Sendable {
         (self.store, self.observations, self.installed, self.writer) = (store, observations, installed, writer)
     }
 
-    /// Takes the step of a rollout, and answers its questions until it has none.
-    func step(_ rollout: EtcdRollout) async throws(StoreError) -> Step<EtcdRollout, WaveEffect> {
-        var facts = rollout.isOver ? WaveFacts() : try await facts(for: rollout)
-        let now = Timestamp.now
-        while true {
-            let step = WaveStep(rollout, facts, now: now)
-            guard !step.questions.isEmpty else { return step.result }
-            await answer(step.questions, for: rollout, in: &facts)
-        }
-    }
-
     /// The new record of a dry run with its status: the waves, each cluster's path, and every obstacle.
     package func preview(_ record: Record) async throws(StoreError) -> Record {
         guard let rollout = try? EtcdRollout(document: record.document) else { return record }
@@ -63,7 +52,8 @@ package final class WaveReader: Sendable {
         return status
     }
 
-    private func answer(_ questions: [AuthoredWrite], for rollout: EtcdRollout, in facts: inout WaveFacts) async {
+    /// Makes the dry runs, and notes their answers.
+    func answer(_ questions: [AuthoredWrite], for rollout: EtcdRollout, in facts: inout WaveFacts) async {
         let answers = await withTaskGroup(of: (String, AuthoredWrite.Answer).self) { [writer] group in
             var answers: [(String, AuthoredWrite.Answer)] = []
             for (index, write) in questions.enumerated() {
@@ -76,7 +66,7 @@ package final class WaveReader: Sendable {
         for (cluster, answer) in answers { facts.trials[cluster] = answer }
     }
 
-    private func facts(for rollout: EtcdRollout) async throws(StoreError) -> WaveFacts {
+    func facts(for rollout: EtcdRollout) async throws(StoreError) -> WaveFacts {
         let namespace = rollout.clusterNamespaces.flatMap { $0.count == 1 ? $0.first : nil }
         let names = Set(rollout.status.clusters.map(\.name))
         // A cluster whose record cannot be read must not count as deleted, so that fails the pass.
@@ -94,14 +84,13 @@ package final class WaveReader: Sendable {
         var facts = WaveFacts()
         for cluster in clusters {
             var subject = WaveSubject(cluster)
-            subject.reads = noteReads(of: cluster, at: now)
+            subject.reads = recentReads(of: cluster)
             subject.clients = observations.clients(of: cluster.displayName)
             facts.subjects[cluster.displayName] = subject
         }
         for backup in backups where backup.metadata.labels[EtcdBackup.scheduledLabel] == "true" {
             facts.subjects["\(backup.metadata.namespace)/\(backup.spec.clusterRef.name)"]?.backups.append(backup)
         }
-        reads.withLock { all in all = all.filter { now - $0.value.used < .seconds(600) } }
         for own in report.clusters {
             let name = "\(own.namespace)/\(own.name)"
             facts.subjects[name]?.isStale = own.isStale
@@ -116,13 +105,19 @@ package final class WaveReader: Sendable {
         return facts
     }
 
-    private func noteReads(of cluster: EtcdCluster, at now: Timestamp) -> RecentReads {
-        let health = observations.health(of: cluster.displayName, notOlderThan: EtcdCluster.evidenceLimit)
-        return reads.withLock { all in
-            var own = all[cluster.metadata.uid]?.reads ?? RecentReads()
-            if let health { own.note(health) }
-            all[cluster.metadata.uid] = (own, now)
-            return own
+    /// Keeps the reads of these clusters, and forgets those that no pass has needed for a while.
+    func rememberReads(in facts: WaveFacts, at now: Timestamp) {
+        reads.withLock { all in
+            all = all.filter { now - $0.value.used < .seconds(600) }
+            for subject in facts.subjects.values { all[subject.cluster.metadata.uid] = (subject.reads, now) }
         }
+    }
+
+    private func recentReads(of cluster: EtcdCluster) -> RecentReads {
+        var own: RecentReads = reads.withLock { $0[cluster.metadata.uid]?.reads } ?? RecentReads()
+        if let health = observations.health(of: cluster.displayName, notOlderThan: EtcdCluster.evidenceLimit) {
+            own.note(health)
+        }
+        return own
     }
 }

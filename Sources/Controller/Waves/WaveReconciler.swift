@@ -5,22 +5,29 @@ import Plans
 import Store
 
 /// Changes the clusters of an `EtcdRollout`, wave by wave.
-struct WaveReconciler: Reconciler, EffectExecutor {
+struct WaveReconciler: StageReconciler {
+    typealias Decider = WaveStep
+    typealias Object = EtcdRollout
+
     let reader: WaveReader
     let store: RecordStore
     let writer: AuthoredWriter
     let events: EventRecorder
 
-    func reconcile(_ rollout: inout EtcdRollout) async throws -> Outcome {
-        try await take(try await reader.step(rollout), &rollout, events: events) ?? .settled
+    func facts(of rollout: EtcdRollout, in _: Timestamp) async throws -> WaveFacts {
+        var facts: WaveFacts = rollout.isOver ? WaveFacts() : try await reader.facts(for: rollout)
+        facts.time = .now
+        return facts
     }
 
     func isRoutine(_ rollout: EtcdRollout, since base: EtcdRollout) -> Bool {
         WaveSummary.isRoutine(rollout.status, since: base.status)
     }
 
-    func perform(_ effect: WaveEffect, for rollout: EtcdRollout) async throws {
+    func perform(_ effect: WaveEffect, for rollout: EtcdRollout, noting facts: inout WaveFacts) async throws {
         switch effect {
+        case .tryOut(let writes): await reader.answer(writes, for: rollout, in: &facts)
+        case .rememberReads: reader.rememberReads(in: facts, at: .now)
         case .write(let write):
             // The next pass finds the reason of a refusal with a dry run.
             guard case .accepted = await writer(write, rollout, false),

@@ -41,18 +41,31 @@ package struct TrafficPolicyRound: Sendable {
 }
 
 /// Decides the status of a traffic policy from the reports of its gateway's instances.
-package enum TrafficPolicyStep {
+package enum TrafficPolicyStep: TimedStage {
+    package typealias Record = EtcdTrafficPolicy
+    package typealias Effect = Never
+
+    package struct Facts: Sendable {
+        let hasGateway: Bool
+        /// The last round of the gateway; nil if it had no pass yet.
+        let round: TrafficPolicyRound?
+
+        package init(hasGateway: Bool, round: TrafficPolicyRound?) {
+            self.hasGateway = hasGateway
+            self.round = round
+        }
+    }
+
     /// A round that is older proves nothing.
     private static let freshness: Duration = .seconds(90)
 
-    /// The policy with its new status; `round` is nil if the gateway had no pass yet.
     package static func step(
-        _ policy: EtcdTrafficPolicy, hasGateway: Bool, round: TrafficPolicyRound?, now: Timestamp
+        _ policy: EtcdTrafficPolicy, _ facts: Facts, now: Timestamp
     ) -> Step<EtcdTrafficPolicy, Never> {
         var step = Step<EtcdTrafficPolicy, Never>(policy)
         let generation = policy.metadata.generation
-        let current = round.flatMap { round -> TrafficPolicyRound? in
-            guard hasGateway, now - round.time < freshness, let seen = round.policies[policy.metadata.name] else {
+        let current = facts.round.flatMap { round -> TrafficPolicyRound? in
+            guard facts.hasGateway, now - round.time < freshness, let seen = round.policies[policy.metadata.name] else {
                 return nil
             }
             return seen == (policy.metadata.uid, generation) ? round : nil
@@ -64,11 +77,11 @@ package enum TrafficPolicyStep {
         if rules != policy.status.rules { step.record.status.countedTime = rules.isEmpty ? nil : now.wholeSeconds }
         step.record.status.rules = rules
         step.record.status.observedGeneration = generation
-        let ready = readiness(of: policy, hasGateway: hasGateway, round: current, counts: counts)
+        let ready = readiness(of: policy, hasGateway: facts.hasGateway, round: current, counts: counts)
         let before = policy.status.conditions[.ready]
         if ready.status == .false, before?.reason != ready.reason { step.warning(ready.reason, ready.message) }
         step.record.status.conditions.set(ready, at: now, generation: generation)
-        step.next = hasGateway ? .again(after: .seconds(30), because: "the reports of the gateway age") : .settled
+        step.next = facts.hasGateway ? .again(after: .seconds(30), because: "the reports of the gateway age") : .settled
         return step
     }
 

@@ -7,6 +7,8 @@ package struct HostFacts: Sendable {
         /// What the host has, and how many milliseconds its clock is ahead of the controller's.
         case status(EtcdHostStatus, clockOffset: Int64?)
         case silence(String)
+        /// The host was not asked, because its record is new or names another agent.
+        case unconnected
     }
 
     package var answer: Answer
@@ -39,6 +41,10 @@ package struct HostFacts: Sendable {
 
 /// What follows from the answer of a host.
 package enum HostEffect: Equatable, Sendable {
+    /// Makes the host known to the controller and asks it; answers with new facts.
+    case connect
+    /// Forgets the hosts whose records were deleted, which get no pass of their own.
+    case forgetRemovedHosts
     /// Shows the record to the passes over clusters; for a silent host, with the reason and its members.
     case publish(silence: String? = nil, missing: [String] = [])
     /// Wakes all Local clusters, or the one record of a Pod, because their members may belong elsewhere now.
@@ -50,7 +56,11 @@ package enum HostEffect: Equatable, Sendable {
 }
 
 /// Writes the answer of a host into its record.
-package enum HostStep {
+package enum HostStep: TimedStage {
+    package typealias Record = EtcdHost
+    package typealias Facts = HostFacts
+    package typealias Effect = HostEffect
+
     /// How often a host is asked.
     private static let interval: Duration = .seconds(10)
     /// A larger difference between two clocks is worth an event, in milliseconds.
@@ -64,7 +74,12 @@ package enum HostStep {
         let (old, members) = (record.status, members(on: record.metadata.name, of: facts.clusters))
         let ready: Condition
         var pod = facts.pod?.status(after: old.pod, isEnding: false)
+        if facts.isOwn { step.effects.append(.forgetRemovedHosts) }
         switch facts.answer {
+        case .unconnected:
+            step.effects.append(.connect)
+            step.isAskedAgain = true
+            return step
         case .status(var status, let offset):
             status.observedTime = now.wholeSeconds
             // The clock of the controller's own host is the same one.
@@ -76,7 +91,7 @@ package enum HostStep {
             pod?.ending = status.pod?.ending ?? false
             step.record.status = status
             ready = readiness(isDrained: record.spec.drained, members)
-            step.effects = [.publish()]
+            step.effects.append(.publish())
         case .silence(let error):
             let problem = pod.flatMap { $0.problem.isEmpty ? nil : $0.problem } ?? error
             // The members on a silent host may still serve, so their state is unknown.
@@ -86,7 +101,7 @@ package enum HostStep {
             if old.conditions[.ready]?.status == .true {
                 step.record.status.membersUnknown = facts.isFirstCall || old.members > count
             }
-            step.effects = [.publish(silence: problem, missing: members)]
+            step.effects.append(.publish(silence: problem, missing: members))
         }
         step.record.status.pod = pod
         step.record.status.reserved = facts.reserved.isEmpty ? nil : facts.reserved

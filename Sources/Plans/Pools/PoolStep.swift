@@ -3,7 +3,7 @@ package import Model
 /// Decides one pass over a pool: a pure function of the records and of what Kubernetes has.
 ///
 /// The executor performs all effects, also after one has failed, and ``status(refusals:)`` shows the failures.
-package struct PoolStep {
+package struct PoolStep: Sendable {
     /// How many clusters lose a Pod to a new image or template at once; a bad one stops there.
     private static let renewals: Int = 3
     /// How many problems the condition names.
@@ -251,6 +251,9 @@ package struct PoolStep {
     private func sorted(_ objects: some Sequence<PoolObject>) -> [PoolObject] {
         objects.sorted { ($0.key.name, $0.key.kind.rawValue) < ($1.key.name, $1.key.kind.rawValue) }
     }
+
+    /// Whether Kubernetes has this object for the pool's record.
+    package func owns(_ key: PoolObject.Key) -> Bool { objects[key] != nil }
 
     // MARK: The status
 

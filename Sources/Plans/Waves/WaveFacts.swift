@@ -8,6 +8,8 @@ package struct WaveFacts: Sendable {
     package var trials: [String: AuthoredWrite.Answer] = [:]
     /// The clusters that an older rollout is working on, with its name.
     package var taken: [String: String] = [:]
+    /// When the reading ended. All rounds of a pass use this time, so that slow dry runs cause no further ones.
+    package var time: Timestamp?
 
     /// Creates facts without clusters.
     package init() {}
@@ -79,6 +81,10 @@ package struct WaveSubject: Sendable {
 
 /// What the executor does for an `EtcdRollout`.
 package enum WaveEffect: Sendable, Equatable {
+    /// Makes these writes as dry runs; answers with their trials.
+    case tryOut([AuthoredWrite])
+    /// Keeps the reads among the facts for later passes.
+    case rememberReads
     /// Changes the spec of a cluster as the author; it changes nothing if the spec has changed since.
     case write(AuthoredWrite)
     /// Requests a run of an inspection.

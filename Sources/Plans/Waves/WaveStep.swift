@@ -2,8 +2,12 @@ package import Model
 
 /// One pass over an `EtcdRollout`: a pure function of its record, the facts and the time.
 ///
-/// If ``questions`` is not empty, the result is void: the caller adds the answers to the facts and asks again.
-package struct WaveStep {
+/// If ``questions`` is not empty, the result is void: the step is asked again with the answers among the facts.
+package struct WaveStep: TimedStage {
+    package typealias Record = EtcdRollout
+    package typealias Facts = WaveFacts
+    package typealias Effect = WaveEffect
+
     /// The longest time between two passes that counts for a soak; a longer one had no controller.
     static let longestGap: Duration = .seconds(60)
     /// How many clusters outside a wave are measured to compare it with.
@@ -31,7 +35,16 @@ package struct WaveStep {
         _modify { yield &result.record.status }
     }
 
-    /// Takes the step.
+    package static func step(
+        _ rollout: EtcdRollout, _ facts: WaveFacts, now: Timestamp
+    ) -> Step<EtcdRollout, WaveEffect> {
+        let plan: WaveStep = WaveStep(rollout, facts, now: facts.time ?? now)
+        guard plan.questions.isEmpty else { return Awaited(effect: WaveEffect.tryOut(plan.questions)).step(rollout) }
+        var step: Step<EtcdRollout, WaveEffect> = plan.result
+        step.effects.insert(.rememberReads, at: 0)
+        return step
+    }
+
     package init(_ rollout: EtcdRollout, _ facts: WaveFacts, now: Timestamp) {
         (result, self.now, spec) = (Step(rollout), now, rollout.spec)
         turns = WaveTurns(rollout, facts, at: now)

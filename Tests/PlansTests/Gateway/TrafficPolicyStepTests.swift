@@ -61,7 +61,7 @@ struct TrafficPolicyStepTests {
         let all = ["f", "e", "d", "c", "b"].map { policy($0, rules: 100) } + [foreign, policy("z")]
         let full = round(all)
         #expect(full.limits[1]?.rules.map(\.policy) == "bcdef".flatMap { Array(repeating: String($0), count: 100) })
-        let step = TrafficPolicyStep.step(policy("z"), hasGateway: true, round: full, now: now)
+        let step = TrafficPolicyStep.step(policy("z"), .init(hasGateway: true, round: full), now: now)
         #expect(step.record.status.conditions[.ready]?.reason == "TooManyRules" && step.events.count == 1)
     }
 
@@ -74,7 +74,8 @@ struct TrafficPolicyStepTests {
         {
             var last = round([seen ?? policy()])
             for (number, report) in reports.enumerated() { last.counts[number] = report }
-            let step = TrafficPolicyStep.step(policy(), hasGateway: gateway, round: last, now: now + .seconds(age))
+            let step = TrafficPolicyStep.step(
+                policy(), .init(hasGateway: gateway, round: last), now: now + .seconds(age))
             return step.record.status.conditions[.ready].map { "\($0.status.rawValue) \($0.reason)" } ?? ""
         }
         var deleted = policy()
@@ -93,7 +94,8 @@ struct TrafficPolicyStepTests {
         for mode in TrafficMode.allCases {
             var last = round([policy(mode: mode)])
             func rules() -> [TrafficRuleStatus] {
-                TrafficPolicyStep.step(policy(mode: mode), hasGateway: true, round: last, now: now).record.status.rules
+                TrafficPolicyStep.step(policy(mode: mode), .init(hasGateway: true, round: last), now: now).record.status
+                    .rules
             }
             #expect(rules().isEmpty)
             last.counts = [0: counts(), 1: counts()]

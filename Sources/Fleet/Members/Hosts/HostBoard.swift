@@ -185,19 +185,23 @@ package final class HostBoard: Sendable {
 
     // MARK: Records
 
+    /// The connection with the host of a record; nil if there is none that fits the record.
+    package func connection(of record: EtcdHost) -> (any MemberHost)? {
+        guard record.metadata.name != own.name else { return own }
+        // The agent may have restarted with another address for its members.
+        guard let known = entries.withLock({ $0[record.metadata.name] }),
+            known.record.metadata.uid == record.metadata.uid, known.record.spec.url == record.spec.url,
+            record.status.address.isEmpty || record.status.address == known.host.address
+        else { return nil }
+        return known.host
+    }
+
     /// Connects with the host of a record, or returns the existing connection.
     ///
     /// - Throws: `AccessProblem` or `NodeError` if the record cannot be used.
     package func connect(_ record: EtcdHost) throws -> any MemberHost {
+        if let host = connection(of: record) { return host }
         let name = record.metadata.name
-        guard name != own.name else { return own }
-        let known = entries.withLock { $0[name] }
-        // The agent may have restarted with another address for its members.
-        if let known, known.record.metadata.uid == record.metadata.uid, known.record.spec.url == record.spec.url,
-            record.status.address.isEmpty || record.status.address == known.host.address
-        {
-            return known.host
-        }
         _ = unusable.withLock { $0.insert(name) }
         guard let connector else {
             throw AccessProblem(
@@ -206,7 +210,7 @@ package final class HostBoard: Sendable {
         let host = try connector.host(record)
         _ = unusable.withLock { $0.remove(name) }
         let (life, continuation) = AsyncStream<Void>.makeStream()
-        known?.life.finish()
+        entries.withLock { $0[name] }?.life.finish()
         // Until it has answered, nothing is known about the host.
         let entry = Entry(record: record, host: host, silence: "it has not answered yet", life: continuation)
         index.withLock { $0.put(name, pod: record.spec.pod) }
