@@ -48,7 +48,7 @@ struct ChangeLogRecording: Job {
         }
         guard end <= present else {
             // The first attempt reports the gap at once.
-            if known == nil { try await Task.sleep(for: Self.conflictDelay) }
+            if known == nil { try await handle.clock.sleep(for: Self.conflictDelay) }
             throw Self.conflict(of: id, end)
         }
         var options = ChangeLogRecorder.Options()
@@ -100,7 +100,7 @@ struct ChangeLogPruning: Job {
     var name: String { Self.name }
 
     @concurrent func run(_ handle: JobHandle<ChangeLogPlan.Progress>) async throws -> Int64 {
-        if delay > .zero { try await Task.sleep(for: delay) }
+        if delay > .zero { try await handle.clock.sleep(for: delay) }
         let changes = ChangeLog(of: id, in: try await archives.storage(place, with: secrets))
         do {
             try await changes.remove(through: revision)

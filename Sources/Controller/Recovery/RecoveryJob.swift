@@ -20,8 +20,8 @@ struct RecoveryJob: Job {
     var name: String { work.rawValue }
 
     @concurrent func run(_ handle: JobHandle<RestoreProgress>) async throws -> RestoreResult {
-        let remains = try await requireLostQuorum()
-        if work == .survey { return try await survey(remains) }
+        let remains = try await requireLostQuorum(handle.clock)
+        if work == .survey { return try await survey(remains, handle.clock) }
         // The restore checks the size of a backup.
         if let choice = cluster.recoveredChoice, !choice.isBackup {
             let size = cluster.hostedMembers.first { $0.name == choice.name }?.dbSize
@@ -34,12 +34,12 @@ struct RecoveryJob: Job {
     ///
     /// - Returns: What is left of the members.
     /// - Throws: `ChangeRefusal`.
-    private func requireLostQuorum() async throws -> [MemberRemains] {
+    private func requireLostQuorum(_ clock: any JobClock) async throws -> [MemberRemains] {
         var check = QuorumCheck(of: cluster)
-        var start = ContinuousClock.now
+        var start: ContinuousClock.Instant = clock.instant
         while true {
             let seen = try await observation()
-            switch try check.judge(seen, after: .now - start) {
+            switch try check.judge(seen, after: clock.instant - start) {
             case .lost(let remains): return remains
             case .open(examining: let members):
                 for member in members {
@@ -49,9 +49,9 @@ struct RecoveryJob: Job {
                         check.noteFailure("\(error)", of: member.name)
                     }
                     try await local.executor.perform(.removeStaging, for: cluster)
-                    start = .now
+                    start = clock.instant
                 }
-                try await Task.sleep(for: .milliseconds(300))
+                try await clock.sleep(for: .milliseconds(300))
             }
         }
     }
@@ -68,7 +68,7 @@ struct RecoveryJob: Job {
         cluster.isRecoveryBegun ? [] : try await local.hosts.foundMembers(of: cluster)
     }
 
-    private func survey(_ remains: [MemberRemains]) async throws -> RestoreResult {
+    private func survey(_ remains: [MemberRemains], _ clock: any JobClock) async throws -> RestoreResult {
         try await local.executor.perform(.stopReachable, for: cluster)
         try await local.executor.perform(.removeStaging, for: cluster)
         let findings = try await withThrowingTaskGroup(of: RecoveryEvidence.Finding.self) { group in
@@ -80,7 +80,7 @@ struct RecoveryJob: Job {
         let backups = try await store.list(EtcdBackup.self, in: cluster.metadata.namespace, labels: labels)
         let served = try await local.remains.servedIncarnations(of: cluster)
         var evidence = RecoveryEvidence(of: cluster, findings, found: try await foundHomes(), silentHosts: silent)
-        evidence.add(backups, of: cluster, served: served, at: .now)
+        evidence.add(backups, of: cluster, served: served, at: clock.now)
         // If the storage does not answer, the status still shows a part of the log.
         if let backup = backups.first(where: { $0.metadata.name == evidence.backupName }),
             let reach = try? await sources.lastRevision(of: backup, for: cluster)

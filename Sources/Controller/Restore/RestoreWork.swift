@@ -29,32 +29,32 @@ struct RestoreWork: Job {
 
     /// Does the work of the stored phase.
     func run(_ handle: JobHandle<RestoreProgress>) async throws -> RestoreResult {
-        let report: Report = { handle.report(RestoreProgress(part: $0, message: $1)) }
+        let report: Report = { handle.report($0, $1) }
         let fetch = RestoreFetch(cluster: cluster, restore: restore, local: local, sources: sources, origins: origins)
         return switch restore.phase {
-        case .fetching where cluster.isRaised(restore): try await raise(report)
+        case .fetching where cluster.isRaised(restore): try await raise(handle)
         case .fetching where cluster.spec.restore?.migrationRef != nil: try await fetch.seed(for: migration(), report)
         case .fetching: try await fetch.stage(report)
-        case .restoring: try await makeDirectories(report)
-        case .starting: try await start(report)
-        case .proving: try await prove(report)
-        case .opening: try await open(report)
+        case .restoring: try await makeDirectories(handle)
+        case .starting: try await start(handle)
+        case .proving: try await prove(handle)
+        case .opening: try await open(handle)
         case .pending, .following, .succeeded, .failed: RestoreResult()
         }
     }
 
     /// Creates and verifies the members' data directories; each gets its final name by one rename after that.
-    private func makeDirectories(_ report: @escaping Report) async throws -> RestoreResult {
-        report(0, "creating the data directories")
+    private func makeDirectories(_ handle: JobHandle<RestoreProgress>) async throws -> RestoreResult {
+        handle.report(0, "creating the data directories")
         let count = cluster.plannedMembers.count
         try await local.staging.createData(of: cluster, matching: restore.figures) { made in
-            report(Double(made) / Double(count), "\(made) of \(count) data directories created and verified")
+            handle.report(Double(made) / Double(count), "\(made) of \(count) data directories created and verified")
         }
         return RestoreResult()
     }
 
     /// Runs the members at private addresses until all of them serve.
-    private func serveFenced(_ report: @escaping Report) async throws -> (HealthObservation, ClusterTarget) {
+    private func serveFenced(_ handle: JobHandle<RestoreProgress>) async throws -> (HealthObservation, ClusterTarget) {
         var target = try await sources.access.target(for: cluster)
         target.knownMembers = restore.fence.sorted { $0.key < $1.key }.map { .init(name: $0.key, endpoint: $0.value) }
         target.expectedClusterID = nil
@@ -62,19 +62,19 @@ struct RestoreWork: Job {
         defer { finder.forget(name) }
         // A raise replaces the data of all members, so it needs only the quorum that has failed over.
         let isFailover = try await isFailover() || restore.phase == .fetching
-        let health = try await waitUntilServing(target, named: name, isFailover: isFailover, report) {
+        let health = try await waitUntilServing(target, named: name, isFailover: isFailover, handle) {
             try await local.executor.perform(.runFenced(restore.fence), for: cluster)
         }
         return (health, target)
     }
 
     /// Runs the members at private addresses, and checks the data of each.
-    private func start(_ report: @escaping Report) async throws -> RestoreResult {
-        var (health, target) = try await serveFenced(report)
+    private func start(_ handle: JobHandle<RestoreProgress>) async throws -> RestoreResult {
+        var (health, target) = try await serveFenced(handle)
         if let choice = cluster.recoveredChoice, choice.isBackup || choice.loss != .exact,
             try await users.renew(in: cluster, behind: restore.fence, hasUsers: restore.authEnabled)
         {
-            (health, target) = try await serveFenced(report)
+            (health, target) = try await serveFenced(handle)
         }
         try await liftFreezes(health, target)
         let id = try await judge(health, target)
@@ -111,10 +111,10 @@ struct RestoreWork: Job {
 
     /// Keeps the members running until all of them serve, or enough for a failover.
     private func waitUntilServing(
-        _ target: ClusterTarget, named name: String, isFailover: Bool = false, _ report: Report,
+        _ target: ClusterTarget, named name: String, isFailover: Bool = false, _ handle: JobHandle<RestoreProgress>,
         _ run: () async throws -> Void
     ) async throws -> HealthObservation {
-        let start = ContinuousClock.now
+        let start: ContinuousClock.Instant = handle.clock.instant
         while true {
             do {
                 try await run()
@@ -125,20 +125,20 @@ struct RestoreWork: Job {
             let health = await observer.observe(target, named: name, timeout: .seconds(3))
             try Task.checkCancellation()
             let serving = health.members.filter(serves)
-            report(
+            handle.report(
                 0.8 * Double(serving.count) / Double(max(1, restore.fence.count)),
                 "\(serving.count) of \(restore.fence.count) members serve at private addresses")
             // A failover may interrupt the replacement of a member.
             let count = isFailover ? health.members.count { !$0.isLearner } : restore.fence.count
             let areEnough = Self.areEnough(
-                serving.count, of: count, after: ContinuousClock.now - start, isFailover: isFailover)
+                serving.count, of: count, after: handle.clock.instant - start, isFailover: isFailover)
             if areEnough, isFailover ? !serving.isEmpty : health.members.count == count { return health }
-            if ContinuousClock.now - start >= Self.patience {
+            if handle.clock.instant - start >= Self.patience {
                 let views = try await local.processes.views(of: cluster).sorted { $0.key < $1.key }
                 // A member that reads its data accepts connections, but does not answer yet.
                 let areReading =
                     views.allSatisfy { $0.value.pid != nil } && health.members.contains { $0.status.answer == nil }
-                guard areReading, ContinuousClock.now - start < MemberLimits.start else {
+                guard areReading, handle.clock.instant - start < MemberLimits.start else {
                     let why = views.compactMap { $0.value.message.isEmpty ? nil : "\($0.key): \($0.value.message)" }
                     throw RestoreFailure(
                         "MembersDoNotServe",
@@ -147,7 +147,7 @@ struct RestoreWork: Job {
                         .again)
                 }
             }
-            try await Task.sleep(for: .milliseconds(300))
+            try await handle.clock.sleep(for: .milliseconds(300))
         }
     }
 
@@ -223,30 +223,30 @@ struct RestoreWork: Job {
     }
 
     /// Stops the members, and verifies their files if the members could not be asked for their hashes.
-    private func prove(_ report: @escaping Report) async throws -> RestoreResult {
-        report(0, "stopping the members")
+    private func prove(_ handle: JobHandle<RestoreProgress>) async throws -> RestoreResult {
+        handle.report(0, "stopping the members")
         // Clients do not know the members yet, so a handover of the leadership is not necessary.
         try await local.executor.perform(.stop(grace: .milliseconds(200)), for: cluster)
         guard cluster.status.clusterID.isEmpty || !membersAnswer else { return RestoreResult() }
         let members = cluster.plannedMembers
         for (index, member) in members.enumerated() {
-            report(Double(index) / Double(members.count), "verifying the database of \(member.name)")
+            handle.report(Double(index) / Double(members.count), "verifying the database of \(member.name)")
             try await local.staging.verifyData(of: member, in: cluster, matching: restore.figures)
         }
         return RestoreResult()
     }
 
     /// Stages a snapshot of the members, which run at private addresses meanwhile, with a higher revision.
-    private func raise(_ report: @escaping Report) async throws -> RestoreResult {
+    private func raise(_ handle: JobHandle<RestoreProgress>) async throws -> RestoreResult {
         let bump = restore.revisionBump ?? 0
-        let (health, target) = try await serveFenced(report)
+        let (health, target) = try await serveFenced(handle)
         let newest = health.members.max {
             $0.status.answer?.answer.revision ?? 0 < $1.status.answer?.answer.revision ?? 0
         }
         guard let newest, let version = newest.status.answer?.answer.version else {
             throw RestoreFailure("MembersDoNotServe", "no member reports its revision", .again)
         }
-        report(0.8, "raising the revision by \(bump)")
+        handle.report(0.8, "raising the revision by \(bump)")
         let client = try finder.client(for: newest.endpoint, of: target)
         let own = try await local.staging.stage(
             .member(
@@ -261,8 +261,8 @@ struct RestoreWork: Job {
     /// Restarts the members with their own flags and final addresses, and waits until all of them serve.
     ///
     /// A failover needs only a quorum: a machine of the destination may be lost together with the source.
-    private func open(_ report: @escaping Report) async throws -> RestoreResult {
-        report(0, "restarting the members at their final addresses")
+    private func open(_ handle: JobHandle<RestoreProgress>) async throws -> RestoreResult {
+        handle.report(0, "restarting the members at their final addresses")
         let isFailover = try await isFailover()
         let views = try await local.processes.views(of: cluster)
         // Until all members serve again, the destination falls behind. What a killed member lacks is replayed.
@@ -276,7 +276,7 @@ struct RestoreWork: Job {
         let target = try await sources.access.target(for: cluster)
         let name = "\(cluster.displayName) (opening)"
         defer { finder.forget(name) }
-        let health = try await waitUntilServing(target, named: name, isFailover: isFailover, report) {
+        let health = try await waitUntilServing(target, named: name, isFailover: isFailover, handle) {
             try await local.executor.perform(.run(), for: cluster)
         }
         return RestoreResult(clusterID: health.members.compactMap { $0.status.answer?.answer.clusterID }.first)
@@ -310,4 +310,8 @@ struct KubernetesKeySearch: Job {
         }
         return RestoreResult(isKubernetes: isKubernetes)
     }
+}
+
+extension JobHandle where Progress == RestoreProgress {
+    fileprivate func report(_ part: Double, _ message: String) { report(RestoreProgress(part: part, message: message)) }
 }

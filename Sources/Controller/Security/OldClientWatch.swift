@@ -38,7 +38,7 @@ struct OldClientWatch: Sendable {
                 }
                 return await group.reduce(into: [String: Int?]()) { $0.updateValue($1.1, forKey: $1.0) }
             }
-            watch.board.put(counts, of: cluster, at: .now)
+            watch.board.put(counts, of: cluster, at: handle.clock.now)
             return ChangeResult()
         }
     }

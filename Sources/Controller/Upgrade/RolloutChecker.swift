@@ -30,9 +30,9 @@ struct RolloutChecker: Job {
 
     /// The result, whose verdict is Unknown if the members cannot be compared.
     @concurrent func run(_ handle: JobHandle<Never>) async -> ChangeResult {
-        let start = Timestamp.now
+        let start: Timestamp = handle.clock.now
         do {
-            return ChangeResult(check: try await compare(at: start))
+            return ChangeResult(check: try await compare(at: start, handle.clock))
         } catch {
             var check = RolloutCheck(time: start, verdict: .unknown, message: "\(error)")
             if (error as? AccessProblem)?.reason == "VersionMissing" { check.missingVersion = check.message }
@@ -40,7 +40,7 @@ struct RolloutChecker: Job {
         }
     }
 
-    private func compare(at start: Timestamp) async throws -> RolloutCheck {
+    private func compare(at start: Timestamp, _ clock: any JobClock) async throws -> RolloutCheck {
         let objection = try await objection()
         let target = try await access.target(for: cluster)
         var budget = ComparisonBudget()
@@ -55,7 +55,7 @@ struct RolloutChecker: Job {
         let patience: Duration = check.isGood ? Self.patience : .zero
         for member in observation.members where !member.isLearner {
             let client = try finder.client(for: member.endpoint, of: target)
-            check.reads[member.name] = await time(through: client, patience: patience)
+            check.reads[member.name] = await time(through: client, patience: patience, clock)
         }
         if let next = versions.first.flatMap({ EtcdVersion($0) }) {
             check.v2Keys = try await v2Keys(before: next, of: target)
@@ -94,18 +94,18 @@ struct RolloutChecker: Job {
     /// The median time of linearizable reads in microseconds; nil if some fail.
     ///
     /// Slow reads are measured again for at least `patience`, and the best median counts.
-    private func time(through client: EtcdClient, patience: Duration) async -> Int64? {
+    private func time(through client: EtcdClient, patience: Duration, _ clock: any JobClock) async -> Int64? {
         var best: Int64?
         var attempt = 0
-        let deadline = ContinuousClock.now + patience
-        while !Task.isCancelled, attempt < Self.attempts || (best != nil && ContinuousClock.now < deadline) {
-            if attempt > 0 { try? await Task.sleep(for: .seconds(1)) }
+        let deadline = clock.instant + patience
+        while !Task.isCancelled, attempt < Self.attempts || (best != nil && clock.instant < deadline) {
+            if attempt > 0 { try? await clock.sleep(for: .seconds(1)) }
             attempt += 1
             var times: [Int64] = []
             for _ in 0..<Self.reads {
-                let start = ContinuousClock.now
+                let start = clock.instant
                 guard (try? await client.count(.key("health"), timeout: .seconds(3))) != nil else { break }
-                times.append(Int64((ContinuousClock.now - start) / .microseconds(1)))
+                times.append(Int64((clock.instant - start) / .microseconds(1)))
             }
             guard times.count == Self.reads else { continue }
             let median = times.sorted()[Self.reads / 2]

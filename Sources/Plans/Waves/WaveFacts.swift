@@ -8,7 +8,7 @@ package struct WaveFacts: Sendable {
     package var trials: [String: AuthoredWrite.Answer] = [:]
     /// The clusters that an older rollout is working on, with its name.
     package var taken: [String: String] = [:]
-    /// When the reading ended. All rounds of a pass use this time, so that slow dry runs cause no further ones.
+    /// When the reading ended; all rounds of a pass use this time, so that slow dry runs cause no further ones.
     package var time: Timestamp?
 
     /// Creates facts without clusters.

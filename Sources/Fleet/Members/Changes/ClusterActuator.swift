@@ -40,22 +40,23 @@ package struct ClusterActuator: Job {
     ///
     /// - Throws: `ChangeRefusal` if the quorum would be at risk; errors of etcd and of the member's host.
     @concurrent package func run(_ handle: JobHandle<Never>) async throws -> ChangeResult {
-        let drain = try await GatewayDrain(for: action, of: cluster, through: gateways)
-        return try await drain.covering { try await change($0) }
+        let drain = try await GatewayDrain(for: action, of: cluster, through: gateways, clock: handle.clock)
+        return try await drain.covering { try await change($0, handle.clock) }
     }
 
-    private func change(_ drain: GatewayDrain) async throws -> ChangeResult {
+    private func change(_ drain: GatewayDrain, _ clock: any JobClock) async throws -> ChangeResult {
         switch action.type {
         case .moveLeader where action.cause == .operation: try await moveLeaderOnRequest(drain)
-        case .join, .promote, .moveLeader, .remove, .retire, .restart, .changePeerURL: try await changeMembers(drain)
-        case .stop, .enableDowngrade, .cancelDowngrade: try await changeMembers(drain)
+        case .join, .promote, .moveLeader, .remove, .retire, .restart, .changePeerURL:
+            try await changeMembers(drain, clock)
+        case .stop, .enableDowngrade, .cancelDowngrade: try await changeMembers(drain, clock)
         case .disarm: try await disarm()
         case .compact: try await compact()
-        case .defragment: try await defragment(drain)
+        case .defragment: try await defragment(drain, clock)
         }
     }
 
-    private func changeMembers(_ drain: GatewayDrain) async throws -> ChangeResult {
+    private func changeMembers(_ drain: GatewayDrain, _ clock: any JobClock) async throws -> ChangeResult {
         let membership = ChangeCalls.needsList(for: action, in: cluster) ? try await membership() : nil
         let culprits = action.type == .join ? try await culprits().map(\.id) : []
         let change = try ChangeCalls(for: action, in: cluster, among: membership?.list, culprits: culprits)
@@ -65,11 +66,11 @@ package struct ClusterActuator: Job {
             if case .member(let effect) = call {
                 let outcome = try await drain.renewing {
                     let outcome = try await executor.outcome(of: effect, for: cluster)
-                    if case .restart(let member, _) = effect { try await confirmBothWays(member) }
+                    if case .restart(let member, _) = effect { try await confirmBothWays(member, clock) }
                     return outcome
                 }
                 if case .retire = effect, action.type == .retire { result.message = outcome }
-            } else if let membership, let added = try await send(call, to: membership, drain) {
+            } else if let membership, let added = try await send(call, to: membership, drain, clock) {
                 result.memberID = added
             }
         }
@@ -77,13 +78,14 @@ package struct ClusterActuator: Job {
     }
 
     /// Sends a call to etcd, and returns the ID of a member that it has added.
-    private func send(_ call: ChangeCalls.Call, to membership: Membership, _ drain: GatewayDrain) async throws
+    private func send(_ call: ChangeCalls.Call, to membership: Membership, _ drain: GatewayDrain, _ clock: any JobClock)
+        async throws
         -> String?
     {
         switch call {
         case .add(let url): return try await membership.client.memberAdd(peerURLs: [url], isLearner: true).member.idText
         case .promote(let id):
-            try await requireFollowing(id, in: membership)
+            try await requireFollowing(id, in: membership, clock)
             try await membership.leader.memberPromote(id)
         case .remove(let id): try await membership.client.memberRemove(id)
         case .update(let id, let url): try await membership.client.memberUpdate(id, peerURLs: [url])
@@ -103,15 +105,15 @@ package struct ClusterActuator: Job {
     /// Waits until a learner has applied a new entry of the log.
     ///
     /// A learner that cannot reach the others still answers and names a leader, and etcd would promote it.
-    private func requireFollowing(_ id: UInt64, in membership: Membership) async throws {
+    private func requireFollowing(_ id: UInt64, in membership: Membership, _ clock: any JobClock) async throws {
         let leader = try membership.leader
         let before = try await leader.status().raftIndex
         // A cluster with a full database rejects the proposal, but its log grows nevertheless.
         _ = try? await leader.proposeNothing(timeout: .seconds(5))
-        let deadline = ContinuousClock.now + .seconds(10)
-        while let learner = membership.clients[id], ContinuousClock.now < deadline {
+        let deadline = clock.instant + .seconds(10)
+        while let learner = membership.clients[id], clock.instant < deadline {
             if try await learner.status().raftAppliedIndex > before { return }
-            try await Task.sleep(for: .milliseconds(50))
+            try await clock.sleep(for: .milliseconds(50))
         }
         throw ChangeRefusal(
             reason: "NotReady", description: "\(action.member) gets no vote, because it does not follow the leader")
@@ -129,7 +131,7 @@ package struct ClusterActuator: Job {
     }
 
     /// Rewrites a member's database without its free pages, and proves that the member serves again.
-    private func defragment(_ drain: GatewayDrain) async throws -> ChangeResult {
+    private func defragment(_ drain: GatewayDrain, _ clock: any JobClock) async throws -> ChangeResult {
         let (membership, client) = try await connect()
         guard let id = UInt64(action.memberID, radix: 16) else { return ChangeResult() }
         // A member answers nothing while it is defragmented.
@@ -147,14 +149,14 @@ package struct ClusterActuator: Job {
             }
         }
         _ = try await handOver(from: id, in: membership, drain)
-        let start = ContinuousClock.now
+        let start = clock.instant
         let after = try await drain.renewing {
             try await withMember(id, at: client) { member in
                 try await member.defragment(timeout: .seconds(60 + before.databaseSize >> 24))
                 return try await member.status()
             }
         }
-        let time = ContinuousClock.now - start
+        let time = clock.instant - start
         _ = try await client.memberList(linearizable: true)
         return ChangeResult(
             message: "defragmented \(action.member) in \(Duration.milliseconds(Int64(time.seconds * 1000)).goText): "
@@ -231,7 +233,7 @@ package struct ClusterActuator: Job {
     /// Restarts a member again until it accepts connections with and without TLS.
     ///
     /// Only releases of etcd that sometimes reject one kind after a start are checked.
-    private func confirmBothWays(_ member: MemberStatus) async throws {
+    private func confirmBothWays(_ member: MemberStatus, _ clock: any JobClock) async throws {
         guard member.settings?.needsSlowStart ?? false else { return }
         let target = try await reader.target(cluster)
         let clients = try [member.endpoint, MemberStatus.otherScheme(of: member.endpoint)].map { url in
@@ -240,16 +242,16 @@ package struct ClusterActuator: Job {
         }
         defer { for client in clients { client.close() } }
         for _ in 0..<Self.attempts {
-            let deadline = ContinuousClock.now + .seconds(20)
+            let deadline = clock.instant + .seconds(20)
             var answers = [false, false]
             // After the first answer, the other way gets a few attempts of its own.
             var rest = 4
-            while answers.contains(false), rest > 0, ContinuousClock.now < deadline {
+            while answers.contains(false), rest > 0, clock.instant < deadline {
                 for (index, client) in clients.enumerated() where !answers[index] {
                     answers[index] = await Self.answers(client)
                 }
                 if answers.contains(true) { rest -= 1 }
-                try await Task.sleep(for: .milliseconds(200))
+                try await clock.sleep(for: .milliseconds(200))
             }
             guard answers.contains(false) else { return }
             // A member that does not serve at all has another problem, which the plan handles.
@@ -286,7 +288,7 @@ package struct ClusterActuator: Job {
         -> String?
     {
         guard let next = membership.list.successor(of: member) else { return nil }
-        _ = try await send(.moveLeader(from: membership.list.leader, to: next.id), to: membership, drain)
+        try await moveLeader(from: membership.list.leader, at: membership.leader, to: next.id, drain)
         return next.name
     }
 

@@ -1,3 +1,4 @@
+import ControllerRuntime
 import Model
 import Plans
 
@@ -12,6 +13,7 @@ struct GatewayDrain: Sendable {
     /// How long calls under way may take.
     private static let patience: Duration = .seconds(5)
 
+    private let clock: any JobClock
     private let instances: GatewayInstances
     /// The gateways, with only the instances that answer.
     private var gateways: [EtcdGateway]
@@ -23,7 +25,10 @@ struct GatewayDrain: Sendable {
     private var missed: [String] = []
 
     /// Begins the drain that an action needs, and returns when the member has no calls.
-    init(for action: ClusterAction, of cluster: EtcdCluster, through instances: GatewayInstances) async throws {
+    init(for action: ClusterAction, of cluster: EtcdCluster, through instances: GatewayInstances, clock: any JobClock)
+        async throws
+    {
+        self.clock = clock
         // No gateway sends calls to a member of `spec.learners`.
         need = action.type != .join && cluster.status.hasLearner(named: action.member) ? nil : DrainNeed(action)
         (self.instances, order) = (instances, GatewayOrder(.drain, id: "change-\(UInt64.random(in: 0...(.max)))"))
@@ -67,8 +72,8 @@ struct GatewayDrain: Sendable {
     func renewing<Output: Sendable>(_ work: () async throws -> Output) async throws -> Output {
         guard !gateways.isEmpty, !order.members.isEmpty else { return try await work() }
         return try await withThrowingTaskGroup { group in
-            group.addTask { [instances, gateways, renewal] in
-                while (try? await Task.sleep(for: Self.life / 5)) != nil {
+            group.addTask { [instances, gateways, renewal, clock] in
+                while (try? await clock.sleep(for: Self.life / 5)) != nil {
                     // A renewal that was given up half way could arrive after the release.
                     await Task { _ = await instances.send(renewal, to: gateways) }.value
                 }
@@ -94,15 +99,15 @@ struct GatewayDrain: Sendable {
 
     /// Finds the instances that answer, and gives them time to learn of a member that has just joined or restarted.
     private mutating func awaitOtherMembers(of cluster: EtcdCluster) async {
-        let deadline = ContinuousClock.now + Self.patience
+        let deadline = clock.instant + Self.patience
         var question = GatewayOrder()
         question.patience = .zero
         while true {
             let reports = await send(question).compactMap(\.report)
-            guard !DrainNeed.canBegin(without: order.members, in: cluster, reports), ContinuousClock.now < deadline,
+            guard !DrainNeed.canBegin(without: order.members, in: cluster, reports), clock.instant < deadline,
                 !Task.isCancelled
             else { return }
-            try? await Task.sleep(for: .milliseconds(100))
+            try? await clock.sleep(for: .milliseconds(100))
         }
     }
 
