@@ -21,6 +21,9 @@ package struct ChangeCalls: Equatable, Sendable {
         case member(MemberEffect)
     }
 
+    /// The free space that must remain beside the copy of a database.
+    private static let spareSpace: Int64 = 64 << 20
+
     /// What is done, in this order.
     package private(set) var calls: [Call] = []
     /// The result if all calls succeed.
@@ -118,6 +121,45 @@ package struct ChangeCalls: Equatable, Sendable {
             throw ChangeRefusal(reason: "NotSupported", description: "\(action.type.rawValue) is not supported")
         }
     }
+
+    // MARK: Guards that need answers during the change
+
+    /// Whether a learner has applied an entry that the leader added after `leaderIndex`; nil means no answer.
+    package static func follows(applied: UInt64?, leaderIndex: UInt64) -> Bool {
+        applied.map { $0 > leaderIndex } ?? false
+    }
+
+    /// Checks that a learner follows the leader, just before ``Call/promote(_:)``.
+    ///
+    /// A learner that cannot reach the others still answers and names a leader, and etcd would promote it.
+    package static func checkPromotion(
+        by action: ClusterAction, applied: UInt64?, leaderIndex: UInt64
+    ) throws(ChangeRefusal) {
+        guard follows(applied: applied, leaderIndex: leaderIndex) else {
+            throw ChangeRefusal(
+                reason: "NotReady", description: "\(action.member) gets no vote, because it does not follow the leader")
+        }
+    }
+
+    /// Checks that the others can do without a member, which answers nothing while it is defragmented.
+    package static func checkDefragmentation(by action: ClusterAction, among list: ConfirmedMembers)
+        throws(ChangeRefusal)
+    {
+        try QuorumGuard.checkDefragmentation(
+            of: try listed(action, in: list).id, among: list.voters, isFull: list.isFull)
+    }
+
+    /// Checks that the disk of a member has room for the copy that a defragmentation makes of the bytes in use.
+    package static func checkRoom(for action: ClusterAction, free: ByteCount, inUse: Int64) throws(ChangeRefusal) {
+        guard free.bytes > inUse + spareSpace else {
+            throw ChangeRefusal(
+                reason: "DiskFull",
+                description: "\(action.member) is not defragmented: its disk has \(free.rounded) free, and the copy "
+                    + "of its database needs \(ByteCount(inUse).rounded)")
+        }
+    }
+
+    // MARK: The calls of single changes
 
     /// Adds a learner, after making sure that the leader has the right data, because the new member copies it.
     ///

@@ -122,4 +122,45 @@ struct ChangeCallsTests {
         #expect(!isRetired((3, 0xc)) && !isRetired((9, 0xd)) && !isRetired(nil))
         #expect(!isRetired(on: "a", (9, 0xc)) && !isRetired(uid: "other", (9, 0xc)))
     }
+
+    private static func refusal(_ check: () throws -> Void) -> String? {
+        do {
+            try check()
+            return nil
+        } catch {
+            return (error as? ChangeRefusal)?.reason ?? "\(error)"
+        }
+    }
+
+    @Test(
+        "A learner gets a vote only after it has applied an entry that the leader did not have before",
+        arguments: [(nil, "NotReady"), (9, "NotReady"), (10, "NotReady"), (11, nil)] as [(UInt64?, String?)])
+    func following(applied: UInt64?, expected: String?) {
+        let action = ClusterAction(.promote, "m-4", id: "4", for: .size, because: "test")
+        let found = Self.refusal { try ChangeCalls.checkPromotion(by: action, applied: applied, leaderIndex: 10) }
+        #expect(found == expected)
+    }
+
+    @Test(
+        "A member is defragmented only if the others are a quorum, or if the cluster rejects all writes anyway",
+        arguments: [
+            ("sss", false, nil), ("ssd", false, "QuorumAtRisk"), ("ssd", true, nil), ("s", false, "MemberMissing"),
+        ] as [(String, Bool, String?)])
+    func defragmentation(states: String, isFull: Bool, expected: String?) {
+        let action = ClusterAction(.defragment, "m-2", id: "2", for: .operation, because: "test")
+        var list = Self.list(states)
+        list.isFull = isFull
+        let found = Self.refusal { try ChangeCalls.checkDefragmentation(by: action, among: list) }
+        #expect(found == expected)
+    }
+
+    @Test(
+        "A defragmentation leaves more than 64 MiB free beside the copy of 100 MiB",
+        arguments: [(0, "DiskFull"), (164, "DiskFull"), (165, nil)] as [(Int64, String?)])
+    func room(freeMebibytes: Int64, expected: String?) {
+        let action = ClusterAction(.defragment, "m-2", id: "2", for: .operation, because: "test")
+        let free = ByteCount(freeMebibytes << 20)
+        let found = Self.refusal { try ChangeCalls.checkRoom(for: action, free: free, inUse: 100 << 20) }
+        #expect(found == expected)
+    }
 }

@@ -96,7 +96,7 @@ struct ChangeModel {
                 if case .member(let effect) = call {
                     try controller.members.perform(effect, for: cluster)
                 } else if let raft = confirmed?.0 {
-                    try send(call, to: raft, &result)
+                    try send(call, of: action, to: raft, &result)
                 }
                 try controller.answer()
             }
@@ -110,7 +110,9 @@ struct ChangeModel {
         return result
     }
 
-    private func send(_ call: ChangeCalls.Call, to raft: Raft, _ result: inout ChangeResult) throws {
+    private func send(_ call: ChangeCalls.Call, of action: ClusterAction, to raft: Raft, _ result: inout ChangeResult)
+        throws
+    {
         defer { world.connect() }
         do {
             switch call {
@@ -123,10 +125,10 @@ struct ChangeModel {
                     raft[id]?.name.contains("learner") != true, .learnersStay, "\(raft[id]?.name ?? "") is promoted")
                 // The learner must apply a new entry first. No guard can notice a fault between that and the promotion;
                 // such a fault has the effect of one just after the promotion, which other lives have.
+                let before = raft.state.index
                 raft.commit { _ in }
-                guard raft.copied[id] == raft.state.index else {
-                    throw ChangeRefusal(reason: "NotReady", description: "the learner does not follow the leader")
-                }
+                try ChangeCalls.checkPromotion(
+                    by: action, applied: raft.copied[id].map { UInt64($0) }, leaderIndex: UInt64(before))
                 try raft.promote(id, hasIndex: raft.copied[id] ?? 0)
                 life.require(raft.isQuorum(among: raft.voters), .quorumKept, "a promotion leaves no quorum")
             case .remove(let id):
@@ -160,13 +162,14 @@ struct ChangeModel {
             }
         case .disarm: raft.commit { $0.alarms.removeAll { $0.memberID == id } }
         case .defragment:
-            guard let home = world.homes.first(where: { $0.data?.id == id && $0.answers }), !home.host.isDiskFull else {
+            guard let home = world.homes.first(where: { $0.data?.id == id && $0.answers }) else {
                 throw ChangeRefusal(reason: "MemberMissing", description: "\(action.member) cannot be defragmented")
             }
-            try QuorumGuard.checkDefragmentation(of: id, among: list.voters, isFull: list.isFull)
+            let inUse = home.data?.state.inUse ?? 0
+            try ChangeCalls.checkDefragmentation(by: action, among: list)
+            try ChangeCalls.checkRoom(for: action, free: ByteCount(home.host.isDiskFull ? 0 : 1 << 40), inUse: inUse)
             // A cluster that rejects all writes may pause.
             if !list.isFull { controller.members.requireDispensable(home, "is defragmented") }
-            let inUse = home.data?.state.inUse ?? 0
             home.data?.fileSize = inUse
         default: if let next = list.successor(of: id) { (raft.leader, raft.term) = (next.id, raft.term + 1) }
         }

@@ -102,21 +102,20 @@ package struct ClusterActuator: Job {
         return nil
     }
 
-    /// Waits until a learner has applied a new entry of the log.
-    ///
-    /// A learner that cannot reach the others still answers and names a leader, and etcd would promote it.
+    /// Adds an entry to the log, and gives a learner some time to apply it.
     private func requireFollowing(_ id: UInt64, in membership: Membership, _ clock: any JobClock) async throws {
         let leader = try membership.leader
         let before = try await leader.status().raftIndex
         // A cluster with a full database rejects the proposal, but its log grows nevertheless.
         _ = try? await leader.proposeNothing(timeout: .seconds(5))
         let deadline = clock.instant + .seconds(10)
+        var applied: UInt64?
         while let learner = membership.clients[id], clock.instant < deadline {
-            if try await learner.status().raftAppliedIndex > before { return }
+            applied = try await learner.status().raftAppliedIndex
+            if ChangeCalls.follows(applied: applied, leaderIndex: before) { break }
             try await clock.sleep(for: .milliseconds(50))
         }
-        throw ChangeRefusal(
-            reason: "NotReady", description: "\(action.member) gets no vote, because it does not follow the leader")
+        try ChangeCalls.checkPromotion(by: action, applied: applied, leaderIndex: before)
     }
 
     // MARK: Databases
@@ -134,19 +133,12 @@ package struct ClusterActuator: Job {
     private func defragment(_ drain: GatewayDrain, _ clock: any JobClock) async throws -> ChangeResult {
         let (membership, client) = try await connect()
         guard let id = UInt64(action.memberID, radix: 16) else { return ChangeResult() }
-        // A member answers nothing while it is defragmented.
-        try QuorumGuard.checkDefragmentation(of: id, among: membership.list.voters, isFull: membership.list.isFull)
+        try ChangeCalls.checkDefragmentation(by: action, among: membership.list)
         let before = try await withMember(id, at: client) { try await $0.status() }
         // The disk of a member that others run is unknown.
         if let member = cluster.plannedMembers.first(where: { $0.name == action.member }) {
             let free = try await executor.hosts.freeSpace(of: member)
-            guard free.bytes > before.databaseSizeInUse + Self.spareSpace else {
-                throw ChangeRefusal(
-                    reason: "DiskFull",
-                    description:
-                        "\(action.member) is not defragmented: its disk has \(free.rounded) free, and the copy "
-                        + "of its database needs \(ByteCount(before.databaseSizeInUse).rounded)")
-            }
+            try ChangeCalls.checkRoom(for: action, free: free, inUse: before.databaseSizeInUse)
         }
         _ = try await handOver(from: id, in: membership, drain)
         let start = clock.instant
@@ -162,9 +154,6 @@ package struct ClusterActuator: Job {
             message: "defragmented \(action.member) in \(Duration.milliseconds(Int64(time.seconds * 1000)).goText): "
                 + "\(ByteCount(before.databaseSize).rounded) before, \(ByteCount(after.databaseSize).rounded) now")
     }
-
-    /// The free space that must remain beside the copy of a database.
-    private static let spareSpace: Int64 = 64 << 20
 
     /// Removes the revisions before one, and waits until the members have freed their space.
     private func compact() async throws -> ChangeResult {
