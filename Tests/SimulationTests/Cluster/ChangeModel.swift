@@ -128,7 +128,7 @@ struct ChangeModel {
                 let before = raft.state.index
                 raft.commit { _ in }
                 try ChangeCalls.checkPromotion(
-                    by: action, applied: raft.copied[id].map { UInt64($0) }, leaderIndex: UInt64(before))
+                    by: action, applied: raft.copied[id], leaderIndex: before)
                 try raft.promote(id, hasIndex: raft.copied[id] ?? 0)
                 life.require(raft.isQuorum(among: raft.voters), .quorumKept, "a promotion leaves no quorum")
             case .remove(let id):
