@@ -27,3 +27,9 @@ struct AutopilotReader: Sendable {
         return facts
     }
 }
+
+extension AutopilotStage: WorkedStage {
+    static func facts(of cluster: EtcdCluster, in pass: ClusterPass, from parts: ClusterParts) async throws -> Facts {
+        try await parts.autopilot.facts(of: cluster, in: pass)
+    }
+}

@@ -160,33 +160,25 @@ public struct ControllerAssembly: Sendable {
 
     // MARK: Clusters
 
-    var clusterReconciler: ClusterReconciler {
-        ClusterReconciler(
-            reader: clusterReader, executor: clusterExecutor, recovery: recovery, creation: creation,
-            certificates: certificates, search: memberSearch, oldClients: oldClientWatch, users: users,
-            succession: succession, restorer: restorer,
-            drills: drills, backups: backupScheduler, events: events)
-    }
+    var clusterReconciler: ClusterReconciler { ClusterReconciler(clusterParts) }
 
-    private var clusterReader: ClusterReader {
-        ClusterReader(
-            store: store, access: access, finder: members, observer: observing, hosts: local.hosts,
-            processes: local.processes, planner: local.planner, installed: installedEtcd, oldClients: oldClients,
-            restores: restores, changes: changes, users: users, budget: budget,
-            autopilot: AutopilotReader(store: store, hosts: local.hosts) { [trends] in
-                await trends.read($0, $1, isOwn: $2)
-            })
-    }
-
-    private var clusterExecutor: ClusterExecutor {
-        ClusterExecutor(
-            store: store, events: events, connections: connections, members: local.executor, processes: local.processes,
-            membership: membership, finder: members, observations: observations, restores: restores, changes: changes,
-            logs: logs, actuator: { actuator(for: $0, $1) },
+    var clusterParts: ClusterParts {
+        ClusterParts(
+            store: store, events: events, access: access, connections: connections, local: local,
+            installed: installedEtcd, finder: members, membership: membership, observer: observing, budget: budget,
+            restores: restores, changes: changes, logs: logs, actuator: { actuator(for: $0, $1) },
             checker: {
                 RolloutChecker(
                     cluster: $0, before: $1, versions: $2, access: access, consistency: consistency, finder: members,
                     engine: engine, installed: installedEtcd)
+            }, creation: ClusterCreator(store: store, reach: reach, local: local), succession: succession,
+            restorer: restorer, recovery: recovery,
+            drills: DrillExecutor(store: store, hosts: local.hosts, turns: drillTurns), backups: backupScheduler,
+            certificates: CertificateKeeper(
+                reader: CertificateReader(store: store, access: access), store: store, local: local), users: users,
+            oldClients: OldClientWatch(access: access, finder: members, jobs: changes, board: oldClients),
+            autopilot: AutopilotReader(store: store, hosts: local.hosts) { [trends] in
+                await trends.read($0, $1, isOwn: $2)
             })
     }
 
@@ -254,29 +246,12 @@ public struct ControllerAssembly: Sendable {
                     members.refresh(cluster.displayName)
                     return await health.observe(target, named: cluster.displayName, timeout: .seconds(3))
                 }
-            }, searcher: memberSearch, certificates: certificates, restorer: restorer, events: events)
-    }
-
-    var memberSearch: MemberSearcher {
-        MemberSearcher(local: local, finder: members, observations: observations, events: events)
-    }
-
-    var creation: ClusterCreator {
-        ClusterCreator(store: store, reach: reach, local: local, succession: succession, events: events)
-    }
-
-    var certificates: CertificateKeeper {
-        CertificateKeeper(
-            reader: CertificateReader(store: store, access: access), store: store, local: local, events: events)
+            }, searcher: MemberSearcher(local: local, finder: members, observations: observations))
     }
 
     var users: UserKeeper {
         UserKeeper(
             store: store, access: access, finder: members, jobs: changes, observations: observations, events: events)
-    }
-
-    var oldClientWatch: OldClientWatch {
-        OldClientWatch(access: access, finder: members, jobs: changes, board: oldClients)
     }
 
     // MARK: Restores
@@ -285,16 +260,14 @@ public struct ControllerAssembly: Sendable {
         RestoreExecutor(
             reader: RestoreReader(local: local, sources: restoreSources, jobs: restores), origins: origins,
             destination: { [migrationEnds] in try await migrationEnds.destination(of: $0).endpoints },
-            finder: members, observer: health, changes: changes, users: users, events: events)
+            finder: members, observer: health, changes: changes, users: users)
     }
 
     var succession: SuccessionExecutor {
         SuccessionExecutor(
-            reader: SuccessionReader(store: store, sources: restoreSources, hosts: local.hosts), restorer: restorer,
-            installed: installedEtcd, reach: reach, store: store, events: events)
+            reader: SuccessionReader(store: store, sources: restoreSources, hosts: local.hosts),
+            installed: installedEtcd, reach: reach, store: store)
     }
-
-    var drills: DrillExecutor { DrillExecutor(store: store, hosts: local.hosts, turns: drillTurns, events: events) }
 
     /// The sender of clusters' data to the machines of their members.
     package var states: StateSender { StateSender(store: store, access: access, reach: reach, archives: archives) }
@@ -313,10 +286,8 @@ public struct ControllerAssembly: Sendable {
 
     var backupScheduler: BackupScheduler {
         BackupScheduler(
-            reader: ScheduleReader(store: store, archives: archives, chores: chores, logs: logs),
-            executor: ScheduleExecutor(
-                store: store, access: access, connections: connections, archives: archives, origins: origins,
-                chores: chores, logs: logs, events: events, wakeups: wakeups))
+            store: store, access: access, connections: connections, archives: archives, origins: origins,
+            chores: chores, logs: logs, events: events, wakeups: wakeups)
     }
 
     /// The adviser of clients that delete backups.

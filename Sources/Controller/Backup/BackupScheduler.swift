@@ -5,59 +5,8 @@ import Plans
 import Report
 import Store
 
-/// The part of a cluster's pass that concerns its backups: ``ScheduleStep``, then ``RetentionStep``.
+/// Reads and performs for a cluster's backup policy.
 struct BackupScheduler: Sendable {
-    let reader: ScheduleReader
-    let executor: ScheduleExecutor
-
-    /// Takes the next step for the backups of a cluster; returns when the next one is due.
-    func advance(_ cluster: inout EtcdCluster, at now: Timestamp) async throws -> Timestamp? {
-        let schedule = ScheduleStep.step(cluster, try await reader.facts(of: cluster, at: now), now: now)
-        _ = try await executor.take(schedule.step, &cluster, events: executor.events)
-        if let retention = schedule.retention {
-            let facts = await reader.complete(retention, of: cluster, at: now)
-            _ = try await executor.take(RetentionStep.step(cluster, facts, now: now), &cluster, events: executor.events)
-        }
-        return schedule.nextTime
-    }
-}
-
-/// Reads the backups of a cluster and the states of its jobs.
-struct ScheduleReader: Sendable {
-    let store: RecordStore
-    let archives: BackupArchives
-    let chores: JobBoard<Never, RetentionListing>
-    let logs: JobBoard<ChangeLogPlan.Progress, Int64>
-
-    func facts(of cluster: EtcdCluster, at now: Timestamp) async throws -> ScheduleFacts {
-        let backups = try await store.list(
-            EtcdBackup.self, in: cluster.metadata.namespace, labels: [EtcdCluster.label: cluster.metadata.name])
-        var facts = ScheduleFacts(backups, of: cluster, defaultDirectory: archives.defaultDirectory, at: now)
-        facts.lacking = archives.directories.controllers(without: facts.plan.good.first?.status.storage, of: cluster)
-        if !facts.lacking.isEmpty { facts.lackingMessage = UnsharedBackups.message(missingAt: facts.lacking) }
-        if cluster.spec.backup?.log != nil {
-            facts.recording = BackupArchives.classify(await logs.collect(ChangeLogRecording.name, for: cluster))
-        }
-        return facts
-    }
-
-    func complete(_ known: RetentionFacts, of cluster: EtcdCluster, at now: Timestamp) async -> RetentionFacts {
-        var facts = known
-        facts.listing = await chores.collect(RetentionSurvey.name, for: cluster)
-        if RetentionStep.removes(facts, now: now) {
-            do {
-                facts.clusters = .success(try await store.list(EtcdCluster.self))
-            } catch {
-                facts.clusters = .failure(error)
-            }
-        }
-        if facts.prunesLog { facts.pruning = await logs.collect(ChangeLogPruning.name, for: cluster) }
-        return facts
-    }
-}
-
-/// Performs the effects of a cluster's backup policy.
-struct ScheduleExecutor: EffectExecutor {
     let store: RecordStore
     let access: ClusterAccess
     let connections: ClusterConnections
@@ -68,15 +17,38 @@ struct ScheduleExecutor: EffectExecutor {
     let events: EventRecorder
     let wakeups: Wakeups
 
+    func facts(of cluster: EtcdCluster, at now: Timestamp) async throws -> ScheduleFacts {
+        let backups = try await store.list(
+            EtcdBackup.self, in: cluster.metadata.namespace, labels: [EtcdCluster.label: cluster.metadata.name])
+        var facts = ScheduleFacts(backups, of: cluster, defaultDirectory: archives.defaultDirectory, at: now)
+        facts.lacking = archives.directories.controllers(without: facts.plan.good.first?.status.storage, of: cluster)
+        if !facts.lacking.isEmpty { facts.lackingMessage = UnsharedBackups.message(missingAt: facts.lacking) }
+        if cluster.spec.backup?.log != nil {
+            facts.recording = BackupArchives.classify(await logs.peek(ChangeLogRecording.name, for: cluster))
+        }
+        return facts
+    }
+
+    func complete(_ known: RetentionFacts, of cluster: EtcdCluster, at now: Timestamp) async -> RetentionFacts {
+        var facts = known
+        facts.listing = await chores.peek(RetentionSurvey.name, for: cluster)
+        if RetentionStep.removes(facts, now: now) {
+            do {
+                facts.clusters = .success(try await store.list(EtcdCluster.self))
+            } catch {
+                facts.clusters = .failure(error)
+            }
+        }
+        if facts.prunesLog { facts.pruning = await logs.peek(ChangeLogPruning.name, for: cluster) }
+        return facts
+    }
+
     func perform(_ effect: ScheduleEffect, for cluster: EtcdCluster) async throws {
         switch effect {
-        case .create(let backup):
-            do {
-                try await store.create(backup)
-            } catch {
-                // An interrupted pass has already created it.
-                guard case .alreadyExists = error else { throw error }
-            }
+        case .create(let backup): try await store.request(backup)
+        case .collect(.recording): _ = await logs.collect(ChangeLogRecording.name, for: cluster)
+        case .collect(.listing): _ = await chores.collect(RetentionSurvey.name, for: cluster)
+        case .collect(.pruning): _ = await logs.collect(ChangeLogPruning.name, for: cluster)
         case .record(let place, let policy, let known):
             let recording = ChangeLogRecording(
                 id: Self.id(cluster.acceptedIncarnation, of: cluster), incarnation: cluster.status.incarnation,
@@ -119,5 +91,26 @@ struct ScheduleExecutor: EffectExecutor {
 
     private static func id(_ incarnation: String, of cluster: EtcdCluster) -> ClusterIncarnation {
         ClusterIncarnation(namespace: cluster.metadata.namespace, name: cluster.metadata.name, incarnation: incarnation)
+    }
+}
+
+extension ScheduleStage: WorkedStage {
+    static func facts(of cluster: EtcdCluster, in pass: ClusterPass, from parts: ClusterParts) async throws
+        -> ScheduleFacts
+    {
+        try await parts.backups.facts(of: cluster, at: pass.now)
+    }
+}
+
+extension RetentionStage: WorkedStage {
+    static func facts(of cluster: EtcdCluster, in pass: ClusterPass, from parts: ClusterParts) async -> Facts {
+        guard let known = pass.retention else { return nil }
+        return await parts.backups.complete(known, of: cluster, at: pass.now)
+    }
+}
+
+extension ScheduleEffect: SharedEffect {
+    func perform(for cluster: EtcdCluster, with parts: ClusterParts) async throws {
+        try await parts.backups.perform(self, for: cluster)
     }
 }

@@ -1,74 +1,42 @@
 public import ControllerRuntime
-import Members
 public import Model
 import Plans
 import Trends
 
 /// Brings one etcd cluster to its spec.
 ///
-/// A pass takes the stages of the cluster's mode one after the other, until one ends it. `ClusterStage` lists them in
-/// their order, and `ClusterMode` says which ones a cluster gets.
+/// A pass takes the stages of the cluster's `ClusterMode` one after the other, until one ends it.
 public struct ClusterReconciler: Reconciler {
-    let reader: ClusterReader
-    let executor: ClusterExecutor
-    let recovery: ClusterRecovery
-    let creation: ClusterCreator
-    let certificates: CertificateKeeper
-    let search: MemberSearcher
-    let oldClients: OldClientWatch
-    let users: UserKeeper
-    let succession: SuccessionExecutor
-    let restorer: RestoreExecutor
-    let drills: DrillExecutor
-    let backups: BackupScheduler
-    let events: EventRecorder
+    private let workers: ClusterWorkers
+    private let trends: TrendRecorder
+    private let budget: DisruptionKeeper
+    private let events: EventRecorder
+
+    init(_ parts: ClusterParts) {
+        var workers: ClusterWorkers = [:]
+        ClusterMode.All.addWorkers(to: &workers, from: parts)
+        self.workers = workers
+        trends = parts.observer.trends
+        budget = parts.budget
+        events = parts.events
+    }
 
     /// Takes the cluster one step towards its spec and writes the observed state into the status.
     public func reconcile(_ cluster: inout EtcdCluster) async throws -> Outcome {
-        reader.observer.trends.note(cluster, at: .now)
-        reader.budget.begin(cluster)
-        defer { reader.budget.end(cluster) }
-        var pass = ClusterPass(over: &cluster, at: .now)
-        defer { pass.end(&cluster) }
-        while let stage = pass.next(for: cluster) {
-            do {
-                if let outcome = try await take(stage, &cluster, &pass) { return outcome }
-            } catch {
-                if let outcome = try await step(.failure(error), &cluster, &pass) { return outcome }
+        trends.note(cluster, at: .now)
+        budget.begin(cluster)
+        var driver: ClusterDriver = ClusterDriver(over: cluster, at: .now)
+        defer {
+            cluster = driver.result
+            budget.end(cluster)
+        }
+        while let stage = driver.next() {
+            guard let worker = workers[ObjectIdentifier(stage)] else {
+                preconditionFailure("ClusterMode.All lacks the mode of \(stage)")
             }
+            if let outcome = try await worker.take(&driver.cluster, in: &driver.pass, events: events) { return outcome }
         }
         return .settled
-    }
-
-    /// Gathers the facts of a stage, takes its step and performs the effects; returns the end of the pass, if it is one.
-    ///
-    /// The features that are named here do the same with steps of their own.
-    private func take(_ stage: ClusterStage, _ cluster: inout EtcdCluster, _ pass: inout ClusterPass) async throws
-        -> Outcome?
-    {
-        let now = pass.now
-        switch stage {
-        case .recovery: return try await recovery.advance(&cluster, at: now)
-        case .creation: return try await creation.plan(&cluster, at: now)
-        case .undeletion: try await creation.finishUndeletion(&cluster)
-        case .succession: return try await succession.follow(&cluster, at: now)
-        case .certificates: try await certificates.advance(&cluster, at: now)
-        case .restore: return try await restorer.advance(&cluster, at: now)
-        case .adoption: try await creation.finishAdoption(&cluster)
-        case .drill: pass.nextDrill = try await drills.advance(&cluster, at: now)
-        case .backups: pass.nextBackup = try await backups.advance(&cluster, at: now)
-        case .search: return try await search.advance(&cluster, pass.observed)
-        case .oldClients: await oldClients.advance(cluster, at: now)
-        case .users: pass.hasNextStep = try await users.advance(&cluster, at: now)
-        default: return try await step(reader.facts(for: stage, of: cluster, in: pass), &cluster, &pass)
-        }
-        return nil
-    }
-
-    private func step(_ facts: ClusterFacts, _ cluster: inout EtcdCluster, _ pass: inout ClusterPass) async throws
-        -> Outcome?
-    {
-        try await executor.take(ClusterStep.step(cluster, facts, in: &pass), &cluster, events: events)
     }
 
     /// Whether a pass found the same state as before, except for times and figures that writes change.

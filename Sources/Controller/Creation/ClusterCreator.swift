@@ -1,40 +1,14 @@
 import Admission
-import ControllerRuntime
 import Members
 import Model
 import Plans
 import Store
 
-/// Takes the steps of `CreationStep` in their order, and performs their effects.
-struct ClusterCreator: RoundExecutor {
+/// Does what `CreationStep` decides.
+struct ClusterCreator: Sendable {
     let store: RecordStore
     let reach: ReachControl
     let local: LocalProvider
-    let succession: SuccessionExecutor
-    let events: EventRecorder
-
-    /// Plans a Local cluster that lacks its members or its finalizer; the pass always ends with it.
-    func plan(_ cluster: inout EtcdCluster, at now: Timestamp) async throws -> Outcome? {
-        let expectsAnswers = local.hosts.expectsAnswers
-        if let end = try await take(&cluster, { new, _ in CreationStep.claim(new, expectsAnswers: expectsAnswers) }) {
-            return end
-        }
-        do {
-            if let end = try await take(&cluster, { CreationStep.takeOver($0, $1, now: now) }) { return end }
-            if let end = try await succession.prepare(&cluster, at: now) { return end }
-            return try await take(&cluster) { CreationStep.plan($0, $1, now: now) }
-        } catch let problem as AccessProblem {
-            return try await take(&cluster) { new, _ in CreationStep.refuse(new, problem, now: now) }
-        }
-    }
-
-    func finishUndeletion(_ cluster: inout EtcdCluster) async throws {
-        _ = try await take(&cluster, CreationStep.finishUndeletion)
-    }
-
-    func finishAdoption(_ cluster: inout EtcdCluster) async throws {
-        _ = try await take(&cluster, CreationStep.finishAdoption)
-    }
 
     func perform(_ effect: CreationEffect, for cluster: EtcdCluster, noting facts: inout CreationFacts) async throws {
         switch effect {
@@ -44,13 +18,69 @@ struct ClusterCreator: RoundExecutor {
             facts.former = try await local.remains.deletedCluster(uid, besides: others)
         case .findAdoptable(let wish): facts.adoption = try await local.planner.adoption(wish, for: cluster)
         case .plan: (facts.incarnation, facts.members) = try await local.planner.plan(cluster)
-        case .members(let effect): try await local.executor.perform(effect, for: cluster)
         }
     }
+}
 
-    private func take(
-        _ cluster: inout EtcdCluster, _ step: (EtcdCluster, CreationFacts) -> CreationStep.Result
-    ) async throws -> Outcome? {
-        try await rounds(&cluster, from: CreationFacts(), step)
+extension ClaimStage: WorkedStage {
+    static func facts(of _: EtcdCluster, in _: ClusterPass, from parts: ClusterParts) -> Bool {
+        parts.local.hosts.expectsAnswers
     }
 }
+
+extension TakeOverStage: WorkedStage {
+    static func facts(of _: EtcdCluster, in _: ClusterPass, from _: ClusterParts) -> CreationFacts {
+        CreationFacts()
+    }
+
+    static func perform(
+        _ effect: CreationEffect, for cluster: EtcdCluster, noting facts: inout CreationFacts, with parts: ClusterParts
+    ) async throws {
+        try await parts.creation.perform(effect, for: cluster, noting: &facts)
+    }
+}
+
+extension InheritanceStage: WorkedStage {
+    static func facts(of _: EtcdCluster, in _: ClusterPass, from _: ClusterParts) -> SuccessionFacts {
+        SuccessionFacts()
+    }
+
+    static func perform(
+        _ effect: SuccessionEffect, for cluster: EtcdCluster, noting facts: inout SuccessionFacts,
+        with parts: ClusterParts
+    ) async throws {
+        do {
+            try await parts.succession.perform(effect, for: cluster, noting: &facts)
+        } catch  where cluster.spec.restore != nil && !(error is CancellationError || error is StoreError) {
+            throw RestoreFailure(error)
+        }
+    }
+}
+
+extension UnreadSourceStage: WorkedStage {
+    static func facts(of _: EtcdCluster, in _: ClusterPass, from parts: ClusterParts) -> RestoreFacts {
+        parts.restorer.firstFacts
+    }
+
+    static func perform(
+        _ effect: RestoreEffect, for cluster: EtcdCluster, noting facts: inout RestoreFacts, with parts: ClusterParts
+    ) async throws {
+        try await parts.restorer.perform(effect, for: cluster, noting: &facts)
+    }
+}
+
+extension PlanningStage: WorkedStage {
+    static func facts(of _: EtcdCluster, in _: ClusterPass, from _: ClusterParts) -> CreationFacts {
+        CreationFacts()
+    }
+
+    static func perform(
+        _ effect: CreationEffect, for cluster: EtcdCluster, noting facts: inout CreationFacts, with parts: ClusterParts
+    ) async throws {
+        try await parts.creation.perform(effect, for: cluster, noting: &facts)
+    }
+}
+
+extension UndeletionStage: WorkedStage {}
+
+extension AdoptionStage: WorkedStage {}

@@ -1,4 +1,3 @@
-import ControllerRuntime
 import Members
 import Model
 import Plans
@@ -6,24 +5,11 @@ import Store
 import System
 
 /// Does what `DrillStep` decides, and reads what it asks for.
-struct DrillExecutor: RoundExecutor {
+struct DrillExecutor: Sendable {
     let store: RecordStore
     let hosts: HostBoard
     /// Limits how many trial restores run at once, so that they do not overload the host.
     let turns: Limiter
-    let events: EventRecorder
-
-    /// Takes the next step of the cluster's trial restores; returns when the following one is due.
-    func advance(_ cluster: inout EtcdCluster, at now: Timestamp) async throws -> Timestamp? {
-        if DrillStep.isIdle(cluster) { return nil }
-        var due: Timestamp?
-        _ = try await rounds(&cluster, from: DrillFacts()) { cluster, facts in
-            let round = DrillStep.step(cluster, facts, now: now)
-            due = round.due
-            return round.step
-        }
-        return due
-    }
 
     func perform(_ effect: DrillEffect, for cluster: EtcdCluster, noting facts: inout DrillFacts) async throws {
         let (uid, namespace) = (cluster.metadata.uid, cluster.metadata.namespace)
@@ -47,5 +33,17 @@ struct DrillExecutor: RoundExecutor {
             }
         case .delete(let copy): try await store.delete(copy)
         }
+    }
+}
+
+extension DrillStage: WorkedStage {
+    static func facts(of _: EtcdCluster, in _: ClusterPass, from _: ClusterParts) -> DrillFacts {
+        DrillFacts()
+    }
+
+    static func perform(
+        _ effect: DrillEffect, for cluster: EtcdCluster, noting facts: inout DrillFacts, with parts: ClusterParts
+    ) async throws {
+        try await parts.drills.perform(effect, for: cluster, noting: &facts)
     }
 }

@@ -3,35 +3,12 @@ import Members
 import Model
 import Plans
 
-/// Takes the steps of `RecoveryStep` in their order, and performs their effects.
-struct ClusterRecovery: RoundExecutor {
+/// Does what `RecoveryStep` decides.
+struct ClusterRecovery: Sendable {
     let local: LocalProvider
     let jobs: JobBoard<RestoreProgress, RestoreResult>
     let job: @Sendable (RecoveryWork, EtcdCluster) -> RecoveryJob
     let searcher: MemberSearcher
-    let certificates: CertificateKeeper
-    let restorer: RestoreExecutor
-    let events: EventRecorder
-
-    /// Takes the next step of a recovery; nil if the cluster has none, or if its members may run meanwhile.
-    func advance(_ cluster: inout EtcdCluster, at now: Timestamp) async throws -> Outcome? {
-        if RecoveryStep.isIdle(cluster) { return nil }
-        _ = try await rounds(&cluster, from: RecoveryFacts()) { cluster, _ in
-            RecoveryStep.takeRequest(cluster, now: now)
-        }
-        let early = try await rounds(&cluster, from: RecoveryFacts()) { RecoveryStep.step($0, $1, now: now) }
-        guard early == nil, RecoveryStep.isRestoring(cluster) else { return early }
-        try await certificates.advance(&cluster, at: now)
-        var restored = cluster
-        restored.spec = RecoveryStep.restoringSpec(of: cluster)
-        let outcome = try await restorer.advance(&restored, at: now)
-        restored.spec = cluster.spec
-        cluster = restored
-        let end = try await rounds(&cluster, from: RecoveryFacts()) { cluster, _ in
-            RecoveryStep.conclude(cluster, now: now)
-        }
-        return end ?? outcome
-    }
 
     func perform(_ effect: RecoveryEffect, for cluster: EtcdCluster, noting facts: inout RecoveryFacts) async throws {
         switch effect {
@@ -50,5 +27,31 @@ struct ClusterRecovery: RoundExecutor {
             }
             facts.members = begun.status.members
         }
+    }
+}
+
+extension RecoveryRequestStage: WorkedStage {}
+
+extension RecoveryStage: WorkedStage {
+    static func facts(of _: EtcdCluster, in _: ClusterPass, from _: ClusterParts) -> RecoveryFacts {
+        RecoveryFacts()
+    }
+
+    static func perform(
+        _ effect: RecoveryEffect, for cluster: EtcdCluster, noting facts: inout RecoveryFacts, with parts: ClusterParts
+    ) async throws {
+        try await parts.recovery.perform(effect, for: cluster, noting: &facts)
+    }
+}
+
+extension RebuildStage: WorkedStage {
+    static func facts(of _: EtcdCluster, in _: ClusterPass, from parts: ClusterParts) -> RestoreFacts {
+        parts.restorer.firstFacts
+    }
+
+    static func perform(
+        _ effect: RestoreEffect, for cluster: EtcdCluster, noting facts: inout RestoreFacts, with parts: ClusterParts
+    ) async throws {
+        try await parts.restorer.perform(effect, for: restored(cluster), noting: &facts)
     }
 }

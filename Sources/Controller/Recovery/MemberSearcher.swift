@@ -1,22 +1,13 @@
-import ControllerRuntime
 import Members
 import Model
 import Observers
 import Plans
 
 /// Asks all hosts for the members of a Local cluster, for `MemberSearch`, and performs its effect.
-struct MemberSearcher: EffectExecutor {
+struct MemberSearcher: Sendable {
     let local: LocalProvider
     let finder: MemberFinder
     let observations: ObservationBoard
-    let events: EventRecorder
-
-    /// Searches if the observation suggests that the record is older than the cluster; nil if its members stay.
-    func advance(_ cluster: inout EtcdCluster, _ builder: ClusterStatusBuilder) async throws -> Outcome? {
-        guard let question = MemberSearch.question(about: cluster, builder) else { return nil }
-        let facts = await facts(of: cluster, for: question)
-        return try await take(MemberSearch.step(cluster, facts), &cluster, events: events)
-    }
 
     /// What the hosts have; nil if the record lacks no member, or if that is unknown.
     func facts(of cluster: EtcdCluster, for question: MemberSearch.Question) async -> MemberSearch.Facts? {
@@ -33,5 +24,18 @@ struct MemberSearcher: EffectExecutor {
     func perform(_ effect: MemberSearch.Effect, for cluster: EtcdCluster) {
         finder.refresh(cluster.displayName)
         observations.invalidate(cluster.displayName)
+    }
+}
+
+extension SearchStage: WorkedStage {
+    static func facts(of cluster: EtcdCluster, in pass: ClusterPass, from parts: ClusterParts) async -> Facts {
+        guard let question = MemberSearch.question(about: cluster, pass.observed) else { return nil }
+        return await parts.recovery.searcher.facts(of: cluster, for: question)
+    }
+
+    static func perform(
+        _ effect: MemberSearch.Effect, for cluster: EtcdCluster, noting _: inout Facts, with parts: ClusterParts
+    ) {
+        parts.recovery.searcher.perform(effect, for: cluster)
     }
 }

@@ -7,7 +7,7 @@ import Plans
 import Store
 
 /// Does what `RestoreStep` decides.
-struct RestoreExecutor: RoundExecutor {
+struct RestoreExecutor: Sendable {
     let reader: RestoreReader
     let origins: BackupOrigins
     let destination: KubernetesKeySearch.Destination
@@ -15,23 +15,11 @@ struct RestoreExecutor: RoundExecutor {
     let observer: HealthObserver
     let changes: JobBoard<Never, ChangeResult>
     let users: UserKeeper
-    let events: EventRecorder
 
     private var local: LocalProvider { reader.local }
 
-    /// Takes the next step of the restore; nil if the cluster has none, or if it is complete.
-    func advance(_ cluster: inout EtcdCluster, at now: Timestamp) async throws -> Outcome? {
-        try await rounds(&cluster, from: RestoreFacts(ownHost: local.hosts.own.name)) {
-            RestoreStep.step($0, $1, now: now)
-        }
-    }
-
-    /// Ends or delays the restore of a cluster whose source cannot be read.
-    func refuse(_ cluster: inout EtcdCluster, for error: any Error, at now: Timestamp) async throws -> Outcome? {
-        try await rounds(&cluster, from: RestoreFacts(ownHost: local.hosts.own.name)) {
-            RestoreStep.step($0, refusedBy: RestoreFailure(error), $1, now: now)
-        }
-    }
+    /// The facts before the first effect.
+    var firstFacts: RestoreFacts { RestoreFacts(ownHost: local.hosts.own.name) }
 
     func perform(_ effect: RestoreEffect, for cluster: EtcdCluster, noting facts: inout RestoreFacts) async throws {
         // New members are planned for a cluster that has not formed.
@@ -84,5 +72,17 @@ struct RestoreExecutor: RoundExecutor {
             else { continue }
             try await store.delete(inspection)
         }
+    }
+}
+
+extension RestoreStage: WorkedStage {
+    static func facts(of _: EtcdCluster, in _: ClusterPass, from parts: ClusterParts) -> RestoreFacts {
+        parts.restorer.firstFacts
+    }
+
+    static func perform(
+        _ effect: RestoreEffect, for cluster: EtcdCluster, noting facts: inout RestoreFacts, with parts: ClusterParts
+    ) async throws {
+        try await parts.restorer.perform(effect, for: cluster, noting: &facts)
     }
 }

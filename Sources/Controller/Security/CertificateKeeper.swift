@@ -1,4 +1,3 @@
-import ControllerRuntime
 import Crypto
 import Members
 import Model
@@ -6,63 +5,54 @@ import Hosts
 import Plans
 import Store
 
-/// Takes the steps of `CertificateStep` in their order, and performs their effects.
-struct CertificateKeeper: EffectExecutor {
+/// Reads and performs for `CertificateStage`.
+struct CertificateKeeper: Sendable {
     let reader: CertificateReader
     let store: RecordStore
     let local: LocalProvider
-    let events: EventRecorder
 
-    func advance(_ cluster: inout EtcdCluster, at now: Timestamp) async throws {
-        try await take(CertificateStep.settle(cluster), &cluster)
-        let password = try await UserBook.read(of: cluster, store)?.rootPassword
-        let isEncrypted = CertificateStep.isEncrypted(cluster)
-        guard isEncrypted || password != nil else {
-            guard cluster.status.tls != nil else { return }
-            let users = try await reader.book(of: cluster)?.clients.keys.sorted() ?? []
-            try await take(CertificateStep.clear(cluster, users: users), &cluster)
-            return try await take(CertificateStep.cleared(cluster), &cluster)
+    func facts(of cluster: EtcdCluster, at now: Timestamp) async throws -> CertificateStage.Facts {
+        var facts: CertificateStage.Facts = CertificateStage.Facts()
+        facts.rootPassword = try await UserBook.read(of: cluster, store)?.rootPassword
+        if CertificateStep.isEncrypted(cluster) {
+            do {
+                facts.certificates = try await reader.facts(of: cluster, at: now)
+            } catch let error as CryptoError {
+                throw AccessProblem(reason: "CertificatesMissing", description: "\(error)")
+            }
+        } else if facts.rootPassword == nil, cluster.status.tls != nil {
+            facts.users = try await reader.book(of: cluster)?.clients.keys.sorted() ?? []
         }
-        do {
-            let facts = isEncrypted ? try await reader.facts(of: cluster, at: now) : nil
-            if let facts { try await take(CertificateStep.store(cluster, facts), &cluster) }
-            let urls = isEncrypted ? await planOtherPeerURLs(of: cluster) : ([:], nil)
-            let gateway = try await ClientEndpoints(store: store).ofGateway(for: cluster, trusted: facts?.trusted ?? "")
-            let step = CertificateStep.distribute(
-                cluster, facts, rootPassword: password, otherPeerURLs: urls, gateway: gateway)
-            try await take(step, &cluster)
-            try await take(CertificateStep.report(cluster, facts), &cluster)
-        } catch  where error is AccessProblem || error is CryptoError {
-            try await take(CertificateStep.fail(cluster, error), &cluster)
-            // The members run, and are restarted, with what they have.
-            guard let book = try await reader.book(of: cluster) else { return }
-            try await perform(.give(book.members, trusted: book.trusted.joined()), for: cluster)
-        }
+        return facts
     }
 
-    func perform(_ effect: CertificateEffect, for cluster: EtcdCluster) async throws {
-        let secrets = OwnedSecrets(store: store, cluster: cluster)
+    func perform(_ effect: CertificateEffect, for cluster: EtcdCluster, noting facts: inout CertificateStage.Facts)
+        async throws
+    {
+        let secrets: OwnedSecrets = OwnedSecrets(store: store, cluster: cluster)
         switch effect {
         case .putSecret(let name, let texts): try await secrets.put(name, texts)
         case .removeSecret(let name): try await secrets.remove(name)
-        case .members(let effect): try await local.executor.perform(effect, for: cluster)
         case .forget: local.processes.use([:], for: cluster)
-        case .give(let own, let trusted):
-            var certificates: [String: MemberCertificates] = [:]
-            for member in cluster.hostedMembers where member.usesTLS {
-                guard let settings = member.settings else { continue }
-                certificates[member.name] = MemberCertificates(
-                    own: own[member.name] ?? "",
-                    authorities: String(repeating: trusted, count: settings.needsSlowStart ? 500 : 1),
-                    trust: settings.trust,
-                    peerName: settings.trust.hasPrefix("own-") ? CertificateIssuer.memberName : nil)
-            }
-            local.processes.use(certificates, for: cluster)
+        case .give(let own, let trusted): give(own, trusted: trusted, to: cluster)
+        case .findAddresses:
+            if facts.certificates != nil { facts.otherPeerURLs = await planOtherPeerURLs(of: cluster) }
+            facts.gateway = try await ClientEndpoints(store: store).ofGateway(
+                for: cluster, trusted: facts.certificates?.trusted ?? "")
         }
     }
 
-    private func take(_ step: CertificateStep.Result, _ cluster: inout EtcdCluster) async throws {
-        _ = try await take(step, &cluster, events: events)
+    func give(_ own: [String: String], trusted: String, to cluster: EtcdCluster) {
+        var certificates: [String: MemberCertificates] = [:]
+        for member in cluster.hostedMembers where member.usesTLS {
+            guard let settings = member.settings else { continue }
+            certificates[member.name] = MemberCertificates(
+                own: own[member.name] ?? "",
+                authorities: String(repeating: trusted, count: settings.needsSlowStart ? 500 : 1),
+                trust: settings.trust,
+                peerName: settings.trust.hasPrefix("own-") ? CertificateIssuer.memberName : nil)
+        }
+        local.processes.use(certificates, for: cluster)
     }
 
     /// The URLs whose ports were reserved before an error are returned with it.
@@ -76,5 +66,28 @@ struct CertificateKeeper: EffectExecutor {
         } catch {
             return (urls, error)
         }
+    }
+}
+
+extension PeerURLStage: WorkedStage {}
+
+extension CertificateStage: WorkedStage {
+    static func facts(of cluster: EtcdCluster, in pass: ClusterPass, from parts: ClusterParts) async throws -> Facts {
+        try await parts.certificates.facts(of: cluster, at: pass.now)
+    }
+
+    static func perform(
+        _ effect: CertificateEffect, for cluster: EtcdCluster, noting facts: inout Facts, with parts: ClusterParts
+    ) async throws {
+        try await parts.certificates.perform(effect, for: cluster, noting: &facts)
+    }
+}
+
+extension LastCertificateStage: WorkedStage {
+    static func perform(_: Effect, for cluster: EtcdCluster, noting _: inout Void, with parts: ClusterParts)
+        async throws
+    {
+        guard let book = try await parts.certificates.reader.book(of: cluster) else { return }
+        parts.certificates.give(book.members, trusted: book.trusted.joined(), to: cluster)
     }
 }

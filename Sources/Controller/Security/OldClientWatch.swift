@@ -11,16 +11,18 @@ struct OldClientWatch: Sendable {
     let jobs: JobBoard<Never, ChangeResult>
     let board: OldClientBoard
 
-    /// Starts a count if one is due.
-    func advance(_ cluster: EtcdCluster, at now: Timestamp) async {
-        guard !cluster.membersWithOldClients.isEmpty else { return board.forget(cluster) }
-        let count = Count(watch: self, cluster: cluster)
-        _ = await jobs.collect(count.name, for: cluster)
-        if board.isDue(cluster, at: now) { await jobs.start(count, for: cluster) }
+    func perform(_ effect: OldClientStage.Effect, for cluster: EtcdCluster) async {
+        switch effect {
+        case .collect: _ = await jobs.collect(Count.name, for: cluster)
+        case .count: await jobs.start(Count(watch: self, cluster: cluster), for: cluster)
+        case .forget: board.forget(cluster)
+        }
     }
 
     private struct Count: Job {
-        let name: String = "old clients"
+        static let name: String = "old clients"
+
+        var name: String { Self.name }
         let watch: OldClientWatch
         let cluster: EtcdCluster
 
@@ -41,5 +43,17 @@ struct OldClientWatch: Sendable {
             watch.board.put(counts, of: cluster, at: handle.clock.now)
             return ChangeResult()
         }
+    }
+}
+
+extension OldClientStage: WorkedStage {
+    static func facts(of cluster: EtcdCluster, in pass: ClusterPass, from parts: ClusterParts) -> Bool {
+        parts.oldClients.board.isDue(cluster, at: pass.now)
+    }
+
+    static func perform(_ effect: Effect, for cluster: EtcdCluster, noting _: inout Bool, with parts: ClusterParts)
+        async
+    {
+        await parts.oldClients.perform(effect, for: cluster)
     }
 }

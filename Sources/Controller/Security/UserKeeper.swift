@@ -6,22 +6,13 @@ import Plans
 import Store
 
 /// Gathers the facts for `UserStep`, and performs its effects.
-struct UserKeeper: EffectExecutor {
+struct UserKeeper: Sendable {
     let store: RecordStore
     let access: ClusterAccess
     let finder: MemberFinder
     let jobs: JobBoard<Never, ChangeResult>
     let observations: ObservationBoard
     let events: EventRecorder
-
-    /// Takes the next step, and returns whether another pass follows at once.
-    func advance(_ cluster: inout EtcdCluster, at now: Timestamp) async throws -> Bool {
-        while true {
-            let decision = UserStep(cluster, try await facts(of: cluster), now: now)
-            _ = try await take(decision.step, &cluster, events: events)
-            if decision.sequel != .now { return decision.sequel == .nextPass }
-        }
-    }
 
     /// Whether users are being changed; no member gets another version meanwhile.
     func isWorking(on cluster: EtcdCluster) async -> Bool { await jobs.peek(UserWork.name, for: cluster).isUnderway }
@@ -63,10 +54,10 @@ struct UserKeeper: EffectExecutor {
         return UserPasswords.read(auth, from: secrets)
     }
 
-    private func facts(of cluster: EtcdCluster) async throws -> UserFacts {
+    func facts(of cluster: EtcdCluster) async throws -> UserFacts {
         var facts = UserFacts()
         facts.applied = try await UserBook.read(of: cluster, store)?.applied
-        facts.job = await jobs.collect(UserWork.name, for: cluster)
+        facts.job = await jobs.peek(UserWork.name, for: cluster)
         guard let auth = UserStep.wanted(by: cluster, facts) else { return facts }
         facts.passwords = try await read(auth, of: cluster)
         guard case .complete(let passwords) = facts.passwords else { return facts }
@@ -77,7 +68,7 @@ struct UserKeeper: EffectExecutor {
         return facts
     }
 
-    func perform(_ effect: UserEffect, for cluster: EtcdCluster) async throws {
+    func perform(_ effect: UserEffect, for cluster: EtcdCluster, noting facts: inout UserFacts) async throws {
         switch effect {
         case .createPassword(let missing):
             var made = Secret()
@@ -92,6 +83,8 @@ struct UserKeeper: EffectExecutor {
             try await start(cluster.spec.auth.map { WantedUsers($0, passwords, in: cluster) }, for: cluster)
         case .disable: try await start(nil, for: cluster)
         case .forgetObservations: observations.invalidate(cluster.displayName)
+        case .collect: _ = await jobs.collect(UserWork.name, for: cluster)
+        case .readAgain: facts = try await self.facts(of: cluster)
         }
     }
 
@@ -100,5 +93,17 @@ struct UserKeeper: EffectExecutor {
         await jobs.start(
             UserWork(store: store, access: access, finder: finder, cluster: cluster, book: book, wanted: wanted),
             for: cluster)
+    }
+}
+
+extension UserStage: WorkedStage {
+    static func facts(of cluster: EtcdCluster, in _: ClusterPass, from parts: ClusterParts) async throws -> UserFacts {
+        try await parts.users.facts(of: cluster)
+    }
+
+    static func perform(
+        _ effect: UserEffect, for cluster: EtcdCluster, noting facts: inout UserFacts, with parts: ClusterParts
+    ) async throws {
+        try await parts.users.perform(effect, for: cluster, noting: &facts)
     }
 }

@@ -1,34 +1,15 @@
 import Admission
-import ControllerRuntime
 import Members
 import Model
 import Plans
 import Store
 
 /// Does what `SuccessionStep` decides.
-struct SuccessionExecutor: RoundExecutor {
+struct SuccessionExecutor: Sendable {
     let reader: SuccessionReader
-    let restorer: RestoreExecutor
     let installed: InstalledEtcd
     let reach: ReachControl
     let store: RecordStore
-    let events: EventRecorder
-
-    /// Completes the record of a new cluster; nil if its members can be planned.
-    func prepare(_ cluster: inout EtcdCluster, at now: Timestamp) async throws -> Outcome? {
-        do {
-            return try await rounds(&cluster, from: SuccessionFacts(), SuccessionStep.prepare)
-        } catch  where cluster.spec.restore != nil && !(error is CancellationError || error is StoreError) {
-            return try await restorer.refuse(&cluster, for: error, at: now)
-        }
-    }
-
-    /// Keeps the destination of a migration informed of its source; nil if the pass continues.
-    func follow(_ cluster: inout EtcdCluster, at now: Timestamp) async throws -> Outcome? {
-        try await rounds(&cluster, from: SuccessionFacts(toleratesFailure: true)) {
-            SuccessionStep.follow($0, $1, now: now)
-        }
-    }
 
     func perform(_ effect: SuccessionEffect, for cluster: EtcdCluster, noting facts: inout SuccessionFacts) async throws
     {
@@ -88,5 +69,18 @@ struct SuccessionExecutor: RoundExecutor {
         book.applied = ""
         book.users = book.users.mapValues { $0.isEmpty || $0 == UserBook.unknown ? $0 : UserBook.unconfirmed }
         try await book.write(for: cluster, store)
+    }
+}
+
+extension SuccessionStage: WorkedStage {
+    static func facts(of _: EtcdCluster, in _: ClusterPass, from _: ClusterParts) -> SuccessionFacts {
+        SuccessionFacts(toleratesFailure: true)
+    }
+
+    static func perform(
+        _ effect: SuccessionEffect, for cluster: EtcdCluster, noting facts: inout SuccessionFacts,
+        with parts: ClusterParts
+    ) async throws {
+        try await parts.succession.perform(effect, for: cluster, noting: &facts)
     }
 }

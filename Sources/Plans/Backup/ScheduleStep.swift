@@ -40,6 +40,15 @@ package enum ScheduleEffect: Sendable, Equatable {
     case pruneLog(BackupStorageSpec, incarnation: String, through: Int64, delay: Duration)
     /// Applies retention. The first action that fails ends it with a warning, and the pass continues.
     case retain([RetentionAction])
+    /// Drops the result of a job, which the step has seen.
+    case collect(ScheduleJob)
+}
+
+/// The jobs of a cluster's backup policy.
+package enum ScheduleJob: Sendable {
+    case recording
+    case listing
+    case pruning
 }
 
 /// Applies a cluster's backup policy: creates a backup when one is due, keeps the change log, and reports the state.

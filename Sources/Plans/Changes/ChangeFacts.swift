@@ -16,7 +16,7 @@ package struct DecisionFacts {
 
 /// What is needed to carry out a decision; each field is read only for the decision that it names.
 package struct ChangeFacts {
-    /// For `extend`: the name, the host and the addresses of the next member.
+    /// For `extend`: the next member, after it was planned.
     package var newMember: MemberStatus?
     /// For `configure`: whether users are being changed; no member gets another version meanwhile.
     package var areUsersChanging: Bool = false

@@ -136,12 +136,6 @@ struct ChangeStep {
     /// Ends a turn in the budget of disruption that is over, and returns the request for the next one.
     mutating func review(_ plan: DisruptionPlan) -> ClusterDisruption? { DisruptionStep.review(plan, &cluster) }
 
-    /// Stores the answer of the budget, and returns what is carried out; nil if that follows in the next pass.
-    mutating func take(_ answer: ClusterDisruption, for plan: DisruptionPlan) -> ClusterPlan.Decision? {
-        wait = .zero
-        return DisruptionStep.take(answer, for: plan, &step)
-    }
-
     mutating func carryOut(_ decision: ClusterPlan.Decision, _ facts: ChangeFacts) {
         wait = .zero
         switch decision {

@@ -24,13 +24,14 @@ package enum ClusterEvidence: Equatable {
     }
 
     /// Judges an observation and stores the cluster ID it found; ends the pass if one is still to come.
-    func judge(with processes: [String: ProcessView], _ step: inout ClusterStep.Result, _ pass: inout ClusterPass) {
+    func judge(with processes: [String: ProcessView], _ step: inout Step<EtcdCluster, Never>, _ pass: inout ClusterPass)
+    {
         let cluster = step.record
         guard self != .running else {
             let wait = Outcome.again(
                 after: (cluster.spec.inspections.health.timeout ?? .seconds(5)) + .seconds(1),
                 because: "the members have not answered yet; the end of the observation wakes the cluster")
-            step.next = ReportStep.sooner(wait, pass.nextDrill, pass.now)
+            step.next = ReportStage.sooner(wait, pass.nextDrill, pass.now)
             return
         }
         if case .none(let problem) = self {
@@ -113,6 +114,6 @@ package enum ClusterEvidence: Equatable {
         guard cluster.status.conditions[.progressing]?.status != .true else { return .seconds(1) }
         return cluster.status.phase.isWhole
             ? min(cluster.lookInterval * 2, longestAge)
-            : min(cluster.lookInterval, ReportStep.retryDelay(cluster, now) / 2)
+            : min(cluster.lookInterval, ReportStage.retryDelay(cluster, now) / 2)
     }
 }

@@ -10,7 +10,6 @@ package enum CreationEffect: Equatable, Sendable {
     case findAdoptable(String)
     /// Plans a token, names, hosts and ports (`incarnation`, `members`), and fails beside members of the same name.
     case plan
-    case members(MemberEffect)
 }
 
 /// What a pass has learned for a new cluster; a field has a meaning only after its effect.
@@ -28,8 +27,6 @@ package struct CreationFacts: RoundFacts {
 ///
 /// Incarnation, names and ports are stored before any process starts and before any home changes, so that a restarted
 /// controller finds them and continues. Members without a record are taken over only on request.
-///
-/// A pass takes `claim`, `takeOver` and `plan` until one of them ends it, and `refuse` after an `AccessProblem`.
 package enum CreationStep {
     package typealias Result = Step<EtcdCluster, CreationEffect>
 
@@ -38,8 +35,8 @@ package enum CreationStep {
     /// Adds the finalizer to a cluster that lacks it or its members; the pass continues if it needs members.
     ///
     /// `expectsAnswers` is true while a host has not had the time to say what it has.
-    package static func claim(_ cluster: EtcdCluster, expectsAnswers: Bool) -> Result {
-        var step = Result(cluster)
+    package static func claim(_ cluster: EtcdCluster, expectsAnswers: Bool) -> Step<EtcdCluster, Never> {
+        var step: Step<EtcdCluster, Never> = Step(cluster)
         guard !expectsAnswers else {
             step.next = .again(after: .milliseconds(200), because: "the machines are asked what they have")
             return step
@@ -89,41 +86,6 @@ package enum CreationStep {
             description: "starting \(members) of etcd \(cluster.spec.version ?? "")", at: now)
         step.normal("Planned", "\(members) with cluster token \(facts.incarnation)")
         step.next = stored
-        return step
-    }
-
-    /// Shows why the cluster gets no members.
-    package static func refuse(_ cluster: EtcdCluster, _ problem: AccessProblem, now: Timestamp) -> Result {
-        var (step, builder) = (Result(cluster), ClusterStatusBuilder(now: now))
-        builder.obstacle = .init(reason: problem.reason, message: problem.description)
-        builder.update(&step.record)
-        if problem.reason == Placement.waiting {
-            step.next = .again(after: .seconds(2), because: problem.description)
-        } else {
-            step.failure = problem
-        }
-        return step
-    }
-
-    /// The next round that gives the members their data back, if an undeletion was planned.
-    package static func finishUndeletion(_ cluster: EtcdCluster, _ facts: CreationFacts) -> Result {
-        finish(EtcdCluster.undeletionKey, of: cluster, facts) { .takeBack(from: $0) }
-    }
-
-    /// The next round that makes the record the owner of its members' homes, if an adoption was planned.
-    package static func finishAdoption(_ cluster: EtcdCluster, _ facts: CreationFacts) -> Result {
-        finish(EtcdCluster.adoptionKey, of: cluster, facts) { _ in .handOver }
-    }
-
-    /// Removes the annotation of a request after the homes were changed.
-    private static func finish(
-        _ key: String, of cluster: EtcdCluster, _ facts: CreationFacts, by change: (String) -> MemberEffect
-    ) -> Result {
-        var step = Result(cluster)
-        guard let effect = cluster.metadata.annotations[key].map({ CreationEffect.members(change($0)) }) else {
-            return step
-        }
-        if facts.done.contains(effect) { step.record.metadata.annotations[key] = nil } else { step.effects = [effect] }
         return step
     }
 

@@ -42,19 +42,11 @@ package struct RecoveryFacts: RoundFacts {
 /// The data that is left is compared first, and a user approves one choice. The cluster then gets a new incarnation:
 /// its members keep their names and addresses, and are created from a snapshot of the chosen data as in every restore,
 /// behind a fence and proven before clients reach them. The former data goes to quarantine and stays unchanged.
-///
-/// A pass takes ``takeRequest(_:now:)`` and ``step(_:_:now:)``. If it continues although the members were given up, it
-/// keeps the certificates, takes a step of the restore with ``restoringSpec(of:)``, and ends with `conclude`.
 package enum RecoveryStep {
     package typealias Result = Step<EtcdCluster, RecoveryEffect>
     private typealias Pause = Awaited<RecoveryEffect>
 
     private static let pollInterval: Duration = .milliseconds(300)
-
-    /// Whether no step would change anything; most clusters of a fleet are spared the copies of their record.
-    package static func isIdle(_ cluster: EtcdCluster) -> Bool {
-        cluster.status.recovery == nil && cluster.metadata.annotations[EtcdCluster.operationKey] == nil
-    }
 
     /// The next round up to the restore; the pass continues if the members may run, or if the restore is next.
     package static func step(_ cluster: EtcdCluster, _ facts: RecoveryFacts, now: Timestamp) -> Result {

@@ -32,37 +32,17 @@ package enum CertificateEffect: Equatable, Sendable {
     case give([String: String], trusted: String)
     /// Forgets the certificates of all members.
     case forget
-    case members(MemberEffect)
+    /// Reserves second peer URLs, and finds the gateway of the clients (`otherPeerURLs`, `gateway`).
+    case findAddresses
 }
 
 /// Keeps the certificates of a Local cluster: in a Secret for the controller, in the members' homes, and in Secrets for
 /// clients.
 ///
-/// The steps follow each other in one pass, before members are started: ``settle(_:)``, and then either `store`,
-/// `distribute` and `report`, or `clear` and `cleared`. The status thus names only what the step before has stored. After
-/// an error the last certificates stay in use, and the status shows the problem.
+/// ``CertificateStage`` takes the steps before members are started. The status names only what the step before has
+/// stored. After an error the last certificates stay in use, and the status shows the problem.
 package enum CertificateStep {
     package typealias Result = Step<EtcdCluster, CertificateEffect>
-
-    /// Corrects what the end of a change leaves: second URLs, and the annotation that shortened the wait.
-    package static func settle(_ cluster: EtcdCluster) -> Result {
-        var step = Result(cluster)
-        for (index, member) in cluster.status.members.enumerated() {
-            if member.endpoint.hasPrefix("https://"), member.settings?.tls == .off, member.formerSettings == nil {
-                step.record.status.members[index].settings?.tls = .required  // An adopted member.
-            }
-            guard !member.otherPeerURL.isEmpty, member.formerSettings == nil,
-                member.isMoved(toTLS: cluster.spec.tls != nil), member.settings?.tls != .optional
-            else { continue }
-            step.effects.append(.members(.releaseOtherPeerURL(member)))
-            step.record.status.members[index].otherPeerURL = ""
-        }
-        let end: MemberTLS = cluster.spec.tls == nil ? .off : .required
-        if step.record.plannedMembers.allSatisfy({ $0.settings?.tls == end && $0.otherPeerURL.isEmpty }) {
-            step.record.metadata.annotations[EtcdCluster.dropOldClients] = nil
-        }
-        return step
-    }
 
     /// Stores the certificates before anybody gets them.
     package static func store(_ cluster: EtcdCluster, _ facts: CertificateFacts) -> Result {
@@ -141,8 +121,9 @@ package enum CertificateStep {
     }
 
     /// Shows why the certificates could not be issued, stored or distributed.
-    package static func fail(_ cluster: EtcdCluster, _ error: any Error) -> Result {
-        var (step, status) = (Result(cluster), cluster.status.tls ?? ClusterTLSStatus())
+    package static func fail(_ cluster: EtcdCluster, _ error: any Error) -> Step<EtcdCluster, Never> {
+        var step: Step<EtcdCluster, Never> = Step(cluster)
+        var status: ClusterTLSStatus = cluster.status.tls ?? ClusterTLSStatus()
         if status.message != "\(error)" { step.warning("CertificatesMissing", "\(error)") }
         status.message = "\(error)"
         step.record.status.tls = status
@@ -154,13 +135,8 @@ package enum CertificateStep {
         var step = Result(cluster)
         let secrets = users.map(cluster.clientSecret(of:)) + [cluster.clientSecret, cluster.authoritySecret]
         step.effects = secrets.map { .removeSecret($0) } + [.forget]
-        return step
-    }
-
-    /// Shows that the Secrets were removed.
-    package static func cleared(_ cluster: EtcdCluster) -> Result {
-        var step = Result(cluster)
         step.record.status.tls = nil
+        step.countsIfEffectFails = false
         return step
     }
 

@@ -56,7 +56,7 @@ package struct UserPasswords: Equatable, Sendable {
 
 /// What is known about the users of a Local cluster.
 package struct UserFacts: Sendable {
-    /// The job that changes users in etcd; one that has ended is shown once.
+    /// The job that changes users in etcd.
     package var job: JobState<Never, ChangeResult> = .absent
     /// The fingerprint of everything that was applied, which is empty before the first time; nil without a book.
     package var applied: String?
@@ -84,6 +84,10 @@ package enum UserEffect: Equatable, Sendable {
     case disable
     /// Drops the observations, so that clients with the former password or without one are replaced.
     case forgetObservations
+    /// Drops the result of the job, which the step has seen.
+    case collect
+    /// Reads all facts again.
+    case readAgain
 }
 
 /// Keeps the users and roles of a Local cluster as its record and its Secrets describe them.

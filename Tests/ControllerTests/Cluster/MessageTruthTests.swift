@@ -143,13 +143,13 @@ struct MessageTruthTests {
         #expect(finding()?.severity == .info && finding()?.message == "m1 is starting after a planned restart")
         let work = PlannedWork(on: cluster, at: Desk.start + .seconds(5))
         var status = cluster.status
-        #expect(ReportStep.isExpected(status, during: work))
-        #expect(!ReportStep.isExpected(status, during: nil))
+        #expect(ReportStage.isExpected(status, during: work))
+        #expect(!ReportStage.isExpected(status, during: nil))
         status.phase = .quorumLost
-        #expect(!ReportStep.isExpected(status, during: work))
+        #expect(!ReportStage.isExpected(status, during: work))
         member.name = "m2"
         (status.phase, status.members) = (.degraded, status.members + [member])
-        #expect(!ReportStep.isExpected(status, during: work))
+        #expect(!ReportStage.isExpected(status, during: work))
         cluster.status.lastErrors.record(RecordedError(code: "MemberExited", description: "m1: panic", at: Desk.start))
         #expect(finding()?.severity == .warning)
     }

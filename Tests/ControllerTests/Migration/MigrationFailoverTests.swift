@@ -133,7 +133,7 @@ struct MigrationFailoverTests {
             var restore = ClusterRestoreStatus()
             (restore.phase, restore.seeding, restore.isOpen) = (.opening, 1, true)
             cluster.status.restore = restore
-            _ = try await parts.services.restorer.advance(&cluster, at: .now)
+            _ = try await parts.take(RestoreStage.self, &cluster)
             #expect(cluster.status.restore?.phase == .opening && cluster.status.restore?.isOpen == true)
             #expect(cluster.status.restore?.message == "waiting for the cut-over")
         }

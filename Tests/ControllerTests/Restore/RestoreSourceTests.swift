@@ -26,7 +26,7 @@ struct RestoreSourceTests {
             cluster.spec.restore = ClusterRestore()
             cluster.spec.restore?.latest = true
             cluster.status.clusterID = "7"
-            let outcome = try await parts.services.restorer.advance(&cluster, at: .now)
+            let outcome = try await parts.take(RestoreStage.self, &cluster)
             #expect(outcome == nil)
             #expect(cluster.status.restore?.phase == .succeeded)
         }

@@ -24,13 +24,12 @@ struct UserKeeperTests {
     func condition() async throws {
         try await ControllerParts.run { parts in
             var cluster = try await Self.cluster(in: parts)
-            let keeper = parts.services.users
-            _ = try await keeper.advance(&cluster, at: .now)
+            _ = try await parts.take(UserStage.self, &cluster)
             #expect(cluster.status.conditions[.usersReady]?.status == .false)
             var book = try #require(try await UserBook.read(of: cluster, parts.store))
             book.applied = WantedUsers(rootPassword: book.rootPassword).fingerprint
             try await book.write(for: cluster, parts.store)
-            _ = try await keeper.advance(&cluster, at: .now)
+            _ = try await parts.take(UserStage.self, &cluster)
             #expect(cluster.status.conditions[.usersReady]?.status == .true)
             #expect(cluster.status.conditions[.usersReady]?.message == "root, 0 users and 0 roles match the record")
         }
@@ -49,13 +48,12 @@ struct UserKeeperTests {
             migration = try await parts.store.create(migration)
             migration.noteFreeze(at: .now)
             migration = try await parts.store.updateStatus(migration)
-            let keeper = parts.services.users
-            _ = try await keeper.advance(&cluster, at: .now)
+            _ = try await parts.take(UserStage.self, &cluster)
             #expect(cluster.status.conditions[.usersReady]?.reason == "Frozen")
             #expect(try await UserBook.read(of: cluster, parts.store) == nil)
             migration.noteThaw()
             try await parts.store.updateStatus(migration)
-            _ = try await keeper.advance(&cluster, at: .now)
+            _ = try await parts.take(UserStage.self, &cluster)
             #expect(cluster.status.conditions[.usersReady]?.reason == "Preparing")
         }
     }
@@ -77,7 +75,7 @@ struct UserKeeperTests {
             }
             cluster.status.rollout = ClusterRolloutStatus()
             cluster.status.rollout?.stopReason = stopReason
-            _ = try await parts.services.users.advance(&cluster, at: .now)
+            _ = try await parts.take(UserStage.self, &cluster)
             #expect(cluster.status.conditions[.usersReady]?.reason == reason)
         }
     }

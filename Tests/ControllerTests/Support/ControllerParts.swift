@@ -2,6 +2,7 @@ import ControllerRuntime
 import Members
 import Model
 import Hosts
+import Plans
 import Store
 import Telemetry
 import TestSupport
@@ -19,6 +20,13 @@ struct ControllerParts {
     let members: String
     /// The other machines, by name.
     let machines: [String: TestMachine]
+
+    /// Takes a cluster through one stage.
+    func take<Decider: WorkedStage>(_: Decider.Type, _ cluster: inout EtcdCluster) async throws -> Outcome? {
+        var pass = ClusterPass(over: cluster, at: .now)
+        let worker = WorkerFromParts<Decider>(parts: services.clusterParts)
+        return try await worker.run(&cluster, in: &pass, events: services.events)
+    }
 
     /// Provides the services, and removes everything at the end.
     ///

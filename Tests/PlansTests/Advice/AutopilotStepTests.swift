@@ -63,18 +63,17 @@ struct AutopilotStepTests {
             now = now + time
             cluster = try EtcdCluster(document: cluster.document)
             let spec = cluster.spec
-            var pass = ClusterPass(over: &cluster, at: now)
-            while let stage = pass.next(for: cluster), stage != .autopilot {}
-            var facts = AutopilotFacts(of: cluster, at: now)
+            var driver = ClusterDriver(over: cluster, at: now)
+            var facts = AutopilotFacts(of: driver.cluster, at: now)
             (facts.hosts, facts.rollouts) = ([host], rollouts)
             if facts.isReview {
                 let heaps: [Double?] = Array(repeating: heap * 1_048_576, count: 200)
                 facts.evidence.hours = ClusterTrends(
                     start: now - .seconds(200 * 3600), step: .seconds(3600), [.heap: heaps])
             }
-            let step = ClusterStep.step(cluster, .autopilot(spec.autopilot == nil ? nil : facts), in: &pass)
-            cluster = step.record
-            pass.end(&cluster)
+            let step = AutopilotStage.step(driver.cluster, spec.autopilot == nil ? nil : facts, in: &driver.pass)
+            driver.cluster = step.record
+            cluster = driver.result
             events += step.events.map(\.reason)
             #expect(cluster.spec == spec)
         }

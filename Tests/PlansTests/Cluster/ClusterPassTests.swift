@@ -33,13 +33,17 @@ struct ClusterPassTests {
     }
 
     /// A pass that has just reached a stage.
-    private static func pass(at stage: ClusterStage, over cluster: inout EtcdCluster) throws -> ClusterPass {
-        var pass = ClusterPass(over: &cluster, at: now)
-        while pass.stage != stage {
-            let next = pass.next(for: cluster)
-            try #require(next != nil)
+    private static func driver(at stage: any ClusterStage.Type, over cluster: EtcdCluster) throws -> ClusterDriver {
+        var driver = ClusterDriver(over: cluster, at: now)
+        while true {
+            let next = driver.next().map { "\($0)" }
+            if try #require(next) == "\(stage)" { return driver }
         }
-        return pass
+    }
+
+    /// The names of the next stages.
+    private static func next(_ count: Int, of driver: inout ClusterDriver) -> [String] {
+        (0..<count).compactMap { _ in driver.next().map { "\($0)" } }
     }
 
     @Test("The first mode that applies counts")
@@ -47,7 +51,7 @@ struct ClusterPassTests {
         func mode(_ change: (inout EtcdCluster) -> Void) -> ClusterMode { ClusterMode(of: Self.cluster(change)) }
         let steps: [(ClusterMode, (inout EtcdCluster) -> Void)] = [
             (.serving, { _ in }), (.hibernated, Self.hibernate), (.restoring, { $0.spec.restore = ClusterRestore() }),
-            (.creating, { $0.metadata.finalizers = [] }), (.serving, { $0.spec.provider = .imported }),
+            (.creating, { $0.metadata.finalizers = [] }), (.imported, { $0.spec.provider = .imported }),
             (.recovering, { Self.recover(&$0) { $0.phase = .surveying } }),
             (.deleting, { $0.metadata.deletionTimestamp = Self.now }),
         ]
@@ -63,74 +67,89 @@ struct ClusterPassTests {
     }
 
     @Test(
-        "Each mode has its stages in the one order, and only a serving Local cluster has its members started",
-        arguments: [ClusterMode.deleting, .recovering, .creating, .restoring, .hibernated, .serving],
-        [Provider.local, .imported])
-    func order(mode: ClusterMode, provider: Provider) {
-        let stages = mode.stages(for: provider)
-        #expect(stages == Set(stages).sorted())
-        #expect(stages.contains(.run) == (mode == .serving && provider == .local))
+        "A mode has each stage once, and only a serving or following cluster has its members started",
+        arguments: ClusterMode.allCases)
+    func order(mode: ClusterMode) {
+        let names = mode.stages.map { "\($0)" }
+        #expect(names.count == Set(names).count)
+        #expect(Set(names).isSubset(of: ClusterMode.All.stages.map { "\($0)" }))
+        #expect(names.contains("RunStage") == [.serving, .following].contains(mode))
     }
 
     @Test("The members run in the pass in which their restore ends")
     func afterRestore() throws {
-        var cluster = Self.cluster { ($0.spec.restore, $0.status.restore) = (ClusterRestore(), ClusterRestoreStatus()) }
-        var pass = try Self.pass(at: .restore, over: &cluster)
-        var unfinished = pass
-        #expect(unfinished.next(for: cluster) == nil)
-        cluster.status.restore?.phase = .succeeded
-        #expect([pass.next(for: cluster), pass.next(for: cluster)] == [.adoption, .run])
+        let cluster = Self.cluster { ($0.spec.restore, $0.status.restore) = (ClusterRestore(), ClusterRestoreStatus()) }
+        var driver = try Self.driver(at: RestoreStage.self, over: cluster)
+        var unfinished = driver
+        #expect(Self.next(1, of: &unfinished) == [])
+        driver.cluster.status.restore?.phase = .succeeded
+        #expect(Self.next(2, of: &driver) == ["AdoptionStage", "RunStage"])
+    }
+
+    @Test("A recovery begins in the pass that takes its request, and the members are prepared in the one that ends it")
+    func aroundRecovery() throws {
+        var driver = try Self.driver(at: RecoveryRequestStage.self, over: Self.cluster())
+        Self.recover(&driver.cluster) { $0.phase = .recovering }
+        #expect(
+            Self.next(5, of: &driver) == [
+                "RecoveryStage", "PeerURLStage", "CertificateStage", "LastCertificateStage", "RebuildStage",
+            ])
+        driver.cluster.status.recovery?.phase = .succeeded
+        #expect(Self.next(100, of: &driver) == ClusterMode.serving.stages.dropFirst(2).map { "\($0)" })
     }
 
     @Test("A hibernation is stored before the members stop, and the next pass follows at once")
     func hibernation() throws {
-        var cluster = Self.cluster { cluster in
+        let cluster = Self.cluster { cluster in
             (cluster.spec.hibernated, cluster.spec.backup) = (true, BackupPolicy())
             cluster.status.hibernation = ClusterHibernationStatus()
             cluster.status.hibernation?.backup = "last"
         }
         var backup = EtcdBackup()
         backup.status.phase = .succeeded
-        var pass = try Self.pass(at: .hibernation, over: &cluster)
-        let step = ClusterStep.step(cluster, .hibernation(backup: backup), in: &pass)
+        var driver = try Self.driver(at: HibernationStage.self, over: cluster)
+        let step = HibernationStage.step(cluster, backup, in: &driver.pass)
         #expect(step.effects.isEmpty)
         #expect(ClusterMode(of: step.record) == .hibernated)
-        #expect(pass.next(for: step.record) == .report)
-        let end = ClusterStep.step(step.record, .none, in: &pass).next
+        driver.cluster = step.record
+        #expect(Self.next(2, of: &driver) == ["ReportStage"])
+        let end = ReportStage.step(step.record, (), in: &driver.pass).next
         #expect(end == .again(after: .zero, because: "the members are being changed"))
     }
 
-    @Test(
-        "Members that cannot be started are an obstacle, and the pass continues",
-        arguments: [ClusterStage.adoption, .run])
-    func obstacle(stage: ClusterStage) throws {
-        var cluster = Self.cluster()
-        var pass = try Self.pass(at: stage, over: &cluster)
-        #expect(!ClusterStep.step(cluster, .failure(Self.problem), in: &pass).endsPass)
-        #expect(pass.observed.obstacle?.reason == "VersionMissing")
-        #expect(pass.next(for: cluster) == .drill)
+    @Test("Members that cannot be started are an obstacle, and the pass continues", arguments: [true, false])
+    func obstacle(isAdoption: Bool) throws {
+        let cluster = Self.cluster()
+        var driver = try Self.driver(at: isAdoption ? AdoptionStage.self : RunStage.self, over: cluster)
+        let step =
+            isAdoption
+            ? AdoptionStage.step(cluster, after: Self.problem, in: &driver.pass)
+            : RunStage.step(cluster, after: Self.problem, in: &driver.pass)
+        #expect(!step.endsPass)
+        #expect(driver.pass.observed.obstacle?.reason == "VersionMissing")
+        #expect(Self.next(1, of: &driver) == ["DrillStage"])
     }
 
     @Test("A deletion that fails keeps the finalizer and shows why; a controller that stops shows nothing")
     func blockedDeletion() throws {
-        var cluster = Self.cluster { $0.metadata.deletionTimestamp = Self.now }
-        var pass = try Self.pass(at: .disposal, over: &cluster)
-        #expect(ClusterStep.step(cluster, .disposal(hasJobs: true), in: &pass).effects.isEmpty)
-        let failed = ClusterStep.step(cluster, .failure(Self.problem), in: &pass)
+        let cluster = Self.cluster { $0.metadata.deletionTimestamp = Self.now }
+        var pass = ClusterPass(over: cluster, at: Self.now)
+        #expect(DisposalStage.step(cluster, .init(hasJobs: true, silentHosts: []), in: &pass).effects.isEmpty)
+        let failed = DisposalStage.step(cluster, after: Self.problem, in: &pass)
         #expect(failed.failure is AccessProblem)
         #expect(failed.record.metadata.finalizers == [EtcdCluster.finalizer])
         #expect(failed.record.status.lastOperation?.description == "EtcdCluster default/m cannot be deleted: no etcd")
         #expect(failed.events.map(\.reason) == ["DeletionBlocked"])
-        let stopped = ClusterStep.step(cluster, .failure(CancellationError()), in: &pass)
+        let stopped = DisposalStage.step(cluster, after: CancellationError(), in: &pass)
         #expect(stopped.failure is CancellationError && stopped.record == cluster && stopped.events.isEmpty)
     }
 
     @Test("A deletion that waits for a silent machine names the command that gives the machine up")
     func deletionOnSilentHost() throws {
-        var cluster = Self.cluster { ($0.metadata.deletionTimestamp, $0.status.members[1].host) = (Self.now, "rack2") }
-        var pass = try Self.pass(at: .disposal, over: &cluster)
-        _ = ClusterStep.step(cluster, .disposal(hasJobs: false, silentHosts: ["rack2", "rack3"]), in: &pass)
-        let failed = ClusterStep.step(cluster, .failure(Self.problem), in: &pass)
+        let cluster = Self.cluster { ($0.metadata.deletionTimestamp, $0.status.members[1].host) = (Self.now, "rack2") }
+        var pass = ClusterPass(over: cluster, at: Self.now)
+        _ = DisposalStage.step(cluster, .init(hasJobs: false, silentHosts: ["rack2", "rack3"]), in: &pass)
+        let failed = DisposalStage.step(cluster, after: Self.problem, in: &pass)
         let message = try #require(failed.record.status.lastOperation?.description)
         #expect(message.hasSuffix("run `lodestone host remove rack2 --force`"))
     }
@@ -142,26 +161,24 @@ struct ClusterPassTests {
         var cluster = Self.cluster { $0.metadata.deletionTimestamp = Self.now }
         cluster.status.conditions.set(
             Condition(.available, before, reason: "Observed", message: ""), at: Self.now, generation: 1)
-        var pass = try Self.pass(at: .disposal, over: &cluster)
-        let failed = ClusterStep.step(cluster, .failure(Self.problem), in: &pass)
+        var pass = ClusterPass(over: cluster, at: Self.now)
+        let failed = DisposalStage.step(cluster, after: Self.problem, in: &pass)
         #expect(failed.record.status.conditions[.available]?.status == after)
     }
 
     @Test("The status names no backup that could not be created")
     func missingBackup() throws {
-        var cluster = Self.cluster { ($0.spec.hibernated, $0.spec.backup) = (true, BackupPolicy()) }
-        var pass = try Self.pass(at: .hibernation, over: &cluster)
-        let step = ClusterStep.step(cluster, .hibernation(backup: nil), in: &pass)
+        let cluster = Self.cluster { ($0.spec.hibernated, $0.spec.backup) = (true, BackupPolicy()) }
+        var pass = ClusterPass(over: cluster, at: Self.now)
+        let step = HibernationStage.step(cluster, nil, in: &pass)
         #expect(step.record.status.hibernation?.backup == "m-hibernation-19700112134640")
-        #expect(ClusterStep.step(step.record, .failure(Self.problem), in: &pass).record == cluster)
+        #expect(!step.countsIfEffectFails)
     }
 
     @Test("Only the pass sees the TLS that other hosts need")
     func appliedTLS() {
-        var cluster = Self.cluster { $0.status.members[0].host = "b" }
-        let pass = ClusterPass(over: &cluster, at: Self.now)
-        #expect(cluster.spec.tls?.automatic == true)
-        pass.end(&cluster)
-        #expect(cluster.spec.tls == nil)
+        let driver = ClusterDriver(over: Self.cluster { $0.status.members[0].host = "b" }, at: Self.now)
+        #expect(driver.cluster.spec.tls?.automatic == true)
+        #expect(driver.result.spec.tls == nil)
     }
 }

@@ -46,10 +46,9 @@ struct StandbyStageTests {
     @Test("A standby is observed and changed, but gets no backups, users or clients")
     func stages() {
         let cluster = Self.standby()
-        let stages = ClusterMode(of: cluster).stages(for: .local)
-        #expect(stages == Set(stages).sorted())
-        #expect(Set(stages).isSuperset(of: [.run, .inspections, .evidence, .status, .decision, .change]))
-        #expect(Set(stages).isDisjoint(with: [.backups, .drill, .users, .autopilot, .hibernation]))
+        let stages = Set(ClusterMode(of: cluster).stages.map { String("\($0)".dropLast("Stage".count)) })
+        #expect(stages.isSuperset(of: ["Run", "OwnedInspection", "Evidence", "Status", "Decision", "Change"]))
+        #expect(stages.isDisjoint(with: ["Schedule", "Retention", "Drill", "User", "Autopilot", "Hibernation"]))
         #expect(Self.restore(cluster, Self.migration(.ready)).step.next == nil && !cluster.takesClients)
     }
 
@@ -71,10 +70,9 @@ struct StandbyStageTests {
     func storedPhase(phase: ClusterPhase, ready: Int, stored: ClusterPhase) {
         var cluster = Self.standby()
         (cluster.status.phase, cluster.status.readyMembers, cluster.status.observedTime) = (stored, ready, Self.now)
-        let pass = ClusterPass(over: &cluster, at: Self.now)
-        #expect(cluster.status.phase == phase && pass.formerPhase == phase)
-        pass.end(&cluster)
-        #expect(cluster.status.phase == stored && cluster.actualPhase == phase)
+        let driver = ClusterDriver(over: cluster, at: Self.now)
+        #expect(driver.cluster.status.phase == phase && driver.pass.formerPhase == phase)
+        #expect(driver.result.status.phase == stored && driver.result.actualPhase == phase)
     }
 
     @Test("A member that joins starts only at a private address")

@@ -39,7 +39,7 @@ struct ResourcePlanTests {
         /// Takes the step, and returns the reasons of its events.
         @discardableResult
         mutating func follow() -> [String] {
-            var step = ClusterStep.Result(cluster)
+            var step = Step<EtcdCluster, Never>(cluster)
             ResourceStep.follow(processes, placement, migrations, &step, at: now)
             cluster = step.record
             return step.events.map(\.reason)

@@ -15,7 +15,7 @@ enum RestoreObstacle {
     static func ofMode(_ cluster: EtcdCluster) -> String? {
         let state: String? =
             switch ClusterMode(of: cluster) {
-            case .serving: nil
+            case .serving, .imported: nil
             case .deleting: "is being deleted"
             case .recovering: "is being recovered; wait until the recovery ends"
             case .creating: "is being created; wait until it is Ready"

@@ -1,11 +1,12 @@
-import Model
+package import Model
 
 /// The end of a pass over a serving or following cluster: what is new, and when the next pass is due.
-enum ReportStep {
+package enum ReportStage: ClusterStage {
     /// The shortest wait before the next pass while work is in progress.
     private static let pollInterval: Duration = .seconds(1)
 
-    static func report(_ step: inout ClusterStep.Result, _ pass: ClusterPass) {
+    package static func step(_ cluster: EtcdCluster, _: Void, in pass: inout ClusterPass) -> Step<EtcdCluster, Never> {
+        var step: Step<EtcdCluster, Never> = Step(cluster)
         let (status, now) = (step.record.status, pass.now)
         if status.phase == .running, let operation = status.lastOperation, operation.state == "Processing",
             ["Create", "Restore", "Adopt", "Undelete", "Start"].contains(operation.type)
@@ -31,6 +32,7 @@ enum ReportStep {
         } else {
             step.next = sooner(outcome(step.record, pass.nextBackup, now), pass.nextDrill, now)
         }
+        return step
     }
 
     /// Whether a phase is no problem: it is good, or only the member that the controller works on is missing.

@@ -1,48 +1,82 @@
-import Model
+package import Model
 
-/// How a cluster is hibernated: after a verified backup its members are stopped, until `spec.hibernated` is false.
-enum HibernationStep {
+/// Keeps the ports of a hibernated cluster, and ends its change log.
+package enum ReservationStage: ClusterStage {
+    package static func step(_ cluster: EtcdCluster, _: Void, in _: inout ClusterPass) -> Step<
+        EtcdCluster, ShutdownEffect
+    > {
+        var step: Step<EtcdCluster, ShutdownEffect> = Step(cluster)
+        if HibernationPlan(cluster: cluster).early == .rest { step.effects = [.members(.reserve), .endChangeLog] }
+        return step
+    }
+}
+
+/// Shows that the members are stopped, or lets them start again.
+package enum RestStage: ClusterStage {
+    package static func step(_ cluster: EtcdCluster, _: Void, in pass: inout ClusterPass) -> Step<EtcdCluster, Never> {
+        var step: Step<EtcdCluster, Never> = Step(cluster)
+        guard HibernationPlan(cluster: cluster).early == .wake else {
+            step.record.status.showHibernation(at: pass.now, generation: cluster.metadata.generation)
+            return step
+        }
+        step.record.status.showAwakening(at: pass.now)
+        step.normal("Awakening", "the members are started because spec.hibernated is false")
+        step.next = .again(after: .zero, because: "the members are started")
+        return step
+    }
+}
+
+/// Stops the members of a hibernated cluster; its inspections are suspended before.
+package enum StopStage: ClusterStage {
+    package static func step(_ cluster: EtcdCluster, _: Void, in pass: inout ClusterPass) -> Step<
+        EtcdCluster, MemberEffect
+    > {
+        var step: Step<EtcdCluster, MemberEffect> = Step(cluster)
+        step.effects = [.stop()]
+        // The event is true only after the effect.
+        step.countsIfEffectFails = false
+        if pass.formerPhase != .hibernated {
+            step.normal("Hibernated", cluster.status.conditions[.ready]?.message ?? "the members are stopped")
+        }
+        return step
+    }
+}
+
+/// Makes the verified backup before a hibernation, and ends one when the members serve again.
+package enum HibernationStage: ClusterStage {
+    /// The backup that `status.hibernation` names; nil if it does not exist.
+    package typealias Facts = EtcdBackup?
+
+    package enum Effect: Equatable, Sendable {
+        /// Creates the record of a backup, unless an interrupted pass has done so.
+        case backUp(EtcdBackup)
+    }
+
     /// How long a failed backup stops the hibernation before another one is made.
     private static let backupRetry: Duration = .seconds(300)
 
-    static func reserve(_ step: inout ClusterStep.Result) {
-        if HibernationPlan(cluster: step.record).early == .rest { step.effects = [.members(.reserve), .endChangeLog] }
-    }
-
-    /// Shows that the members are stopped, or lets them start again.
-    static func rest(_ step: inout ClusterStep.Result, at now: Timestamp) {
-        guard HibernationPlan(cluster: step.record).early == .wake else {
-            return step.record.status.showHibernation(at: now, generation: step.record.metadata.generation)
-        }
-        step.record.status.showAwakening(at: now)
-        step.normal("Awakening", "the members are started because spec.hibernated is false")
-        step.next = .again(after: .zero, because: "the members are started")
-    }
-
-    static func stop(_ step: inout ClusterStep.Result, since before: ClusterPhase) {
-        step.effects = [.members(.stop())]
-        guard before != .hibernated else { return }
-        let message = step.record.status.conditions[.ready]?.message ?? "the members are stopped"
-        step.effects.append(.announce(reason: "Hibernated", message))
-    }
-
-    /// Makes the backup before a hibernation, and ends one when the members serve again.
-    static func follow(_ backup: EtcdBackup?, _ step: inout ClusterStep.Result, _ pass: inout ClusterPass) {
-        let (cluster, now) = (step.record, pass.now)
+    package static func step(_ cluster: EtcdCluster, _ backup: Facts, in pass: inout ClusterPass) -> Step<
+        EtcdCluster, Effect
+    > {
+        var step: Step<EtcdCluster, Effect> = Step(cluster)
+        // The status must not name a backup that was not created.
+        step.countsIfEffectFails = false
+        let now: Timestamp = pass.now
         let isChanging = pass.nextChange != nil || pass.hasNextStep
         // Clients write as soon as a cluster is awake, so the end of a hibernation is noted during changes too.
-        guard cluster.spec.hibernated ? !isChanging : cluster.status.hibernation != nil else { return }
+        guard cluster.spec.hibernated ? !isChanging : cluster.status.hibernation != nil else { return step }
         var state = cluster.status.hibernation ?? ClusterHibernationStatus()
         switch HibernationPlan(cluster: cluster, backup: backup).late {
-        case .none, .rest, .wake: return
+        case .none, .rest, .wake: return step
         case .finish:
             step.record.status.hibernation = nil
-            guard state.time != nil else { return }
-            return step.normal("Awake", "the members serve again, with revision \(cluster.status.revision ?? 0)")
+            guard state.time != nil else { return step }
+            step.normal("Awake", "the members serve again, with revision \(cluster.status.revision ?? 0)")
+            return step
         case .backUp:
             // The end of the backup wakes the cluster.
             let backup = EtcdBackup(of: cluster, before: "hibernation", at: now)
-            step.effects = [.change(.backUp(backup))]
+            step.effects = [.backUp(backup)]
             (state.backup, state.message) = (backup.metadata.name, "making backup \(backup.metadata.name)")
         case .stop:
             // The members are stopped in the next pass, after this is stored.
@@ -57,6 +91,7 @@ enum HibernationStep {
             if isOld, backup?.status.phase != .succeeded { state.backup = "" }
         }
         step.record.status.hibernation = state
+        return step
     }
 }
 

@@ -1,12 +1,19 @@
-import Model
+package import Model
 
-/// The inspections that a cluster owns, one for each enabled type.
-enum OwnedInspections {
-    /// Creates the record of every enabled inspection and deletes those of disabled ones.
-    ///
-    /// - Returns: The enabled inspections.
-    static func keep(_ found: [InspectionType: EtcdInspection], _ step: inout ClusterStep.Result) -> [EtcdInspection] {
-        let cluster = step.record
+/// Creates the record of every enabled inspection of a cluster, and deletes those of disabled ones.
+package enum OwnedInspectionStage: ClusterStage {
+    /// The records with the names of the cluster's inspections, by their type in that name.
+    package typealias Facts = [InspectionType: EtcdInspection]
+
+    package enum Effect: Equatable, Sendable {
+        case apply(EtcdInspection)
+        case delete(EtcdInspection)
+    }
+
+    package static func step(_ cluster: EtcdCluster, _ found: Facts, in pass: inout ClusterPass) -> Step<
+        EtcdCluster, Effect
+    > {
+        var step: Step<EtcdCluster, Effect> = Step(cluster)
         var inspections: [EtcdInspection] = []
         for type in InspectionType.allCases {
             let (settings, existing) = (cluster.spec.inspections[type], found[type])
@@ -37,6 +44,7 @@ enum OwnedInspections {
             if wanted != existing { step.effects.append(.apply(wanted)) }
             inspections.append(wanted)
         }
-        return inspections
+        pass.observed.inspections = inspections
+        return step
     }
 }

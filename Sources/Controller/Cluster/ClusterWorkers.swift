@@ -1,0 +1,65 @@
+import Members
+import Model
+import Observers
+import Plans
+import Store
+
+extension ConnectionStage: WorkedStage {
+    static func perform(_: Effect, for cluster: EtcdCluster, noting _: inout Void, with parts: ClusterParts) async {
+        await parts.connections.review(RecordID(of: cluster))
+    }
+}
+
+extension SettingsStage: WorkedStage {}
+
+extension EvidenceStage: WorkedStage {
+    static func facts(of cluster: EtcdCluster, in pass: ClusterPass, from parts: ClusterParts) async throws -> Facts {
+        let evidence: ClusterEvidence = await evidence(of: cluster, at: pass.now, from: parts)
+        if case .running = evidence { return Facts(evidence) }
+        guard cluster.spec.provider == .local else { return Facts(evidence) }
+        return Facts(evidence, processes: try await parts.local.processes.views(of: cluster))
+    }
+
+    /// Returns the newest observation of the members, or starts one if it is too old or the members changed since.
+    private static func evidence(of cluster: EtcdCluster, at now: Timestamp, from parts: ClusterParts) async
+        -> ClusterEvidence
+    {
+        let target: ClusterTarget
+        do {
+            target = try await parts.access.target(for: cluster)
+        } catch {
+            return .none(error as? AccessProblem ?? AccessProblem(reason: "StoreUnavailable", description: "\(error)"))
+        }
+        let (key, reader, board) = (cluster.displayName, cluster.metadata.uid, parts.observer.board)
+        board.expect(cluster.metadata.generation, of: key)
+        // An observation that this record has not received yet is used even if the pass started late.
+        let isNew = board.newHealth(of: key, by: reader) != nil
+        let age = isNew ? ClusterEvidence.longestAge : ClusterEvidence.longestAge(for: cluster, at: now)
+        if let seen = board.health(of: key, notOlderThan: age) { return .seen(seen) }
+        // The inspection judges the same observation, so that both records show the same state.
+        let inspection = RecordID(
+            EtcdInspection.kind, namespace: cluster.metadata.namespace,
+            name: EtcdCluster.inspectionName(.health, of: cluster.metadata.name))
+        let hasEnded = await parts.observer.observeMembers(
+            target, named: key, timeout: cluster.spec.inspections.health.timeout ?? .seconds(5),
+            for: RecordID(of: cluster), alsoWaking: inspection)
+        if hasEnded, let seen = board.health(of: key, notOlderThan: ClusterEvidence.longestAge) {
+            _ = board.newHealth(of: key, by: reader)
+            return .seen(seen)
+        }
+        return ClusterEvidence(awaitedFor: cluster, controllerStart: board.creationTime, at: now)
+    }
+}
+
+extension StatusStage: WorkedStage {}
+
+extension PlacementStage: WorkedStage {
+    static func facts(of cluster: EtcdCluster, in pass: ClusterPass, from parts: ClusterParts) async throws -> Facts {
+        let mayBeLost: Bool = pass.observed.processes.values.contains { $0.trouble == .dataLost }
+        return Facts(
+            parts.local.hosts.placement(for: cluster, at: pass.now),
+            migrations: mayBeLost ? try await parts.store.list(EtcdMigration.self, in: cluster.metadata.namespace) : [])
+    }
+}
+
+extension ReportStage: WorkedStage {}
