@@ -132,6 +132,9 @@ static const unsigned char rights_js[] = {
 static const unsigned char rollouts_js[] = {
 #embed "pages/rollouts.js"
 };
+static const unsigned char rules_js[] = {
+#embed "pages/rules.js"
+};
 static const unsigned char sizing_js[] = {
 #embed "pages/sizing.js"
 };
@@ -207,6 +210,7 @@ static const struct lodestone_page pages[] = {
     {"recovery.js", recovery_js, sizeof recovery_js},
     {"rights.js", rights_js, sizeof rights_js},
     {"rollouts.js", rollouts_js, sizeof rollouts_js},
+    {"rules.js", rules_js, sizeof rules_js},
     {"sizing.js", sizing_js, sizeof sizing_js},
     {"sparklines.js", sparklines_js, sizeof sparklines_js},
     {"style.css", style_css, sizeof style_css},

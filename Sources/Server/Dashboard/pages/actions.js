@@ -3,6 +3,7 @@ import { recordPath, records } from "./api.js";
 import { now, span, stamp } from "./time.js";
 import { bytes, count, num, quoted, size } from "./parts.js";
 import { choice, entry, propose } from "./propose.js";
+import { acceptedIncarnation } from "./rules.js";
 
 const merge = "application/merge-patch+json", operations = "application/json-patch+json";
 /** "2026-12-22T11:00:00.123000000Z": requests are ordered by their time. */
@@ -201,7 +202,12 @@ export function restore({ report, record, scope, namespace, point, backup }) {
   const { spec, status } = record, name = entry("Name of the new cluster", `${report.name}-restored`), members = choice("Members", ["1", "3", "5", "7"], Math.max(3, spec.size ?? 3));
   const version = backup?.status.etcdVersion ?? spec.version ?? status.version, policy = spec.backup;
   const source = backup ? { backupRef: { name: backup.metadata.name } }
-    : { cluster: { name: report.name, incarnation: status.incarnation + (status.history?.acceptedTime && status.history.clusterID === status.clusterID ? `-accepted-${Date.parse(status.history.acceptedTime) / 1000}` : "") }, storage: policy?.storage, encryption: policy?.encryption, ...(point ? { time: point } : { latest: true }) };
+    : {
+      cluster: { name: report.name, incarnation: acceptedIncarnation(record) },
+      storage: policy?.storage,
+      encryption: policy?.encryption,
+      ...(point ? { time: point } : { latest: true }),
+    };
   const from = backup ? `--from-backup ${backup.metadata.name}` : `--source-cluster ${report.name} ${point ? `--at-time ${point}` : "--latest"}`;
   propose({
     title: `Restore ${report.name} into a new cluster`, action: "Restore", inputs: { name, members },

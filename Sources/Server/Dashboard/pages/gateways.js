@@ -6,12 +6,11 @@ import { setSpec } from "./actions.js";
 import { act, propose } from "./propose.js";
 import { badge, command, count, num, table, words } from "./parts.js";
 import { scopeOf } from "./places.js";
+import { isGatewayStale, servedCluster } from "./rules.js";
 
-/** Selects the gateways that serve a cluster; a migration changes the route before the spec. */
-export const servedBy = (name) => ({ spec, status }) => (status?.route?.cluster ?? spec.clusterRef?.name) === name;
+/** Selects the gateways that serve a cluster. */
+export const servedBy = (name) => (gateway) => servedCluster(gateway) === name;
 
-/** The controller stores the status of a gateway at least once a minute. */
-const isStale = ({ status }) => now() - Date.parse(status?.observedTime) > 180e3;
 const readiness = (record) => record.status?.conditions?.find((one) => one.type === "Ready") ?? { status: "Unknown" };
 const phases = { Serving: "OK", NoLeader: "Critical", Failed: "Critical" };
 
@@ -30,7 +29,9 @@ export function noGateway(isShown, namespace, name, obstacle) {
 /** The instances of gateways. */
 export function gatewayList(all, isSilent) {
   return all.length > 0 && all.map((gateway) => {
-    const { metadata, spec, status = {} } = gateway, isKnown = !isSilent && !isStale(gateway), ready = readiness(gateway);
+    const { metadata, spec, status = {} } = gateway;
+    const isKnown = !isSilent && !isGatewayStale(gateway, now());
+    const ready = readiness(gateway);
     const rows = (status.instances ?? []).map((one) => [one.name, badge((isKnown && phases[one.phase]) || "Unknown", isKnown ? words(one.phase) : "Unknown"), one.endpoint, one.host, one.version ?? "–",
       num(isKnown ? one.connections : null), num(isKnown ? one.watches : null), one.leaving || one.message]);
     return [h("h2", `Gateway ${metadata.name}`), h("p", `${isKnown ? num(status.readyInstances ?? 0) : "?"} of ${count(spec.replicas, "instance")} ready, routing ${spec.routing}. `, ready.status !== "True" && ready.message),

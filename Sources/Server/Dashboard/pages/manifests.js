@@ -1,4 +1,5 @@
-// The records for a new cluster, from the values of a form. Those of an import are the ones that `lodestone import` writes.
+// The records for a new cluster, from the values of a form. Those of an import are the ones that `lodestone import`
+// writes; DashboardRuleTests compares both.
 
 const label = "lodestone.dev/imported-for";
 /** The entries of the Secret, by the name of their field. */

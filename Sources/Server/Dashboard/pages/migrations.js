@@ -6,8 +6,7 @@ import { setSpec } from "./actions.js";
 import { act, propose } from "./propose.js";
 import { loadRights, missingRight } from "./rights.js";
 import { badge, command, drawing, mark, meaning, num, oldRecords, prose, words } from "./parts.js";
-
-const ended = ["Completed", "Failed", "Cancelled", "RolledBack"];
+import { hasWayBack, isMigrationOver } from "./rules.js";
 
 /** The migrations that are in progress or need attention. */
 export function migrationList() {
@@ -90,7 +89,9 @@ export function migrationPage(namespace, name) {
       // A new record has no status until the controller has seen it.
       if (record) record.status = { phase: "Preflight", ...record.status };
       if (turn++ % 5 === 0) await loadEvents().catch(() => {}); // The former events stay.
-      if (record?.status?.lagRevisions != null && !ended.includes(record.status.phase)) samples.push({ time: now(), lag: record.status.lagRevisions });
+      if (record?.status?.lagRevisions != null && !isMigrationOver(record.status.phase)) {
+        samples.push({ time: now(), lag: record.status.lagRevisions });
+      }
       samples.splice(0, samples.length - 600);
     } catch (error) {
       problem = error.status ? error.message : "The controller does not answer.";
@@ -112,7 +113,7 @@ export function migrationPage(namespace, name) {
     old.show(readAt, problem);
     const { status = {}, spec } = record, phase = status.phase ?? "Preflight";
     const report = feed.report?.migrations?.find((one) => one.namespace === namespace && one.name === name);
-    const state = report?.state ?? (phase === "Failed" ? "Attention" : ended.includes(phase) ? "OK" : "Unknown");
+    const state = report?.state ?? (phase === "Failed" ? "Attention" : isMigrationOver(phase) ? "OK" : "Unknown");
     head.show({ spec, status: { phase, startTime: status.startTime } }, feed.isSilent && state === "OK" ? "Unknown" : state);
     steps.show(phase, spec.method ?? "Exact", { Preflight: status.startTime, ...reached });
     message.show(status);
@@ -124,17 +125,14 @@ export function migrationPage(namespace, name) {
   return { title: name, node, update: () => { load(); if (record) show(); }, follows: { detail: "brief" } };
 }
 
-/** Whether the source follows the destination, or will follow it. */
-function hasWayBack(status) {
-  return Boolean(status?.wayBack) && !["Returned", "Broken", "Ended"].includes(status.wayBack.state);
-}
-
 /** What a user can do now: [command, explanation, action]. */
 function nextSteps(phase, { cutover = {}, method, goal, rollbackWindow, reverses }, status) {
-  if (reverses && !ended.includes(phase)) return [["", `This is the way back of ${reverses.name}. To cut over, roll back ${reverses.name}.`]];
+  if (reverses && !isMigrationOver(phase)) {
+    return [["", `This is the way back of ${reverses.name}. To cut over, roll back ${reverses.name}.`]];
+  }
   if (phase === "Completed" && hasWayBack(status)) return [["rollback", `The way back is ${status.wayBack.state}: ${status.wayBack.message ?? ""}`, "Roll back"]];
   if (phase === "Completed") return cutover.source === "Removed" ? [] : [["rollback", `The source keeps its data. You can return to it${rollbackWindow ? ` within ${rollbackWindow} after the cut-over` : ""}.`, "Roll back"]];
-  if (ended.includes(phase) || (goal && goal !== "Migrated")) return [];
+  if (isMigrationOver(phase) || (goal && goal !== "Migrated")) return [];
   const hasCopy = method !== "Snapshot" && (["Replaying", "Ready"].includes(phase) || (phase === "Seeding" && method === "Exact" && status.applied != null));
   return [
     cutover.mode === "Automatic" ? ["", "The cut-over starts by itself when both clusters are equal."]

@@ -4,6 +4,7 @@ import { age } from "./time.js";
 import { link } from "./list.js";
 import { address as rolloutAddress } from "./rollouts.js";
 import { mark, meaning, num, states, stateOf, words } from "./parts.js";
+import { isMigrationOver, isRolloutOver } from "./rules.js";
 
 /** The findings of a cluster that need attention and that no other finding explains. */
 export const causesOf = ({ findings = [] }) => findings.filter((finding) => finding.severity !== "Info" && !finding.cause);
@@ -39,10 +40,10 @@ export function work() {
   const box = part("section.work", (jobs) => jobs.length > 0 && [h("h2", "In progress"), h("ul", jobs.map(([name, address, text]) => h("li", h("a", { href: address }, name), h("span", text))))]);
   const show = box.show;
   box.show = (clusters, migrations, rollouts) => {
-    const jobs = migrations.filter((migration) => !["Completed", "Failed", "Cancelled", "RolledBack"].includes(migration.phase))
+    const jobs = migrations.filter((migration) => !isMigrationOver(migration.phase))
       .map((migration) => [`${migration.source} → ${migration.destination}`, `#/migrations/${migration.namespace}/${migration.name}`, `Migration: ${words(migration.phase)}`]);
     for (const { metadata, status: { phase = "Pending" } = {} } of rollouts) {
-      if (["Completed", "Aborted", "Reverted"].includes(phase)) continue;
+      if (isRolloutOver(phase)) continue;
       jobs.push([metadata.name, rolloutAddress(metadata), `Rollout: ${words(phase)}`]);
     }
     for (const cluster of clusters) {

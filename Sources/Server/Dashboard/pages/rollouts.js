@@ -9,6 +9,7 @@ import { loadRights, missingRight } from "./rights.js";
 import { badge, command, count, mark, num, oldRecords, table, words } from "./parts.js";
 import { link } from "./list.js";
 import { scopeOf } from "./places.js";
+import { isRolloutOver } from "./rules.js";
 import { yaml } from "./yaml.js";
 
 /** The states of clusters in a rollout, those first that need a look. */
@@ -82,7 +83,8 @@ export function rolloutList() {
 /** What a user can do with a rollout now: {verb, label, fields, facts, typed}. */
 export function rolloutActions({ spec, status = {} }) {
   const { phase = "Pending", reason, wave, stop, counts = {} } = status, isStopped = phase === "Stopped";
-  const isOver = ["Completed", "Aborted", "Reverted"].includes(phase), changed = (counts.changed ?? 0) + (counts.changing ?? 0) + (counts.failed ?? 0);
+  const isOver = isRolloutOver(phase);
+  const changed = (counts.changed ?? 0) + (counts.changing ?? 0) + (counts.failed ?? 0);
   const underWay = counts.changing > 0 && `The change of ${count(counts.changing, "cluster")} has begun, and continues.`;
   const waiting = status.waves?.find((one) => one.name === wave)?.clusters?.filter((one) => (one.state ?? "Pending") === "Pending").length ?? 0;
   return [

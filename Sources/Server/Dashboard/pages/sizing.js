@@ -5,16 +5,16 @@ import { age } from "./time.js";
 import { bytes, command, count, mark, size, table } from "./parts.js";
 import { act, propose } from "./propose.js";
 import { scopeOf } from "./places.js";
+import { appliedResources } from "./rules.js";
 import { yaml } from "./yaml.js";
 
 /** "500m" or "2" in processors; null if there is none. */
 const processors = (text) => (text == null ? null : parseFloat(text) / (String(text).endsWith("m") ? 1000 : 1));
 
-/** The limits that each member is to get; a value of the autopilot counts until a user edits the one in the spec. */
+/** The limits that each member is to get, in bytes and processors. */
 function limitsOf(record) {
-  const { spec = {}, status = {} } = record ?? {}, { settings = {}, declared = {} } = (spec.autopilot && status.autopilot) || {};
-  const applied = (name) => (declared[name] === spec.resources?.[name] && settings[name]) || spec.resources?.[name];
-  return { memory: size(applied("memory")), cpu: processors(applied("cpu")) };
+  const { memory, cpu } = appliedResources(record ?? {});
+  return { memory: size(memory), cpu: processors(cpu) };
 }
 
 /** What the section on resources shows, without the fields that change all the time. */

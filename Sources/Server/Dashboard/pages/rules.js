@@ -1,0 +1,30 @@
+// What follows from a record, but stands in no answer of the API. The controller's records own these rules;
+// DashboardRuleTests gives the same cases to both.
+
+/** The incarnation of the backups and the change log that count as the latest; each accepted loss begins a new one. */
+export function acceptedIncarnation({ status: { incarnation = "", clusterID, history } = {} }) {
+  if (!history?.acceptedTime || history.clusterID !== clusterID) return incarnation;
+  return `${incarnation}-accepted-${Math.floor(Date.parse(history.acceptedTime) / 1000)}`;
+}
+
+/** The limits that each member is to get; a value of the autopilot counts until a user edits the one in the spec. */
+export function appliedResources({ spec = {}, status = {} }) {
+  const { settings = {}, declared = {} } = (spec.autopilot && status.autopilot) || {};
+  const applied = (name) => (declared[name] === spec.resources?.[name] && settings[name]) || spec.resources?.[name];
+  return { memory: applied("memory"), cpu: applied("cpu") };
+}
+
+export const isMigrationOver = (phase) => ["Completed", "Failed", "Cancelled", "RolledBack"].includes(phase);
+
+/** Whether the source of a migration follows the destination, or will follow it. */
+export function hasWayBack(status) {
+  return Boolean(status?.wayBack) && !["Returned", "Broken", "Ended"].includes(status.wayBack.state);
+}
+
+export const isRolloutOver = (phase) => ["Completed", "Aborted", "Reverted"].includes(phase);
+
+/** The name of the cluster that a gateway serves; a migration changes the route before the spec. */
+export const servedCluster = ({ spec, status }) => status?.route?.cluster ?? spec.clusterRef?.name;
+
+/** The controller stores the status of a gateway at least once a minute; `time` is in milliseconds. */
+export const isGatewayStale = ({ status }, time) => time - Date.parse(status?.observedTime) > 180e3;
