@@ -110,7 +110,8 @@ struct DashboardRuleTests {
         #expect(read.map(\.integer) == sizes)
         let milliseconds: [Int64] = [0, 250, 1500, 90_000, 3_600_000, 90_061_000]
         let durations = milliseconds.map { Duration.milliseconds($0).encoded }
-        #expect(try await DashboardModule(file: "time.js").map(durations, "page.duration").map(\.integer) == milliseconds)
+        #expect(
+            try await DashboardModule(file: "time.js").map(durations, "page.duration").map(\.integer) == milliseconds)
     }
 
     @Test("A key has the same text in a page, in a command and in a request")
@@ -189,7 +190,9 @@ struct DashboardRuleTests {
             if let values = records[path: "secret", "stringData"]?.members {
                 secret = Secret()
                 secret?.metadata = try decoded(try #require(records[path: "secret", "metadata"]))
-                for (entry, value) in values { secret?.data[entry] = value.string.map { Base64.encode(Array($0.utf8)) } }
+                for (entry, value) in values {
+                    secret?.data[entry] = value.string.map { Base64.encode(Array($0.utf8)) }
+                }
             }
             #expect(secret == plan.secret)
         }
