@@ -70,13 +70,7 @@ public enum FreePort {
         defer { close(descriptor) }
         var on: Int32 = 1
         setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, socklen_t(MemoryLayout<Int32>.size))
-        var address = loopbackAddress(port)
-        let bound = withUnsafePointer(to: &address) {
-            $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                bind(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
-            }
-        }
-        return bound == 0
+        return TestSocket.withAddress(of: port) { bind(descriptor, $0, $1) } == 0
     }
 
     private static func reserve(_ port: Int) -> Int32? {
@@ -94,13 +88,4 @@ public enum FreePort {
         close(descriptor)
         return nil
     }
-}
-
-/// The socket address of a port on 127.0.0.1.
-func loopbackAddress(_ port: Int) -> sockaddr_in {
-    var address = sockaddr_in()
-    address.sin_family = sa_family_t(AF_INET)
-    address.sin_port = in_port_t(truncatingIfNeeded: port).bigEndian
-    address.sin_addr.s_addr = in_addr_t(0x7f00_0001).bigEndian
-    return address
 }

@@ -13,23 +13,7 @@ final class MailSink: Sendable {
     var lines: [String] { received.withLock(\.self) }
 
     init() throws {
-        let port = try FreePort.next()
-        let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
-        var on: Int32 = 1
-        setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, socklen_t(MemoryLayout<Int32>.size))
-        var address = sockaddr_in()
-        address.sin_family = sa_family_t(AF_INET)
-        address.sin_port = in_port_t(truncatingIfNeeded: port).bigEndian
-        address.sin_addr.s_addr = in_addr_t(0x7f00_0001).bigEndian
-        let bound = withUnsafePointer(to: &address) {
-            $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                bind(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
-            }
-        }
-        guard bound == 0, listen(descriptor, 16) == 0 else {
-            close(descriptor)
-            throw TestSupportError("Port \(port) cannot be listened on.")
-        }
+        let (descriptor, port) = try TestSocket.listen(backlog: 16)
         self.descriptor = descriptor
         url = "smtp://127.0.0.1:\(port)"
         DetachedThread.start { [weak self] in

@@ -1,10 +1,10 @@
 import Glibc
 import Synchronization
 
-/// A TCP proxy in front of a server, which answers in its place, cuts connections off, or lets them hang.
+/// A TCP proxy in front of a server, which answers in its place, drops data, breaks connections or lets them hang.
 public final class FaultyProxy: Sendable {
     /// What goes wrong.
-    public enum Fault: Sendable {
+    public enum Fault: Sendable, Equatable {
         /// Nothing.
         case none
         /// So many requests get this text as their answer, and the server never sees them.
@@ -15,11 +15,18 @@ public final class FaultyProxy: Sendable {
         case hang(afterBytes: Int)
         /// What comes from clients is passed on no faster than this.
         case slow(bytesPerSecond: Int)
+        /// What comes from clients is read and dropped.
+        case dropRequests
+        /// What comes from the server is read and dropped.
+        case dropAnswers
     }
 
     private struct State {
         var fault = Fault.none
         var passed = 0
+        var dropped = 0
+        var accepted = 0
+        var mustReset = false
         var mustStop = false
     }
 
@@ -38,13 +45,7 @@ public final class FaultyProxy: Sendable {
 
     private init(to target: Int) throws {
         self.target = target
-        port = try FreePort.next()
-        listener = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | O_CLOEXEC, 0)
-        var on: Int32 = 1
-        setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, socklen_t(MemoryLayout<Int32>.size))
-        guard Self.with(port, { bind(listener, $0, $1) }) == 0, listen(listener, 64) == 0 else {
-            throw TestSupportError("Nothing can listen on 127.0.0.1:\(port).")
-        }
+        (listener, port) = try TestSocket.listen()
     }
 
     /// Runs `body` with a proxy to a port of 127.0.0.1.
@@ -75,12 +76,24 @@ public final class FaultyProxy: Sendable {
     /// The bytes from clients that were passed on since a fault was last set.
     public var passed: Int { state.withLock { $0.passed } }
 
+    /// All bytes that were dropped so far.
+    public var dropped: Int { state.withLock { $0.dropped } }
+
+    /// The connections that were passed on to the server so far.
+    public var accepted: Int { state.withLock { $0.accepted } }
+
+    /// Resets all connections of clients, closes those to the server normally, and ends the fault.
+    public func resetConnections() async throws {
+        state.withLock { $0.mustReset = true }
+        try await eventually("the connections are reset") { state.withLock { !$0.mustReset } }
+    }
+
     /// Whether a cut or a hang has come to pass.
     public var hasStruck: Bool {
         state.withLock { state in
             switch state.fault {
             case .cut(let limit), .hang(let limit): state.passed >= limit
-            case .none, .answer, .slow: false
+            case .none, .answer, .slow, .dropRequests, .dropAnswers: false
             }
         }
     }
@@ -88,6 +101,7 @@ public final class FaultyProxy: Sendable {
     private func run() {
         var pairs: [Pair] = []
         while !state.withLock({ $0.mustStop }) {
+            if state.withLock({ $0.mustReset }) { reset(&pairs) }
             var polled = ([listener] + pairs.flatMap { [$0.client, $0.server] }).map {
                 pollfd(fd: $0, events: Int16(POLLIN), revents: 0)
             }
@@ -111,6 +125,17 @@ public final class FaultyProxy: Sendable {
         close(listener)
     }
 
+    private func reset(_ pairs: inout [Pair]) {
+        for pair in pairs {
+            TestSocket.reset(pair.client)
+            close(pair.server)
+        }
+        pairs = []
+        // Only now, or data that is to be dropped could still pass on an old connection.
+        set(.none)
+        state.withLock { $0.mustReset = false }
+    }
+
     private var isCut: Bool {
         state.withLock { state in
             guard case .cut(let limit) = state.fault else { return false }
@@ -121,13 +146,12 @@ public final class FaultyProxy: Sendable {
     private func acceptOne() -> Pair? {
         let client = accept(listener, nil, nil)
         _ = fcntl(client, F_SETFD, FD_CLOEXEC)
-        let server = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | O_CLOEXEC, 0)
-        if client >= 0, !isCut, Self.with(target, { connect(server, $0, $1) }) == 0 {
-            return Pair(client: client, server: server)
+        guard client >= 0, !isCut, let server = TestSocket.connect(to: target) else {
+            close(client)
+            return nil
         }
-        close(client)
-        close(server)
-        return nil
+        state.withLock { $0.accepted += 1 }
+        return Pair(client: client, server: server)
     }
 
     private func takeFromClient(_ pair: inout Pair) -> Bool {
@@ -135,7 +159,7 @@ public final class FaultyProxy: Sendable {
         let room = state.withLock { state in
             switch state.fault {
             case .cut(let limit), .hang(let limit): min(max(limit - state.passed, 0), 1 << 16)
-            case .none, .answer, .slow: 1 << 16
+            case .none, .answer, .slow, .dropRequests, .dropAnswers: 1 << 16
             }
         }
         if case .slow(let speed) = state.withLock({ $0.fault }) { usleep(UInt32((1 << 16) * 1_000_000 / speed)) }
@@ -145,14 +169,14 @@ public final class FaultyProxy: Sendable {
             return true
         }
         // A cut can be set while the bytes are read, and then they must not pass.
-        guard let bytes = Self.receive(pair.client, room), !isCut else { return false }
-        if pair.isAnswered { return true }
+        guard let bytes = TestSocket.receive(pair.client, atMost: room), !isCut else { return false }
+        if pair.isAnswered || drops(bytes, under: .dropRequests) { return true }
         if let answer = takeAnswer() {
-            Self.send(pair.client, Array(answer.utf8))
+            TestSocket.send(pair.client, Array(answer.utf8))
             shutdown(pair.client, Int32(SHUT_WR))
             pair.isAnswered = true
         } else {
-            Self.send(pair.server, bytes)
+            TestSocket.send(pair.server, bytes)
             state.withLock { $0.passed += bytes.count }
         }
         return true
@@ -171,33 +195,17 @@ public final class FaultyProxy: Sendable {
             usleep(2_000)
             return true
         }
-        guard let bytes = Self.receive(pair.server, 1 << 16) else { return pair.isAnswered }
-        if !pair.isAnswered, !isCut { Self.send(pair.client, bytes) }
+        guard let bytes = TestSocket.receive(pair.server) else { return pair.isAnswered }
+        if !pair.isAnswered, !isCut, !drops(bytes, under: .dropAnswers) { TestSocket.send(pair.client, bytes) }
         return true
     }
 
-    private static func receive(_ descriptor: Int32, _ room: Int) -> [UInt8]? {
-        let bytes = [UInt8](unsafeUninitializedCapacity: room) { buffer, count in
-            count = max(recv(descriptor, buffer.baseAddress, room, 0), 0)
-        }
-        return bytes.isEmpty ? nil : bytes
-    }
-
-    private static func send(_ descriptor: Int32, _ bytes: [UInt8]) {
-        var sent = 0
-        while sent < bytes.count {
-            let count = bytes[sent...].withUnsafeBytes {
-                Glibc.send(descriptor, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL))
-            }
-            guard count > 0 else { return }
-            sent += count
-        }
-    }
-
-    private static func with(_ port: Int, _ body: (UnsafePointer<sockaddr>, socklen_t) -> Int32) -> Int32 {
-        var address = loopbackAddress(port)
-        return withUnsafePointer(to: &address) {
-            $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { body($0, socklen_t(MemoryLayout<sockaddr_in>.size)) }
+    /// The fault is read after the bytes, so it is never older than they are.
+    private func drops(_ bytes: [UInt8], under fault: Fault) -> Bool {
+        state.withLock { state in
+            guard state.fault == fault else { return false }
+            state.dropped += bytes.count
+            return true
         }
     }
 }

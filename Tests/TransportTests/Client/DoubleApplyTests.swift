@@ -13,11 +13,11 @@ struct DoubleApplyTests {
     /// Runs `body` with two channels to a real etcd: one through a proxy and one without it.
     private func withProxiedEtcd(
         tls: Bool = false,
-        _ body: (_ proxied: GRPCChannel, _ direct: GRPCChannel, FaultProxy, HTTPEngine) async throws -> Void
+        _ body: (_ proxied: GRPCChannel, _ direct: GRPCChannel, FaultyProxy, HTTPEngine) async throws -> Void
     ) async throws {
         let fixture = tls ? try TLSFixture() : nil
         try await withRealEtcd(tls: fixture?.server) { etcd in
-            try await FaultProxy.with(to: etcd.members[0].clientPort) { proxy in
+            try await FaultyProxy.with(to: etcd.members[0].clientPort) { proxy in
                 let engine = HTTPEngine()
                 defer { engine.shutdown() }
                 let scheme = tls ? "https" : "http"
@@ -42,7 +42,7 @@ struct DoubleApplyTests {
         try await withProxiedEtcd(tls: tls) { proxied, direct, proxy, _ in
             for round in UInt64(1)...5 {
                 _ = try await proxied.call(EtcdWire.put, EtcdWire.putRequest("k", [1]))
-                proxy.set(.holdAnswers)
+                proxy.set(.dropAnswers)
                 async let second = proxied.attempt(EtcdWire.put, EtcdWire.putRequest("k", [2]))
                 try await eventually("etcd has applied the put") { try await version(of: "k", direct) == 2 * round }
                 try await proxy.resetConnections()
@@ -61,9 +61,9 @@ struct DoubleApplyTests {
     func resetBeforeApply() async throws {
         try await withProxiedEtcd { proxied, direct, proxy, _ in
             _ = try await proxied.call(EtcdWire.put, EtcdWire.putRequest("k", [1]))
-            proxy.set(.holdRequests)
+            proxy.set(.dropRequests)
             async let second = proxied.attempt(EtcdWire.put, EtcdWire.putRequest("k", large))
-            try await eventually("the proxy has dropped the put") { proxy.swallowed > large.count }
+            try await eventually("the proxy has dropped the put") { proxy.dropped > large.count }
             try await proxy.resetConnections()
             #expect(await second.failure?.wasSent == .unknown)
             #expect(try await version(of: "k", direct) == 1)
@@ -74,11 +74,11 @@ struct DoubleApplyTests {
     func idempotentIsRepeated() async throws {
         try await withProxiedEtcd { proxied, _, proxy, engine in
             _ = try await proxied.call(EtcdWire.put, EtcdWire.putRequest("k", large))
-            proxy.set(.holdAnswers)
+            proxy.set(.dropAnswers)
             async let read = proxied.unary(
                 EtcdWire.range, EtcdWire.rangeRequest("k"),
                 options: CallOptions(timeout: .seconds(30), isIdempotent: true))
-            try await eventually("the proxy has dropped the answer") { proxy.swallowed > large.count }
+            try await eventually("the proxy has dropped the answer") { proxy.dropped > large.count }
             try await proxy.resetConnections()
             #expect(EtcdWire.keyValues(try await read).first?.version == 1)
             #expect(engine.statistics.repeats == 1)

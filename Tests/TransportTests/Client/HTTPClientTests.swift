@@ -173,16 +173,16 @@ struct HTTPClientTests {
         } handler: { request in
             .text(request.method)
         } _: { (server) async throws in
-            try await FaultProxy.with(to: Int(server.port)) { proxy in
+            try await FaultyProxy.with(to: Int(server.port)) { proxy in
                 let engine = HTTPEngine()
                 defer { engine.shutdown() }
                 let client = HTTPClient(engine: engine, endpoint: try Endpoint(url: "http://127.0.0.1:\(proxy.port)"))
                 for method in ["POST", "GET"] {
                     _ = try await client.send(HTTPClientRequest(path: "/"))
-                    let before = proxy.swallowed
-                    proxy.set(.holdRequests)
+                    let before = proxy.dropped
+                    proxy.set(.dropRequests)
                     async let second = client.send(HTTPClientRequest(method: method, path: "/"))
-                    try await eventually("the proxy has dropped the request") { proxy.swallowed > before }
+                    try await eventually("the proxy has dropped the request") { proxy.dropped > before }
                     try await proxy.resetConnections()
                     if method == "GET" {
                         #expect(try await second.text == "GET\n")

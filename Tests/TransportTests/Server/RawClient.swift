@@ -8,17 +8,10 @@ final class RawClient {
     private var descriptor: Int32
 
     init(port: UInt16) throws {
-        descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | O_CLOEXEC, 0)
-        guard descriptor >= 0 else { throw TestSupportError("cannot create a socket: errno \(errno)") }
-        var address = sockaddr_in()
-        address.sin_family = sa_family_t(AF_INET)
-        address.sin_port = port.bigEndian
-        address.sin_addr.s_addr = UInt32(0x7F00_0001).bigEndian
-        let status = withUnsafeBytes(of: &address) { bytes in
-            let size = socklen_t(bytes.count)
-            return bytes.withMemoryRebound(to: sockaddr.self) { connect(descriptor, $0.baseAddress, size) }
+        guard let connected = TestSocket.connect(to: Int(port)) else {
+            throw TestSupportError("cannot connect to port \(port): errno \(errno)")
         }
-        guard status == 0 else { throw TestSupportError("cannot connect to port \(port): errno \(errno)") }
+        descriptor = connected
     }
 
     deinit { close() }
@@ -42,11 +35,7 @@ final class RawClient {
     /// With `reset` it sends an RST, like the kernel of a killed client with unread data.
     func close(reset: Bool = false) {
         guard descriptor >= 0 else { return }
-        if reset {
-            var linger = linger(l_onoff: 1, l_linger: 0)
-            setsockopt(descriptor, SOL_SOCKET, SO_LINGER, &linger, socklen_t(MemoryLayout<linger>.size))
-        }
-        Glibc.close(descriptor)
+        if reset { TestSocket.reset(descriptor) } else { Glibc.close(descriptor) }
         descriptor = -1
     }
 
