@@ -143,18 +143,8 @@ struct MigrationEnds: Sendable {
         try await find(migration.spec.destinationRef.name, of: migration)
     }
 
-    /// Why the source cannot be frozen now: two migrations that freeze the same source would lift each other's freeze.
     func otherFreeze(than migration: EtcdMigration) async throws -> MigrationFailure? {
-        let other = try await store.list(EtcdMigration.self, in: migration.metadata.namespace).first {
-            $0.metadata.uid != migration.metadata.uid && $0.spec.sourceRef == migration.spec.sourceRef
-                && $0.status.freezeTime != nil
-        }
-        guard let other else { return nil }
-        return MigrationFailure(
-            "SourceFrozen",
-            "EtcdMigration \"\(other.metadata.name)\" has frozen the source; roll that migration back or delete it "
-                + "first",
-            .again)
+        migration.otherFreeze(among: try await store.list(EtcdMigration.self, in: migration.metadata.namespace))
     }
 
     /// The newest revision, or the index of the v2 store, confirmed by a quorum.

@@ -59,39 +59,13 @@ struct MigrationReader: Sendable {
         return states
     }
 
-    /// Builds the record of the destination: like the source, except for the settings in spec.destination.
+    /// The record of the destination, within what the namespace of the migration may reach.
     private func newDestination(of migration: EtcdMigration) async throws -> EtcdCluster {
         try await reach.require(migration)
         let source = try await ends.source(of: migration)
-        let wish = migration.spec.destination ?? MigrationDestination()
-        var cluster = EtcdCluster()
-        cluster.metadata = ObjectMeta(
-            name: migration.spec.destinationRef.name, namespace: migration.metadata.namespace)
-        cluster.spec.provider = .local
-        cluster.spec.version = wish.version ?? source.copyVersion
-        cluster.spec.size = wish.size ?? source.copySize
-        (cluster.spec.storage.quota, cluster.spec.args) = (wish.quota, wish.args)
-        cluster.spec.auth =
-            wish.authSecretRef.map { reference in
-                var auth = ClusterAuth()
-                auth.secretRef = reference
-                return auth
-            }
-        var restore = ClusterRestore()
-        restore.migrationRef = LocalReference(name: migration.metadata.name)
         var settings = SourceSettings(of: source.cluster)
         (settings.spec.args, settings.spec.storage.quota) = await source.flags()
-        // A lower quota in the migration is as explicit as a dropped field.
-        let isLower = wish.quota.map { $0 < settings.spec.storage.quota ?? $0 } ?? false
-        (restore.inherit, restore.without) = (true, wish.without + (isLower ? ["storage"] : []))
-        cluster.spec.restore = migration.spec.method.restoresDestination ? restore : nil
-        cluster.spec.place(in: wish.pool)
-        cluster.succeed(settings, without: wish.without)
-        // Otherwise a record would be stored that cannot be read.
-        if let problem = cluster.validate().first {
-            throw MigrationFailure(
-                "DestinationInvalid", "the record of the destination would be invalid: \(problem)", .again)
-        }
+        let cluster = try migration.newDestination(like: settings, size: source.copySize, version: source.copyVersion)
         let (limited, outside) = await reach.admit(destination: cluster, of: migration)
         if let problem = outside.first {
             throw MigrationFailure(
