@@ -60,7 +60,7 @@ import Traffic
     }
 
     @Test func kinds() {
-        let cases: [(TrafficMethod, isWrite: Bool, CallKind)] = [
+        let cases: [(EtcdMethod, isWrite: Bool, CallKind)] = [
             (.range, false, .range), (.txn, false, .range), (.txn, true, .write), (.unknown, true, .write),
             (.leaseGrant, true, .write), (.compact, true, .write), (.alarm, true, .write), (.alarm, false, .proposal),
             (.authenticate, true, .proposal), (.userAdd, true, .write), (.leaseTimeToLive, false, .read),

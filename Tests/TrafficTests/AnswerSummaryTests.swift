@@ -1,10 +1,11 @@
 import Etcd
+import Model
 import TestSupport
 import Testing
 import Traffic
 
 @Suite struct AnswerSummaryTests {
-    private func summary(_ method: TrafficMethod, _ body: [UInt8], chunk: Int) -> AnswerSummary {
+    private func summary(_ method: EtcdMethod, _ body: [UInt8], chunk: Int) -> AnswerSummary {
         var summary = AnswerSummary(method)
         for start in stride(from: 0, to: body.count, by: chunk) {
             body[start..<min(body.count, start + chunk)].withUnsafeBytes { summary.read($0) }

@@ -28,6 +28,11 @@ import Testing
         return writer.isBetweenMessages ? String(decoding: text, as: UTF8.self) : nil
     }
 
+    @Test func everyMethodThatEtcdServesAsJSONHasARoute() {
+        let without = Set(EtcdMethod.allCases).subtracting(JSONRoute.declarations.map(\.method))
+        #expect(without == [.rangeStream, .healthCheck, .healthWatch, .unknown])
+    }
+
     @Test func everyDeclaredFieldAndRouteIsUnderstood() {
         for (declaration, layout) in zip(MessageLayout.declarations, MessageLayout.all) {
             #expect(layout.fields.count == declaration.fields.split(separator: ",").count, "\(declaration.name)")

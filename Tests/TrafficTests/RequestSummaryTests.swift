@@ -17,14 +17,9 @@ import Traffic
         }
     }
 
-    @Test func everyMethodIsFoundByItsPathAndUnknownOnesAreWrites() {
-        for method in TrafficMethod.allCases { #expect(TrafficMethod(path: method.path) == method) }
-        #expect(TrafficMethod(path: "etcdserverpb.KV/Put") == .put)
-        for path in ["/", "/etcdserverpb.KV/Rang", "/etcdserverpb.KV/range", "/etcdserverpb.KV/Merge"] {
-            #expect(TrafficMethod(path: path) == .unknown)
-        }
+    @Test func unknownMethodsAreWrites() {
         #expect(SampleRequest(method: .unknown).summarized { $0.isWrite && $0.verb == .other })
-        #expect(TrafficMethod.rangeStream.verb == .range)
+        #expect(EtcdMethod.rangeStream.verb == .range)
         #expect(TrafficVerb.allCases.map(\.index) == Array(TrafficVerb.allCases.indices))
     }
 
@@ -80,7 +75,7 @@ import Traffic
         }
         var readable = 0
         for message in messages {
-            for method in [TrafficMethod.txn, .range, .put, .watch] {
+            for method in [EtcdMethod.txn, .range, .put, .watch] {
                 message.withUnsafeBytes { bytes in
                     let summary = RequestSummary(method, message: bytes)
                     if summary.isReadable { readable += 1 }

@@ -4,7 +4,7 @@ import Traffic
 
 /// A request of etcd as bytes, for the tests of summaries and limits.
 struct SampleRequest: Sendable {
-    var method: TrafficMethod
+    var method: EtcdMethod
     var message: [UInt8] = []
 
     static func range(_ key: String, to end: String = "", limit: Int64 = 0, serializable: Bool = false) -> Self {
@@ -82,7 +82,7 @@ struct SampleRequest: Sendable {
 }
 
 extension SampleRequest {
-    init(_ method: TrafficMethod, _ fields: (inout ProtobufWriter) -> Void) {
+    init(_ method: EtcdMethod, _ fields: (inout ProtobufWriter) -> Void) {
         var writer = ProtobufWriter()
         fields(&writer)
         self.init(method: method, message: writer.bytes)

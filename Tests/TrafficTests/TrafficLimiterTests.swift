@@ -64,7 +64,7 @@ import Traffic
 
     @Test func whatKeepsClientsAndKubernetesAliveIsNeverLimited() throws {
         let desk = try LimiterDesk(Self.one("'rate': 99"))
-        for method in [TrafficMethod.leaseKeepAlive, .leaseGrant, .compact, .status, .alarm, .watch, .memberList] {
+        for method in [EtcdMethod.leaseKeepAlive, .leaseGrant, .compact, .status, .alarm, .watch, .memberList] {
             #expect(desk.rule(for: SampleRequest(method: method)) == nil)
         }
         let alive: [SampleRequest] = [

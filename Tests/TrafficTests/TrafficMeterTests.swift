@@ -49,14 +49,13 @@ struct TrafficMeterTests {
     private static let bob: TrafficClient = TrafficClient(address: TrafficAddress(ipv4: 0x0A00_0002))
 
     @Test(
-        "Gateways and checks count the same methods as reads, also those that stream", arguments: TrafficMethod.allCases
+        "Gateways and checks count the same methods as reads, also those that stream", arguments: EtcdMethod.allCases
     )
-    func reads(method: TrafficMethod) {
+    func reads(method: EtcdMethod) {
         let desk = Desk()
         desk.call(
             SampleRequest(method: method, message: method.verb == .range ? SampleRequest.list("/a/").message : []))
-        let name = String(method.path.split(separator: "/").last ?? "")
-        let isRead = ReadJudge.ranges.labels["grpc_method"]?.contains(name) == true
+        let isRead = ReadJudge.ranges.labels["grpc_method"]?.contains(method.name) == true
         #expect(isRead == [.range, .rangeStream].contains(method) && isRead == (method.verb == .range))
         #expect(desk.meter.reads(adding: nil, time: desk.time).ranges == (isRead ? 1 : 0))
         let type = method.shape == .unary ? "unary" : method.shape == .serverStream ? "server_stream" : "bidi_stream"

@@ -33,7 +33,8 @@ public struct RequestCheck: Check {
 
     private static let all = SkewCheck.requests
     private static let failed = MetricSeries("grpc_server_handled_total", RequestKind.failures)
-    static let logins: MetricSeries = MetricSeries("grpc_server_handled_total", ["grpc_method": ["Authenticate"]])
+    static let logins: MetricSeries = MetricSeries(
+        "grpc_server_handled_total", RequestKind.labels(of: [.authenticate]))
     /// A few failures in an idle cluster say nothing.
     private static let fewestFailures = 20.0
     private static let fewestRequests = 200.0

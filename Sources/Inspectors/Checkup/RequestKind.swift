@@ -1,8 +1,6 @@
 import Model
 
 /// A kind of request, as members count it in `/metrics`.
-///
-/// The checks take etcd's methods from here. `TrafficMethod` has them for the gateway, and a test compares both.
 struct RequestKind: Sendable {
     /// The name in messages.
     let name: String
@@ -24,17 +22,20 @@ struct RequestKind: Sendable {
         failed = MetricSeries("grpc_server_handled_total", labels.merging(Self.failures) { $1 })
     }
 
+    /// The labels of the calls of some methods.
+    static func labels(of methods: [EtcdMethod]) -> [String: Set<String>] { ["grpc_method": Set(methods.map(\.name))] }
+
     /// Reads of keys; Kubernetes lists with `RangeStream` from etcd 3.7 on.
-    static let range: RequestKind = RequestKind("range", ["grpc_method": ["Range", "RangeStream"]])
+    static let range: RequestKind = RequestKind("range", labels(of: [.range, .rangeStream]))
 
     /// All kinds, in the order of messages.
-    static let all = [
+    static let all: [RequestKind] = [
         range,
-        RequestKind("put", ["grpc_method": ["Put"]]),
-        RequestKind("delete", ["grpc_method": ["DeleteRange"]]),
-        RequestKind("txn", ["grpc_method": ["Txn"]]),
-        RequestKind("watch", ["grpc_service": ["etcdserverpb.Watch"]]),
-        RequestKind("lease", ["grpc_service": ["etcdserverpb.Lease"]]),
+        RequestKind("put", labels(of: [.put])),
+        RequestKind("delete", labels(of: [.deleteRange])),
+        RequestKind("txn", labels(of: [.txn])),
+        RequestKind("watch", ["grpc_service": [EtcdMethod.watch.service]]),
+        RequestKind("lease", ["grpc_service": [EtcdMethod.leaseGrant.service]]),
     ]
 
     /// The series of all kinds.

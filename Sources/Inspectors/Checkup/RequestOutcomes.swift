@@ -30,11 +30,12 @@ package struct RequestOutcomes: Sendable {
     }
 
     private static let counters: [(kind: Kind, all: MetricSeries, good: MetricSeries)] = Kind.allCases.map { kind in
-        let methods: Set<String> = kind == .reads ? ["Range"] : ["Put", "DeleteRange", "Txn", "LeaseGrant"]
+        let labels: [String: Set<String>] = RequestKind.labels(
+            of: kind == .reads ? [.range] : [.put, .deleteRange, .txn, .leaseGrant])
         let name = "grpc_server_handled_total"
         return (
-            kind, MetricSeries(name, ["grpc_method": methods]),
-            MetricSeries(name, ["grpc_method": methods, "grpc_code": ["OK", "Canceled"]])
+            kind, MetricSeries(name, labels),
+            MetricSeries(name, labels.merging(["grpc_code": ["OK", "Canceled"]]) { $1 })
         )
     }
 

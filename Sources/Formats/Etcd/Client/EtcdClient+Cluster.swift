@@ -1,3 +1,5 @@
+import Model
+
 extension EtcdClient {
     /// The members of the cluster.
     ///

@@ -1,3 +1,4 @@
+import Model
 public import Transport
 
 /// A client of one member of an etcd cluster.

@@ -1,3 +1,5 @@
+import Model
+
 /// The calls of etcd's downgrade to the former minor version; both can be repeated.
 public struct EtcdDowngrade: Sendable {
     private let client: EtcdClient

@@ -29,9 +29,9 @@ public struct EtcdPages: Sendable {
     /// How many writes of keys the member has rejected because of an alarm CORRUPT; nil if it serves no metrics.
     package func writesRejectedAsCorrupt() async throws(EtcdError) -> Int64? {
         guard let page = try await page("/metrics", nil) else { return nil }
-        let names = ["Put", "Txn", "DeleteRange"].map {
-            "grpc_server_handled_total{grpc_code=\"DataLoss\",grpc_method=\"\($0)\",grpc_service=\"etcdserverpb.KV\","
-                + "grpc_type=\"unary\"}"
+        let names = [EtcdMethod.put, .txn, .deleteRange].map {
+            "grpc_server_handled_total{grpc_code=\"DataLoss\",grpc_method=\"\($0.name)\","
+                + "grpc_service=\"\($0.service)\",grpc_type=\"unary\"}"
         }
         return Int64(exactly: names.compactMap { Self.metric($0, in: page) }.reduce(0, +))
     }

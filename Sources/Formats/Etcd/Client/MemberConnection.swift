@@ -1,3 +1,4 @@
+import Model
 import Transport
 
 /// One connection on which a member has proven its ID, for calls that change this member alone.

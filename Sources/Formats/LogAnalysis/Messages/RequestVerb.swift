@@ -1,3 +1,5 @@
+import Model
+
 /// What a request does.
 enum RequestVerb: Int, CaseIterable {
     case get, list, count, put, delete, txn, compact, leaseGrant, leaseRevoke, authenticate, auth, defragment, hash
@@ -9,24 +11,21 @@ enum RequestVerb: Int, CaseIterable {
     /// The same value for all verbs of one gRPC method.
     var method: RequestVerb { self == .list || self == .count ? .get : self }
 
+    /// The methods that reports name; the more frequent ones come first.
+    private static let methods: [(EtcdMethod, RequestVerb)] = [
+        (.range, .get), (.txn, .txn), (.put, .put), (.deleteRange, .delete), (.compact, .compact),
+        (.leaseGrant, .leaseGrant), (.leaseRevoke, .leaseRevoke), (.authenticate, .authenticate),
+        (.defragment, .defragment), (.hash, .hash), (.hashKV, .hash), (.status, .status),
+    ]
+    /// Only the end of a path is compared, because a collector of logs may have escaped its slashes.
+    private static let endings: [(text: [UInt8], verb: RequestVerb)] = methods.map { (Array("/\($0.name)".utf8), $1) }
+    private static let authService: [UInt8] = Array("/\(EtcdMethod.authenticate.service)/".utf8)
+
     /// The verb of a gRPC method, such as `/etcdserverpb.KV/Range`.
     init(method: Bytes) {
-        self =
-            switch method {
-            case _ where method.hasSuffix("/Range"): .get
-            case _ where method.hasSuffix("/Txn"): .txn
-            case _ where method.hasSuffix("/Put"): .put
-            case _ where method.hasSuffix("/DeleteRange"): .delete
-            case _ where method.hasSuffix("/Compact"): .compact
-            case _ where method.hasSuffix("/LeaseGrant"): .leaseGrant
-            case _ where method.hasSuffix("/LeaseRevoke"): .leaseRevoke
-            case _ where method.hasSuffix("/Authenticate"): .authenticate
-            case _ where method.hasPrefix("/etcdserverpb.Auth/"): .auth
-            case _ where method.hasSuffix("/Defragment"): .defragment
-            case _ where method.hasSuffix("/Hash") || method.hasSuffix("/HashKV"): .hash
-            case _ where method.hasSuffix("/Status"): .status
-            default: .other
-            }
+        let path: UnsafeRawBufferPointer = method.buffer
+        let named: RequestVerb? = Self.endings.first { path.suffix($0.text.count).elementsEqual($0.text) }?.verb
+        self = named ?? (path.starts(with: Self.authService) ? .auth : .other)
     }
 
     /// The verb of a field of etcd's `InternalRaftRequest`, or of the operation of a trace; nil for other names.

@@ -90,7 +90,7 @@ final class Call {
         if !isOwn { loop.calls.add(self) }
     }
 
-    var method: TrafficMethod { head.method }
+    var method: EtcdMethod { head.method }
     /// The token as the client sent it.
     var token: [UInt8] { head.token }
     var client: TrafficClient { head.token.isEmpty ? peer.client : peer.client(token: head.token, loop.tokens) }

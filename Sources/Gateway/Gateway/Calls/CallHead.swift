@@ -1,9 +1,10 @@
 import HTTP2
+import Model
 import Traffic
 
 /// What the headers of a gRPC request say.
 struct CallHead {
-    private(set) var method: TrafficMethod = .unknown
+    private(set) var method: EtcdMethod = .unknown
     /// The token as the client sent it; empty if there is none.
     private(set) var token: [UInt8] = []
     /// The nanoseconds of `grpc-timeout`.
@@ -25,7 +26,7 @@ struct CallHead {
     mutating func read(name: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer) {
         if name.first == UInt8(ascii: ":") {
             guard name.spells(":path") else { return }
-            method = TrafficMethod(path: value)
+            method = EtcdMethod(path: value)
             if method == .unknown { path = Array(value) }
         } else if name.spells("grpc-timeout") {
             timeout = CallTimeout.nanoseconds(value)

@@ -30,7 +30,7 @@ enum CallKind: CaseIterable {
     ///   - method: The method of the call.
     ///   - isWrite: Whether its request may change something.
     ///   - isSerializable: Whether its request has only serializable ranges.
-    init(_ method: TrafficMethod, isWrite: Bool, isSerializable: Bool) {
+    init(_ method: EtcdMethod, isWrite: Bool, isSerializable: Bool) {
         switch method {
         case .watch: self = .watch
         case .leaseKeepAlive, .observe: self = .stream

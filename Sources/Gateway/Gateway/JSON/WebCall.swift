@@ -42,7 +42,7 @@ final class WebCall: CallSink {
     private var wholeBytes: Int = 0
     private var call: Call?
     private var translation: (reader: JSONRequestReader, writer: JSONAnswerWriter)?
-    private var shape: TrafficMethod.Shape = .unary
+    private var shape: EtcdMethod.Shape = .unary
     private var hasRequest: Bool = false
     /// The bytes of a stream's requests that the call has not passed on.
     private var unsent: Int = 0

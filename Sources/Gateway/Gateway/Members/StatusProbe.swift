@@ -79,7 +79,7 @@ final class StatusProbe: CallSink {
         if silence >= Self.deadTime { member.disconnect("it has been silent for 15s") }
     }
 
-    private func begin(_ method: TrafficMethod, message: [UInt8], token: [UInt8]) -> Call? {
+    private func begin(_ method: EtcdMethod, message: [UInt8], token: [UInt8]) -> Call? {
         guard let link = member.link(for: .probe, isStream: false) else { return nil }
         let call = Call(loop: loop, peer: .gateway, sink: self, isOwn: true)
         // Without a deadline, a token of another cluster would let the call wait forever.

@@ -5,7 +5,7 @@ import Traffic
 /// Changes the answers that would lead a client past the gateway, and rejects the calls that mean one member.
 enum AnswerRewriter {
     /// Why the gateway does not pass a method.
-    static func refusal(of method: TrafficMethod) -> CallStatus? {
+    static func refusal(of method: EtcdMethod) -> CallStatus? {
         switch method {
         case .defragment: refusal("Defragment", command: "defrag")
         case .moveLeader: refusal("MoveLeader", command: "move-leader")
@@ -14,7 +14,7 @@ enum AnswerRewriter {
     }
 
     /// Whether the answer of a method must be whole before it passes.
-    static func rewrites(_ method: TrafficMethod) -> Bool {
+    static func rewrites(_ method: EtcdMethod) -> Bool {
         switch method {
         case .authenticate, .status, .memberList, .memberAdd, .memberRemove, .memberUpdate, .memberPromote: true
         default: false

@@ -1,3 +1,4 @@
+import Model
 import Traffic
 
 /// Creates the relay of a stream.

@@ -8,7 +8,7 @@ public struct MeterTicket {
     fileprivate var start: Int64 = 0
     fileprivate var bytes: Int = 0
     fileprivate var verb: Int = 0
-    fileprivate var method: TrafficMethod = .unknown
+    fileprivate var method: EtcdMethod = .unknown
     fileprivate var isRead: Bool = false
     fileprivate var isList: Bool = false
 }
@@ -191,7 +191,7 @@ public final class TrafficMeter {
 
     /// Counts a message for a client on a watch or keep-alive stream.
     public func sent(
-        _ bytes: Int, _ method: TrafficMethod, on stream: inout MeteredStream, to client: TrafficClient, member: String
+        _ bytes: Int, _ method: EtcdMethod, on stream: inout MeteredStream, to client: TrafficClient, member: String
     ) {
         let (counts, verb) = (TrafficTally.Counts(responseBytes: Int64(bytes)), method.verb.index)
         add(counts, verb, place(of: client), resource(verb, of: &stream))

@@ -1,7 +1,9 @@
+package import Model
+
 /// A path of etcd's JSON API, with the gRPC method that serves it.
 package struct JSONRoute: Sendable {
     /// The method.
-    package let method: TrafficMethod
+    package let method: EtcdMethod
     /// The positions of the request and the answer in `MessageLayout.all`.
     let request: Int
     let answer: Int
@@ -15,7 +17,7 @@ package struct JSONRoute: Sendable {
         self = route
     }
 
-    private init?(_ method: TrafficMethod, request: String, answer: String) {
+    private init?(_ method: EtcdMethod, request: String, answer: String) {
         guard let request = MessageLayout.index(of: request), let answer = MessageLayout.index(of: answer) else {
             return nil
         }
@@ -26,7 +28,7 @@ package struct JSONRoute: Sendable {
         all[row.path[...]] = JSONRoute(row.method, request: row.request, answer: row.answer)
     }
 
-    static let declarations: [(path: String, method: TrafficMethod, request: String, answer: String)] = [
+    static let declarations: [(path: String, method: EtcdMethod, request: String, answer: String)] = [
         ("kv/range", .range, "RangeRequest", "RangeResponse"),
         ("kv/put", .put, "PutRequest", "PutResponse"),
         ("kv/deleterange", .deleteRange, "DeleteRangeRequest", "DeleteRangeResponse"),

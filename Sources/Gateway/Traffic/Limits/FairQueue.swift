@@ -1,3 +1,5 @@
+import Model
+
 /// A request that waits for a bucket.
 final class WaitingRequest {
     let call: UInt64
@@ -14,7 +16,7 @@ final class WaitingRequest {
     var rule: LimitRule
     /// The bucket in whose queue the request is.
     var bucket: LimitBucket?
-    private let method: TrafficMethod
+    private let method: EtcdMethod
     /// A copy of the message, because the rule is chosen again after the wait; nil if it is unreadable.
     private let message: [UInt8]?
 

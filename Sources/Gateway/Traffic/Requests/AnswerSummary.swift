@@ -1,3 +1,5 @@
+public import Model
+
 /// The size, revision and number of keys of an answer, read while its bytes pass.
 ///
 /// The bytes can be cut anywhere. Keys and values are skipped by their length, so a large answer costs little, and the
@@ -42,7 +44,7 @@ public struct AnswerSummary: Sendable {
     private var digits: Int = 0
 
     /// Creates the summary of an answer that has not begun.
-    public init(_ method: TrafficMethod) {
+    public init(_ method: EtcdMethod) {
         root =
             switch method {
             case .range: .range

@@ -7,7 +7,7 @@ public import Model
 /// the reader rejects, such as groups. Therefore an unreadable request is assumed to do the most that its method can.
 public struct RequestSummary {
     /// The method.
-    public let method: TrafficMethod
+    public let method: EtcdMethod
     /// The size of the message.
     public let bytes: Int
     /// What the request does; for a transaction, its first of Put, DeleteRange and Range.
@@ -29,7 +29,7 @@ public struct RequestSummary {
     private static let deepestNesting: Int = 128
 
     /// Reads the body of a call with one request: the 5 bytes of gRPC's prefix, and the message.
-    public init(_ method: TrafficMethod, body: UnsafeRawBufferPointer) {
+    public init(_ method: EtcdMethod, body: UnsafeRawBufferPointer) {
         guard body.count >= 5, body[0] == 0,
             UInt32(bigEndian: body.loadUnaligned(fromByteOffset: 1, as: UInt32.self)) == body.count - 5
         else {
@@ -40,7 +40,7 @@ public struct RequestSummary {
     }
 
     /// Reads one message without gRPC's prefix.
-    public init(_ method: TrafficMethod, message: UnsafeRawBufferPointer) {
+    public init(_ method: EtcdMethod, message: UnsafeRawBufferPointer) {
         self.init(unreadable: method, bytes: message.count)
         (self.message, isReadable) = (message, true)
         do {
@@ -51,7 +51,7 @@ public struct RequestSummary {
     }
 
     /// Creates the summary of a message that is damaged or compressed.
-    init(unreadable method: TrafficMethod, bytes: Int) {
+    init(unreadable method: EtcdMethod, bytes: Int) {
         self.method = method
         self.bytes = bytes
         message = .nothing

@@ -1,3 +1,4 @@
+import Model
 package import Transport
 
 /// Sends many transactions over one connection to one member without waiting, so that they are proposed in order.

@@ -1,110 +1,22 @@
-public import Model
+import Glibc
 
-/// A gRPC method of etcd 3.4 to 3.7, as the gateway sees it.
-public enum TrafficMethod: UInt8, CaseIterable, Sendable {
-    /// `KV/Range`.
-    case range
-    /// `KV/RangeStream`.
-    case rangeStream
-    /// `KV/Put`.
-    case put
-    /// `KV/DeleteRange`.
-    case deleteRange
-    /// `KV/Txn`.
-    case txn
-    /// `KV/Compact`.
-    case compact
-    /// `Watch/Watch`.
+/// A gRPC method of etcd 3.4 to 3.7.
+///
+/// The client, the gateway, the checks and the analysis of logs all take etcd's methods from here. A gateway asks for
+/// their traits with each call, so these are switches that other modules can inline, and they allocate nothing.
+public enum EtcdMethod: UInt8, CaseIterable, Sendable {
+    case range, rangeStream, put, deleteRange, txn, compact
     case watch
-    /// `Lease/LeaseGrant`.
-    case leaseGrant
-    /// `Lease/LeaseRevoke`.
-    case leaseRevoke
-    /// `Lease/LeaseKeepAlive`.
-    case leaseKeepAlive
-    /// `Lease/LeaseTimeToLive`.
-    case leaseTimeToLive
-    /// `Lease/LeaseLeases`.
-    case leaseLeases
-    /// `Cluster/MemberAdd`.
-    case memberAdd
-    /// `Cluster/MemberRemove`.
-    case memberRemove
-    /// `Cluster/MemberUpdate`.
-    case memberUpdate
-    /// `Cluster/MemberList`.
-    case memberList
-    /// `Cluster/MemberPromote`.
-    case memberPromote
-    /// `Maintenance/Alarm`.
-    case alarm
-    /// `Maintenance/Status`.
-    case status
-    /// `Maintenance/Defragment`.
-    case defragment
-    /// `Maintenance/Hash`.
-    case hash
-    /// `Maintenance/HashKV`.
-    case hashKV
-    /// `Maintenance/Snapshot`.
-    case snapshot
-    /// `Maintenance/MoveLeader`.
-    case moveLeader
-    /// `Maintenance/Downgrade`.
-    case downgrade
-    /// `Auth/Authenticate`.
-    case authenticate
-    /// `Auth/AuthEnable`.
-    case authEnable
-    /// `Auth/AuthDisable`.
-    case authDisable
-    /// `Auth/AuthStatus`.
-    case authStatus
-    /// `Auth/UserAdd`.
-    case userAdd
-    /// `Auth/UserGet`.
-    case userGet
-    /// `Auth/UserList`.
-    case userList
-    /// `Auth/UserDelete`.
-    case userDelete
-    /// `Auth/UserChangePassword`.
-    case userChangePassword
-    /// `Auth/UserGrantRole`.
-    case userGrantRole
-    /// `Auth/UserRevokeRole`.
-    case userRevokeRole
-    /// `Auth/RoleAdd`.
-    case roleAdd
-    /// `Auth/RoleGet`.
-    case roleGet
-    /// `Auth/RoleList`.
-    case roleList
-    /// `Auth/RoleDelete`.
-    case roleDelete
-    /// `Auth/RoleGrantPermission`.
-    case roleGrantPermission
-    /// `Auth/RoleRevokePermission`.
-    case roleRevokePermission
-    /// `Lock/Lock`.
-    case lock
-    /// `Lock/Unlock`.
-    case unlock
-    /// `Election/Campaign`.
-    case campaign
-    /// `Election/Proclaim`.
-    case proclaim
-    /// `Election/Leader`.
-    case leader
-    /// `Election/Observe`.
-    case observe
-    /// `Election/Resign`.
-    case resign
-    /// `Health/Check`.
-    case healthCheck
-    /// `Health/Watch`.
-    case healthWatch
-    /// Any other path; it passes as a write.
+    case leaseGrant, leaseRevoke, leaseKeepAlive, leaseTimeToLive, leaseLeases
+    case memberAdd, memberRemove, memberUpdate, memberList, memberPromote
+    case alarm, status, defragment, hash, hashKV, snapshot, moveLeader, downgrade
+    case authenticate, authEnable, authDisable, authStatus
+    case userAdd, userGet, userList, userDelete, userChangePassword, userGrantRole, userRevokeRole
+    case roleAdd, roleGet, roleList, roleDelete, roleGrantPermission, roleRevokePermission
+    case lock, unlock
+    case campaign, proclaim, leader, observe, resign
+    case healthCheck, healthWatch
+    /// Any other path; a gateway passes it as a write.
     case unknown
 
     /// How many messages a call has in each direction.
@@ -120,14 +32,14 @@ public enum TrafficMethod: UInt8, CaseIterable, Sendable {
     /// Finds the method of an HTTP/2 path, such as `/etcdserverpb.KV/Range`.
     public init(path: UnsafeRawBufferPointer) {
         // gRPC's server accepts a path without its first slash, so rules must apply to that form too.
-        let name = path.first == UInt8(ascii: "/") ? UnsafeRawBufferPointer(rebasing: path[1...]) : path
+        let skipped: Int = path.first == UInt8(ascii: "/") ? 0 : 1
         self = .unknown
+        guard let start = path.baseAddress else { return }
         for method in Self.known {
-            let text = method.literal
-            guard text.utf8CodeUnitCount == name.count + 1 else { continue }
-            guard name.isEqual(to: UnsafeRawBufferPointer(start: text.utf8Start + 1, count: name.count)) else {
-                continue
-            }
+            let text: StaticString = method.literal
+            guard text.utf8CodeUnitCount == path.count + skipped,
+                memcmp(start, text.utf8Start + skipped, path.count) == 0
+            else { continue }
             self = method
             return
         }
@@ -136,16 +48,22 @@ public enum TrafficMethod: UInt8, CaseIterable, Sendable {
     /// Finds the method of a path.
     public init(path: String) {
         var path = path
-        self = path.withUTF8 { TrafficMethod(path: UnsafeRawBufferPointer($0)) }
+        self = path.withUTF8 { EtcdMethod(path: UnsafeRawBufferPointer($0)) }
     }
 
-    private static let known: [TrafficMethod] = allCases.filter { $0 != .unknown }
+    private static let known: [EtcdMethod] = allCases.filter { $0 != .unknown }
 
     /// The HTTP/2 path; empty for an unknown method.
     public var path: String { literal.description }
 
+    /// The label `grpc_service` in etcd's metrics, such as `etcdserverpb.KV`.
+    public var service: String { String(path.split(separator: "/").first ?? "") }
+
+    /// The label `grpc_method` in etcd's metrics, such as `Range`.
+    public var name: String { String(path.split(separator: "/").last ?? "") }
+
     /// What the method does.
-    public var verb: TrafficVerb {
+    @inlinable public var verb: TrafficVerb {
         switch self {
         case .range, .rangeStream: .range
         case .put: .put
@@ -173,7 +91,7 @@ public enum TrafficMethod: UInt8, CaseIterable, Sendable {
     }
 
     /// Whether a call can change the cluster; `RequestSummary.isWrite` also reads the request.
-    public var mayWrite: Bool {
+    @inlinable public var mayWrite: Bool {
         switch self {
         case .range, .rangeStream, .watch, .leaseKeepAlive, .leaseTimeToLive, .leaseLeases, .memberList, .status, .hash,
             .hashKV, .snapshot, .authenticate, .authStatus, .userGet, .userList, .roleGet, .roleList, .leader, .observe,
@@ -183,8 +101,18 @@ public enum TrafficMethod: UInt8, CaseIterable, Sendable {
         }
     }
 
+    /// Whether a call can be repeated without harm, whatever its request is.
+    ///
+    /// A second compaction to the same revision has no effect either, but its answer is an error.
+    public var isIdempotent: Bool {
+        switch self {
+        case .alarm, .authEnable, .authDisable, .userChangePassword, .userGrantRole, .roleGrantPermission: true
+        default: !mayWrite
+        }
+    }
+
     /// How many messages a call has in each direction.
-    public var shape: Shape {
+    @inlinable public var shape: Shape {
         switch self {
         case .watch, .leaseKeepAlive: .bidirectional
         case .rangeStream, .snapshot, .observe, .healthWatch: .serverStream
@@ -193,7 +121,7 @@ public enum TrafficMethod: UInt8, CaseIterable, Sendable {
     }
 
     /// Whether a call with one request can stay open for any time.
-    public var waitsWithoutEnd: Bool {
+    @inlinable public var waitsWithoutEnd: Bool {
         switch self {
         case .lock, .campaign, .observe, .healthWatch: true
         default: false
