@@ -95,8 +95,10 @@ let package = Package(
         // Layer 3: what is done with clusters.
         library(
             "Data/Archive", ["Model", "System", "Threads", "Transport", "Etcd", "Crypto", "CPlatform", "CZstd"], bytes),
-        library("Data/Replication", ["Model", "System", "Threads", "Transport", "Etcd", "Crypto", "CPlatform"]),
         library("Formats/Kubernetes", ["Model", "Etcd"]),
+        library(
+            "Data/Replication",
+            ["Model", "System", "Threads", "Transport", "Etcd", "Kubernetes", "Crypto", "CPlatform"]),
         library("Data/KeyRestore", ["Model", "Crypto", "Etcd", "Kubernetes"]),
         library("Server/EtcdStore", ["Model", "System", "Store", "Transport", "Etcd"]),
         library("Inspectors", ["Model"]),
@@ -204,9 +206,9 @@ let package = Package(
         tests(of: "Archive", ["TestSupport", "Model", "Etcd", "Crypto", "Transport"]),
         tests(of: "Trends", ["TestSupport", "Model", "System", "Telemetry", "Store", "Inspectors"]),
         tests(of: "Past", ["TestSupport", "Model", "Etcd", "Archive", "Crypto", "Transport"]),
-        tests(of: "Replication", ["TestSupport", "Model", "Etcd", "Crypto", "Transport"]),
+        tests(of: "Replication", ["TestSupport", "Model", "Etcd", "Kubernetes", "Crypto", "Transport"]),
         tests(of: "Hosts", ["TestSupport", "Model", "System", "Crypto", "Transport", "Etcd", "Archive"]),
-        tests(of: "Kubernetes", ["Model", "TestSupport"]),
+        tests(of: "Kubernetes", ["Model", "Etcd", "TestSupport"]),
         tests(of: "KeyRestore", ["Model", "Etcd", "Kubernetes", "TestSupport"]),
         tests(of: "Pods", ["Model", "Transport", "Crypto", "TestSupport"]),
         tests(of: "Inspectors", ["Model"]),

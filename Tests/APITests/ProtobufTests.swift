@@ -26,7 +26,7 @@ struct ProtobufTests {
         "Documents from kubectl are parsed",
         arguments: zip([accessReview, namespace, secret], documents))
     func vectors(hex: String, document: Value) throws {
-        let read = try ProtobufDocument.read(try Self.bytes(hex))
+        let read = try ObjectDecoder.sent(try Self.bytes(hex))
         #expect(read == document, "\(read.json)")
     }
 
@@ -51,7 +51,7 @@ struct ProtobufTests {
             [0x08, 0x1E] + Self.field(2, preconditions) + [0x18, 0x01] + Self.field(4, Array("Orphan".utf8))
             + Self.field(5, Array("All".utf8)) + [0x51] + [UInt8](repeating: 7, count: 8) + [0x5D, 1, 2, 3, 4]
             + [0xB0, 0x01, 0x05]
-        let read = try ProtobufDocument.read(Self.document("DeleteOptions", options))
+        let read = try ObjectDecoder.sent(Self.document("DeleteOptions", options))
         let expected: Value = [
             "apiVersion": "v1", "kind": "DeleteOptions", "gracePeriodSeconds": 30,
             "preconditions": ["uid": "u-1", "resourceVersion": "7"], "orphanDependents": true,
@@ -61,7 +61,7 @@ struct ProtobufTests {
         let metadata =
             Self.field(1, Array("s".utf8)) + Self.field(11, Self.field(1, Array("k".utf8)) + Self.field(2, []))
             + Self.field(14, Array("a/b".utf8)) + Self.field(14, Array("c/d".utf8))
-        let secret = try ProtobufDocument.read(
+        let secret = try ObjectDecoder.sent(
             Self.document("Secret", Self.field(1, metadata) + Self.field(2, Self.field(1, Array("empty".utf8)))))
         #expect(secret["metadata"] == ["name": "s", "labels": ["k": ""], "finalizers": ["a/b", "c/d"]])
         #expect(secret["data"] == ["empty": ""])
@@ -72,13 +72,13 @@ struct ProtobufTests {
         for hex in [Self.accessReview, Self.namespace, Self.secret] {
             let whole = try Self.bytes(hex)
             for length in 0..<whole.count {
-                _ = try? ProtobufDocument.read(Array(whole.prefix(length)))
+                _ = try? ObjectDecoder.sent(Array(whole.prefix(length)))
             }
             for index in whole.indices {
                 for byte: UInt8 in [0x00, 0x01, 0x7F, 0x80, 0xFF, whole[index] ^ 0x07] {
                     var changed = whole
                     changed[index] = byte
-                    _ = try? ProtobufDocument.read(changed)
+                    _ = try? ObjectDecoder.sent(changed)
                 }
             }
         }
@@ -93,7 +93,7 @@ struct ProtobufTests {
                 let bytes = (0..<Int.random(in: 0..<60, using: &random)).map { _ in
                     UInt8.random(in: Bool.random(using: &random) ? 0...40 : 0...255, using: &random)
                 }
-                _ = try? ProtobufDocument.read(Self.document(kind, bytes))
+                _ = try? ObjectDecoder.sent(Self.document(kind, bytes))
             }
         }
     }
@@ -125,7 +125,7 @@ struct ProtobufTests {
         ])
     func reasons(hex: String, reason: String) throws {
         let bytes = try Self.bytes("6b387300" + hex)
-        #expect(throws: ProtobufProblem.malformed(reason)) { try ProtobufDocument.read(bytes) }
+        #expect(throws: ProtobufProblem.malformed(reason)) { try ObjectDecoder.sent(bytes) }
     }
 
     @Test("Deep nesting and endless repetition are rejected quickly")
@@ -136,12 +136,12 @@ struct ProtobufTests {
         }
         // Where the schema has no further messages, the nested bytes are read as text, which is not valid.
         #expect(throws: ProtobufProblem.self) {
-            try ProtobufDocument.read(Self.document("SelfSubjectAccessReview", nested))
+            try ObjectDecoder.sent(Self.document("SelfSubjectAccessReview", nested))
         }
         let many = [UInt8](repeating: 0x0A, count: 1) + [0x00]
         let endless = Self.document("Namespace", Array(repeatElement(many, count: 200_000).joined()))
         #expect(throws: ProtobufProblem.malformed("a message has more than 100000 fields")) {
-            try ProtobufDocument.read(endless)
+            try ObjectDecoder.sent(endless)
         }
     }
 

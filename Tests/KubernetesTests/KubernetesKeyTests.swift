@@ -1,3 +1,4 @@
+import Etcd
 import Kubernetes
 import Testing
 
@@ -21,9 +22,27 @@ struct KubernetesKeyTests {
 
     @Test(
         "Other keys are no objects",
-        arguments: ["/app/pods/a", "/registry/health", "/registry/pods/a/b/c", "/registry/pods/a/", "/registry/a.b/c"])
+        arguments: [
+            "/app/pods/a", "/registry/health", "/registry/pods/a/b/c", "/registry/pods/a/", "/registry/a.b/c",
+            "/registry/services/web", "/registry/services//web", "/registry/pods//a", "/registry//a", "/registry/pods/",
+        ])
     func others(text: String) {
         #expect(KubernetesKey(Array(text.utf8)) == nil)
+    }
+
+    @Test(
+        "Reports group also the keys that are no objects",
+        arguments: [
+            ("/registry/pods/shop/a/b", "/registry/pods/", "/registry/pods/shop/"),
+            ("/registry/pods//a", "/registry/pods/", "/registry/pods//"), ("/registry/health", "/registry/", ""),
+            ("/openshift.io/services/specs/a/b", "/openshift.io/services/specs/", "/openshift.io/services/specs/a/"),
+            ("/registry/a.b/c", "/registry/a.b/", ""), ("/registry/a.b/c/d", "/registry/a.b/c/", ""),
+            ("/app/a.b/c/d/e", "/app/a.b/", ""), ("/registry", "", ""), ("", "", ""),
+        ])
+    func groups(key: String, prefix: String, namespace: String) {
+        let lengths = Array(key.utf8).withUnsafeBytes { KeyGrouping.kubernetes.prefixLengths(of: $0) }
+        #expect(key.prefix(lengths.prefix) == prefix)
+        #expect(key.prefix(lengths.namespace) == namespace)
     }
 
     @Test(

@@ -1,3 +1,5 @@
+import Kubernetes
+
 /// Sample keys and values in the form that a Kubernetes API server stores.
 ///
 /// The same seed creates the same data.
@@ -94,7 +96,7 @@ struct SampleKeyspace: Sendable {
         let metadata = field(1, Array(name.utf8)) + field(3, Array(namespace.utf8)) + field(4, [])
         let object = field(1, metadata) + field(2, Array(content))
         let type = field(1, Array(kind.apiVersion.utf8)) + field(2, Array(kind.name.utf8))
-        return [0x6B, 0x38, 0x73, 0x00] + field(1, type) + field(2, object) + field(3, []) + field(4, [])
+        return ObjectDecoder.mark + field(1, type) + field(2, object) + field(3, []) + field(4, [])
     }
 
     /// Returns a length-delimited field of protobuf.

@@ -75,7 +75,7 @@ package struct KeyRestoreRequest: Structure {
         guard prefixes.isEmpty, keys.isEmpty else {
             return prefixes.map { $0.bytes.isEmpty ? .all : .prefix($0.bytes) } + keys.map { .key($0.bytes) }
         }
-        return (kubernetes.registry.map { [$0] } ?? KubernetesKey.registries).map { .prefix($0) }
+        return (kubernetes.registry.map { [$0] } ?? KubernetesKeyParts.registries).map { .prefix($0) }
     }
 
     /// Whether a key in ``ranges`` is selected.

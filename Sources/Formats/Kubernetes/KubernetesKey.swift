@@ -1,11 +1,7 @@
-/// The key of a Kubernetes object, split into resource, namespace and name.
-///
-/// An API server stores an object under `REGISTRY/[GROUP/]RESOURCE/[NAMESPACE/]NAME`. Only custom resources and a few
-/// others have a group there, and it always contains a dot.
-package struct KubernetesKey: Sendable, Hashable {
-    /// The prefixes under which Kubernetes and OpenShift store their objects.
-    package static let registries: [String] = ["/registry/", "/kubernetes.io/", "/openshift.io/"]
+import Etcd
 
+/// The key of a Kubernetes object, split into resource, namespace and name.
+package struct KubernetesKey: Sendable, Hashable {
     /// The prefix of all objects, with a slash at the end.
     package let registry: String
     /// The API group; empty if the key has none.
@@ -45,25 +41,21 @@ package struct KubernetesKey: Sendable, Hashable {
     ///
     /// `registry` is the `--etcd-prefix` of the API server with a slash at the end; nil for the usual ones.
     package init?(_ key: [UInt8], registry: String? = nil) {
-        guard let registry = (registry.map { [$0] } ?? Self.registries).first(where: { key.starts(with: $0.utf8) })
+        let registries: [String] = registry.map { [$0] } ?? KubernetesKeyParts.registries
+        guard let registry = registries.first(where: { key.starts(with: $0.utf8) }),
+            let parts = key.withUnsafeBytes({ KubernetesKeyParts($0, registryLength: registry.utf8.count) })
         else { return nil }
-        var parts: ArraySlice<String> = []
-        for bytes in key.dropFirst(registry.utf8.count).split(separator: 0x2F, omittingEmptySubsequences: false) {
-            guard !bytes.isEmpty, let part = String(validating: bytes, as: UTF8.self) else { return nil }
-            parts.append(part)
-        }
-        guard var place = parts.popFirst() else { return nil }
-        var group = ""
-        if place.utf8.contains(UInt8(ascii: ".")) {
-            guard let resource = parts.popFirst() else { return nil }
-            (group, place) = (place, resource)
-        } else if place == "services", let part = parts.popFirst() {
-            place += "/" + part
-        }
-        guard let name = parts.popLast(), parts.count <= 1 else { return nil }
+        let rest: ArraySlice<UInt8> = key.dropFirst(registry.utf8.count)
+        let slash: UInt8 = UInt8(ascii: "/")
+        guard String(validating: rest, as: UTF8.self) != nil, !key[parts.nameStart...].contains(slash),
+            !rest.split(separator: slash, omittingEmptySubsequences: false).contains(where: \.isEmpty)
+        else { return nil }
+        func text(_ part: Range<Int>?) -> String { part.map { String(decoding: key[$0], as: UTF8.self) } ?? "" }
+        let place: String = text(parts.resource)
         self.init(
-            registry: registry, group: group, resource: group.isEmpty ? Self.resources[place] ?? place : place,
-            namespace: parts.first ?? "", name: name)
+            registry: registry, group: text(parts.group),
+            resource: parts.group == nil ? Self.resources[place] ?? place : place, namespace: text(parts.namespace),
+            name: text(parts.nameStart..<key.count))
     }
 
     /// The prefix of all objects of this resource.

@@ -9,8 +9,8 @@ package struct StoredObjectValue: Sendable {
 
     /// Decodes a value; nil if it is encrypted, damaged or no object.
     package init?(_ bytes: [UInt8]) {
-        if bytes.starts(with: StorageDecoder.mark) {
-            guard let object = try? StorageDecoder().object(bytes) else { return nil }
+        if bytes.starts(with: ObjectDecoder.mark) {
+            guard let object = try? ObjectDecoder.stored(bytes) else { return nil }
             (document, unknownFields) = (object.document, Self.unknownFields(in: object.document, at: ""))
         } else {
             guard bytes.first == UInt8(ascii: "{"), let value = try? Value(exactJSON: bytes) else { return nil }

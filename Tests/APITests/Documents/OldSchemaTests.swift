@@ -3,6 +3,7 @@ import TestSupport
 import Testing
 
 @testable import API
+@testable import Kubernetes
 
 /// The schemas in the forms that older clients and CustomResourceDefinitions need.
 @Suite(.timeLimit(.minutes(5)))
@@ -42,16 +43,19 @@ struct OldSchemaTests {
         let answer = try await api.call("GET", "/openapi/v2", headers: ["Accept": type])
         #expect(answer.header("Content-Type") == "application/com.github.proto-openapi.spec.v2.v1.0+protobuf")
         // Fields 8 (paths) and 9 (definitions), with the pairs of a name and a value below them.
-        let schema = ProtobufMessage([(4, "description", .text), (22, "type", .message(.init([(1, "value", .text)])))])
-        let item = ProtobufMessage([(8, "patch", .message(ProtobufMessage([(5, "id", .text)])))])
-        func pairs(_ value: ProtobufMessage) -> ProtobufMessage.Shape {
-            .list(.message(ProtobufMessage([(1, "name", .text), (2, "value", .message(value))])))
-        }
-        let message = ProtobufMessage([
-            (1, "swagger", .text), (8, "paths", .message(ProtobufMessage([(2, "items", pairs(item))]))),
-            (9, "definitions", .message(ProtobufMessage([(1, "items", pairs(schema))]))),
-        ])
-        let read = try message.document(answer.bytes[...])
+        let messages = """
+            Document swagger 8paths:Paths definitions:Definitions
+            Paths 2*items:NamedPath
+            NamedPath name value:Path
+            Path 8patch:Operation
+            Operation 5id
+            Definitions *items:NamedSchema
+            NamedSchema name value:Schema
+            Schema 4description 22type:Type
+            Type value
+            """
+        let decoder = ObjectDecoder(reading: .strict, fields: ObjectFields(kinds: "", messages: messages))
+        let read = Value.object(try decoder.members(of: answer.bytes[...], "Document"))
         #expect(read["swagger"] == "2.0")
         let paths = read[path: "paths", "items"]?.array ?? []
         #expect(paths.contains { $0[path: "value", "patch", "id"] == "patchEtcdCluster" })

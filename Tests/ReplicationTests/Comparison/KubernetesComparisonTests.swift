@@ -1,5 +1,6 @@
 import Etcd
 @testable import Replication
+import Kubernetes
 import TestSupport
 import Testing
 
@@ -28,8 +29,8 @@ struct KubernetesComparisonTests {
         return text("k8s\0") + unknown.bytes
     }
 
-    private func object(_ bytes: [UInt8]) -> KubernetesObject? {
-        bytes.withUnsafeBytes { KubernetesObject(stored: $0) }
+    private func object(_ bytes: [UInt8]) -> ObjectFingerprint? {
+        ObjectFingerprint(stored: bytes)
     }
 
     @Test("Protobuf and JSON are decoded, and the resource version is ignored")
@@ -70,6 +71,16 @@ struct KubernetesComparisonTests {
         #expect(
             KubernetesPlace("example.org/widgets/shop/x", nil)
                 == KubernetesPlace(resource: "example.org/widgets", namespace: "shop"))
+    }
+
+    @Test(
+        "A key without an object has a place too, even if it is not the key of one",
+        arguments: [
+            ("services/specs/shop/web", "services/specs in shop"), ("minions/a.b", "minions"), ("health", "health"),
+            ("example.org/widgets", "example.org/widgets"), ("pods/shop/a/b", "pods in shop"),
+        ])
+    func placesOfKeys(rest: String, place: String) {
+        #expect(KubernetesPlace(rest[...], nil).description == place)
     }
 
     @Test("Objects are counted, and compared by content instead of bytes")

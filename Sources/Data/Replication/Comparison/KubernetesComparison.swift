@@ -1,4 +1,5 @@
 public import Etcd
+internal import Kubernetes
 
 /// Compares the objects in two Kubernetes registries.
 ///
@@ -57,9 +58,9 @@ public struct KubernetesComparison: Sendable {
     private func note(
         _ pair: KeyspaceMerge.Pair, _ item: KeySelection.Item, _ result: inout KubernetesComparisonResult
     ) {
-        let source = pair.source.flatMap { KubernetesObject(stored: $0.value) }
+        let source = pair.source.flatMap { ObjectFingerprint(stored: [UInt8]($0.value)) }
         let isSame = pair.source.map { left in pair.target.map { left.value.isSame(as: $0.value) } ?? false } ?? false
-        let target = isSame ? source : pair.target.flatMap { KubernetesObject(stored: $0.value) }
+        let target = isSame ? source : pair.target.flatMap { ObjectFingerprint(stored: [UInt8]($0.value)) }
         let key = pair.sourceKey(item)
         let place = KubernetesPlace(String(decoding: key.dropFirst(prefix.count), as: UTF8.self)[...], source ?? target)
         if pair.source != nil, source == nil { result.undecodable += 1 }
@@ -75,7 +76,7 @@ public struct KubernetesComparison: Sendable {
     }
 
     private func difference(
-        _ pair: KeyspaceMerge.Pair, _ source: KubernetesObject?, _ target: KubernetesObject?
+        _ pair: KeyspaceMerge.Pair, _ source: ObjectFingerprint?, _ target: ObjectFingerprint?
     ) -> KubernetesDifference.Kind? {
         if pair.target == nil { return .missing }
         if pair.source == nil { return .unexpected }

@@ -1,3 +1,6 @@
+internal import Etcd
+internal import Kubernetes
+
 /// The resource and the namespace of a key.
 public struct KubernetesPlace: Sendable, Hashable, Comparable, CustomStringConvertible {
     /// The part of the key between the registry's prefix and the namespace or name, such as `pods` or
@@ -16,22 +19,20 @@ public struct KubernetesPlace: Sendable, Hashable, Comparable, CustomStringConve
     ///
     /// `rest` is the key without the registry's prefix. `object` is the stored object, if it can be decoded.
     ///
-    /// A key ends with namespace and name, or only with the name. The resource before it has one or more parts (`pods`,
-    /// `services/specs`, `example.org/widgets`), so the object is needed to separate them. Without an object the
-    /// resource is the first part, or the first two parts if the first one is an API group.
-    init(_ rest: Substring, _ object: KubernetesObject?) {
-        let parts = rest.split(separator: "/", omittingEmptySubsequences: false)
+    /// Only the object shows for sure whether the name before the last one is a namespace or a part of the resource.
+    init(_ rest: Substring, _ object: ObjectFingerprint?) {
         if let object {
-            var front = parts[...]
+            var front: [Substring] = rest.split(separator: "/", omittingEmptySubsequences: false)
             if front.last == object.name[...] { front.removeLast() }
             if !object.namespace.isEmpty, front.last == object.namespace[...] { front.removeLast() }
             self.init(resource: front.joined(separator: "/"), namespace: object.namespace)
             return
         }
-        let front = parts.prefix(parts.first?.contains(".") == true ? 2 : 1)
-        let left = parts.dropFirst(front.count)
+        let key: [UInt8] = Array(rest.utf8)
+        let parts: KubernetesKeyParts? = key.withUnsafeBytes { KubernetesKeyParts($0, registryLength: 0) }
         self.init(
-            resource: front.joined(separator: "/"), namespace: left.count > 1 ? String(left[left.startIndex]) : "")
+            resource: String(decoding: key[..<(parts?.resource.upperBound ?? key.count)], as: UTF8.self),
+            namespace: parts?.namespace.map { String(decoding: key[$0], as: UTF8.self) } ?? "")
     }
 
     /// The resource and the namespace.

@@ -96,32 +96,13 @@ public enum KeyGrouping: Sendable, Equatable {
             }
             return (0, 0)
         case .kubernetes:
-            guard let root = key.end(ofNameAt: 1) else { return (0, 0) }
-            guard let resource = key.end(ofNameAt: root) else { return (root, 0) }
-            guard key.isKubernetesRoot(root) else { return (resource, 0) }
-            // A resource has one name, or two if it belongs to a named group or is a part of `services`.
-            let name = UnsafeRawBufferPointer(rebasing: key[root..<(resource - 1)])
-            let isGroup = name.contains(UInt8(ascii: ".")) || name.equals("services")
-            let prefix = isGroup ? key.end(ofNameAt: resource) ?? resource : resource
-            return (prefix, key.end(ofNameAt: prefix) ?? 0)
+            if let registry = KubernetesKeyParts.registryLength(of: key),
+                let parts = KubernetesKeyParts(key, registryLength: registry)
+            {
+                return (parts.resource.upperBound + 1, parts.namespace == nil ? 0 : parts.nameStart)
+            }
+            guard let first = key.end(ofNameAt: 1) else { return (0, 0) }
+            return (key.end(ofNameAt: first) ?? first, 0)
         }
-    }
-}
-
-extension UnsafeRawBufferPointer {
-    /// The position after the slash that ends the name at a position; nil if the key ends first.
-    fileprivate func end(ofNameAt start: Int) -> Int? {
-        var index = start
-        while index < count {
-            if self[index] == UInt8(ascii: "/") { return index + 1 }
-            index += 1
-        }
-        return nil
-    }
-
-    /// Whether the first name is one under which Kubernetes or OpenShift stores its objects.
-    fileprivate func isKubernetesRoot(_ length: Int) -> Bool {
-        let name = UnsafeRawBufferPointer(rebasing: self[0..<length])
-        return name.equals("/registry/") || name.equals("/kubernetes.io/") || name.equals("/openshift.io/")
     }
 }

@@ -31,7 +31,6 @@ struct RequestTables {
     private var namespaces: NameNumbers = NameNumbers(capacity: mostNames)
 
     private let options: LogAnalyzer.Options
-    private let registries: [[UInt8]] = KubernetesKey.registries.map { Array($0.utf8) }
     private var total: RequestFigures = RequestFigures()
     private var slow: Int64 = 0
     private var large: Int64 = 0
@@ -105,8 +104,7 @@ struct RequestTables {
             return (resources.number(of: key.prefix(lengths.prefix)), namespaces.number(of: name))
         }
         let none = namespaces.number(of: key.prefix(0))
-        let isOfKubernetes = registries.contains { $0.withUnsafeBytes { Bytes($0).map(key.hasPrefix) ?? false } }
-        guard isOfKubernetes, key.last != .slash else {
+        guard KubernetesKeyParts.registryLength(of: key.buffer) != nil, key.last != .slash else {
             return (resources.number(of: lengths.prefix > 0 ? key.prefix(lengths.prefix) : key), none)
         }
         // An API server also asks for `/registry/pods`, without a slash.

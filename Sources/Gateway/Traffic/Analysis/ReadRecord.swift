@@ -127,9 +127,7 @@ extension UnsafeRawBufferPointer {
         UnsafeRawBufferPointer(start: baseAddress, count: Swift.min(length, count))
     }
 
-    fileprivate var isOfKubernetes: Bool {
-        starts(with: "/registry/".utf8) || starts(with: "/kubernetes.io/".utf8) || starts(with: "/openshift.io/".utf8)
-    }
+    fileprivate var isOfKubernetes: Bool { KubernetesKeyParts.registryLength(of: self) != nil }
 
     /// The length of the prefix with at most `depth` names; without a depth, of that in the keyspace report.
     @inline(__always)

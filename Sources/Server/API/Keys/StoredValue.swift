@@ -17,9 +17,9 @@ struct StoredValue {
         self.bytes = bytes
         // The key decides, so that a value in an unknown format is masked too.
         let isNamedSecret = Self.contains(Array("/secrets/".utf8), in: key[...])
-        if bytes.starts(with: StorageDecoder.mark) {
+        if bytes.starts(with: ObjectDecoder.mark) {
             do throws(ProtobufProblem) {
-                let object = try StorageDecoder().object(bytes)
+                let object = try ObjectDecoder.stored(bytes)
                 type = "\(object.kind) (\(object.apiVersion)), Kubernetes protobuf"
                 document = object.document
                 isSecret = isNamedSecret || object.kind == "Secret"

@@ -36,12 +36,12 @@ enum RequestBody {
         case "" where !request.isOfBrowser: return try json(request.body)
         case "application/json": return try json(request.body)
         case "application/yaml", "application/x-yaml", "text/yaml": return try yaml(request.body)
-        case ProtobufDocument.mediaType: return try protobuf(request.body)
+        case ObjectDecoder.mediaType: return try protobuf(request.body)
         case let other:
             throw APIStatus(
                 .unsupportedMediaType,
                 "the body of the request was in an unknown format - accepted media types include: application/json, "
-                    + "application/yaml, \(ProtobufDocument.mediaType); not \(other.isEmpty ? "an empty one" : other)")
+                    + "application/yaml, \(ObjectDecoder.mediaType); not \(other.isEmpty ? "an empty one" : other)")
         }
     }
 
@@ -101,7 +101,7 @@ enum RequestBody {
     static func options(_ request: HTTPServerRequest) throws(APIStatus) -> Value {
         guard !request.body.isEmpty else { return [:] }
         let document =
-            contentType(request) == ProtobufDocument.mediaType ? try protobuf(request.body) : try json(request.body)
+            contentType(request) == ObjectDecoder.mediaType ? try protobuf(request.body) : try json(request.body)
         guard document.members != nil else {
             throw APIStatus(.badRequest, "the options of a deletion must be an object, not \(document.typeName)")
         }
@@ -122,7 +122,7 @@ enum RequestBody {
 
     private static func protobuf(_ bytes: [UInt8]) throws(APIStatus) -> Value {
         do throws(ProtobufProblem) {
-            return try ProtobufDocument.read(bytes)
+            return try ObjectDecoder.sent(bytes)
         } catch {
             guard case .unknownKind = error else {
                 throw APIStatus(.badRequest, "the request body is not valid protobuf of Kubernetes: \(error)")

@@ -23,6 +23,16 @@ extension UnsafeRawBufferPointer {
         Number(bigEndian: loadUnaligned(fromByteOffset: offset, as: type))
     }
 
+    /// The position after the slash that ends the name at a position; nil if the key ends first.
+    func end(ofNameAt start: Int) -> Int? {
+        var index = start
+        while index < count {
+            if self[index] == UInt8(ascii: "/") { return index + 1 }
+            index += 1
+        }
+        return nil
+    }
+
     /// Whether the bytes are equal to an ASCII text.
     func equals(_ text: StaticString) -> Bool {
         compare(UnsafeRawBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount)) == 0

@@ -1,8 +1,7 @@
 /// Recognizes the data of a Kubernetes API server.
 public enum KubernetesKeys {
-    /// The prefixes under which Kubernetes and OpenShift store their objects, and the key with which an API server
-    /// coordinates compactions whatever its prefix is.
-    private static let marks: [String] = ["/registry/", "/kubernetes.io/", "/openshift.io/", "compact_rev_key"]
+    /// An API server coordinates compactions with the last key, whatever its prefix is.
+    private static let marks: [String] = KubernetesKeyParts.registries + ["compact_rev_key"]
 
     /// Whether a database file has such keys, also among its older versions.
     ///

@@ -1,4 +1,4 @@
-extension StorageFields {
+extension ObjectFields {
     /// The messages of the core group and of metadata.
     static let core = """
         AWSElasticBlockStoreVolumeSource volumeID ~fsType ~partition:i ~readOnly:b
@@ -143,6 +143,7 @@ extension StorageFields {
         NodeSystemInfo machineID systemUUID bootID kernelVersion osImage containerRuntimeVersion kubeletVersion
           kubeProxyVersion operatingSystem architecture swap:NodeSwapStatus
         ObjectFieldSelector ~apiVersion fieldPath
+        ObjectIdentity name 3namespace 5uid 7generation:i
         ObjectMeta ~name ~generateName ~namespace ~selfLink ~uid ~resourceVersion ~generation:i ~creationTimestamp:Time
           deletionTimestamp:Time deletionGracePeriodSeconds:i +labels +annotations *ownerReferences:OwnerReference
           *finalizers ~clusterName 17*managedFields:-
@@ -279,6 +280,7 @@ extension StorageFields {
         TopologySelectorTerm *matchLabelExpressions:TopologySelectorLabelRequirement
         TopologySpreadConstraint maxSkew:i topologyKey whenUnsatisfiable labelSelector:LabelSelector minDomains:i
           nodeAffinityPolicy nodeTaintsPolicy *matchLabelKeys
+        TypeMeta apiVersion kind
         TypedLocalObjectReference apiGroup kind name
         TypedObjectReference apiGroup kind name namespace
         Volume name ^:VolumeSource

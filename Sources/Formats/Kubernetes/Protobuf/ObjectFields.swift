@@ -1,4 +1,4 @@
-/// The fields of the objects that Kubernetes stores in etcd, by number.
+/// The fields of Kubernetes' objects by number, from the `generated.proto` files of its API.
 ///
 /// Kubernetes stores most objects as protocol buffers without the names of their fields. The tables in the neighbouring
 /// files have a message on each line, and further lines of it are indented. A word is one field; its number is one more
@@ -15,7 +15,7 @@
 ///
 /// Other kinds are shown with their metadata, which has the same form everywhere. To add a kind, name it under its API
 /// version and add the messages that it needs.
-struct StorageFields: Sendable {
+struct ObjectFields: Sendable {
     /// The type of a field.
     enum Content: Hashable, Sendable {
         case text, boolean, number, bytes
@@ -38,8 +38,9 @@ struct StorageFields: Sendable {
     }
 
     /// All messages.
-    static let all = StorageFields(
-        kinds: kinds + "\n" + RareKinds.kinds, messages: [core, groups, RareKinds.messages].joined(separator: "\n"))
+    static let all = ObjectFields(
+        kinds: kinds + "\n" + RareKinds.kinds,
+        messages: [core, groups, RareKinds.messages, RequestKinds.messages].joined(separator: "\n"))
 
     /// The name of the message of a kind, by API version and kind.
     private var roots: [String: String] = [:]

@@ -3,9 +3,9 @@ import Etcd
 /// The fields of one protobuf message whose types are not known in advance, one after the other.
 ///
 /// It copies no bytes and allocates no memory for claimed lengths: a length beyond the end is an error.
-package struct ProtobufFields {
+struct ProtobufFields {
     /// The content of a field, by its wire type.
-    package enum Content {
+    enum Content {
         /// A number (wire type 0).
         case number(UInt64)
         /// Text, bytes or a message (wire type 2).
@@ -14,17 +14,18 @@ package struct ProtobufFields {
         case skipped
     }
 
-    private var rest: ArraySlice<UInt8>
+    /// The bytes behind the last field that was read.
+    private(set) var rest: ArraySlice<UInt8>
 
     /// Creates a reader at the first field.
-    package init(_ bytes: ArraySlice<UInt8>) {
+    init(_ bytes: ArraySlice<UInt8>) {
         rest = bytes
     }
 
     /// Returns the next field; nil at the end.
     ///
     /// - Throws: `.malformed` for invalid bytes.
-    package mutating func next() throws(ProtobufProblem) -> (number: UInt64, content: Content)? {
+    mutating func next() throws(ProtobufProblem) -> (number: UInt64, content: Content)? {
         let bytes = rest
         return try bytes.span.withUnsafeBytes { (buffer) throws(ProtobufProblem) in
             var reader = ProtobufReader(buffer)

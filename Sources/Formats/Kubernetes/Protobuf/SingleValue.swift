@@ -1,13 +1,15 @@
 import Model
 
 /// A message that Kubernetes shows as a single value, such as a time.
-struct StorageValue {
+struct SingleValue {
     let value: Value
 
-    /// Decodes a message; nil if the name belongs to an ordinary one.
-    init?(_ name: String, _ bytes: ArraySlice<UInt8>) throws(ProtobufProblem) {
-        switch name {
-        case "Time", "MicroTime": value = try Self.time(bytes, isPrecise: name == "MicroTime")
+    /// Decodes a message; nil if it is an ordinary one.
+    init?(
+        _ message: String, _ bytes: ArraySlice<UInt8>, named name: String, _ reading: ObjectReading
+    ) throws(ProtobufProblem) {
+        switch message {
+        case "Time", "MicroTime": value = try Self.time(bytes, isPrecise: message == "MicroTime", named: name, reading)
         case "Quantity": value = .string(try Self.texts(in: bytes).first ?? "0")
         case "List": value = .array(try Self.texts(in: bytes).map { .string($0) })
         case "IntOrString": value = try Self.numberOrText(bytes)
@@ -26,20 +28,24 @@ struct StorageValue {
         return texts
     }
 
-    /// Seconds and nanoseconds since 1970; nothing for the time zero.
-    private static func time(_ bytes: ArraySlice<UInt8>, isPrecise: Bool) throws(ProtobufProblem) -> Value {
-        var (seconds, nanoseconds): (Int64, Int64) = (0, 0)
+    /// Seconds and nanoseconds since 1970; an empty message means that there is no time.
+    private static func time(
+        _ bytes: ArraySlice<UInt8>, isPrecise: Bool, named name: String, _ reading: ObjectReading
+    ) throws(ProtobufProblem) -> Value {
+        guard !bytes.isEmpty else { return .null }
+        var seconds: Int64 = 0
+        var nanoseconds: Int64 = 0
         var reader = ProtobufFields(bytes)
         while let field = try reader.next() {
             switch field {
             case (1, .number(let number)): seconds = Int64(bitPattern: number)
             case (2, .number(let number)): nanoseconds = Int64(bitPattern: number)
+            case (1, let content): try reading.check(content, is: .number, named: "seconds")
+            case (2, let content): try reading.check(content, is: .number, named: "nanoseconds")
             default: break
             }
         }
-        guard (1...253_402_300_799).contains(seconds) else { return .null }
-        let time = Timestamp(secondsSinceEpoch: seconds) + .nanoseconds(isPrecise ? nanoseconds : 0)
-        return .string(time.text(fractionDigits: isPrecise ? 6 : 0))
+        return try reading.time(seconds: seconds, nanoseconds: nanoseconds, isPrecise: isPrecise, named: name)
     }
 
     /// A port or percentage: field 1 is 1 for text.

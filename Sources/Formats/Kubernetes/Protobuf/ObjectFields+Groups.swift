@@ -1,4 +1,4 @@
-extension StorageFields {
+extension ObjectFields {
     /// The kinds by API version.
     static let kinds = """
         v1 ConfigMap Endpoints Event LimitRange Namespace Node PersistentVolume PersistentVolumeClaim Pod PodTemplate

@@ -5,7 +5,7 @@ import Testing
 @testable import Kubernetes
 
 /// The format in which Kubernetes stores objects.
-struct StorageDecoderTests {
+struct ObjectDecoderTests {
     private typealias Bytes = KubernetesBytes
 
     @Test("A Deployment has the fields and the forms of kubectl")
@@ -22,7 +22,7 @@ struct StorageDecoderTests {
             + Bytes.field(8, Bytes.number(1, 1_700_000_000) + Bytes.number(2, 0)) + Bytes.entry(11, "app", "web")
             + Bytes.field(17, Bytes.field(1, "kubectl"))
         let spec = Bytes.number(1, 0) + Bytes.field(3, template) + strategy
-        let object = try StorageDecoder().object(
+        let object = try ObjectDecoder.stored(
             Bytes.object("apps/v1", "Deployment", Bytes.field(1, metadata) + Bytes.field(2, spec) + Bytes.field(3, "")))
         let expected: Value = [
             "apiVersion": "apps/v1", "kind": "Deployment",
@@ -52,7 +52,7 @@ struct StorageDecoderTests {
     @Test("An unknown kind has its metadata by name and other fields by number")
     func unknownKind() throws {
         let body = Bytes.field(1, Bytes.field(1, "x")) + Bytes.field(2, Bytes.number(4, 7)) + Bytes.field(3, "text")
-        let object = try StorageDecoder().object(Bytes.object("example.com/v1", "Thing", body))
+        let object = try ObjectDecoder.stored(Bytes.object("example.com/v1", "Thing", body))
         #expect(!object.isKnown)
         #expect(
             object.document == [
@@ -66,25 +66,25 @@ struct StorageDecoderTests {
         let whole = Bytes.object("v1", "Pod", Bytes.field(1, Bytes.field(1, "a")) + Bytes.field(2, Bytes.field(3, "b")))
         for length in 0..<whole.count {
             // Each result is right as long as it is a result.
-            _ = try? StorageDecoder().object(Array(whole.prefix(length)))
+            _ = try? ObjectDecoder.stored(Array(whole.prefix(length)))
         }
         var nested: [UInt8] = []
         for _ in 0..<500 { nested = Bytes.field(2, [0x01] + nested) }
-        _ = try? StorageDecoder().object(Bytes.object("example.com/v1", "Deep", nested))
-        #expect(throws: ProtobufProblem.self) { try StorageDecoder().object(Array("k8s\0\u{7}".utf8)) }
+        _ = try? ObjectDecoder.stored(Bytes.object("example.com/v1", "Deep", nested))
+        #expect(throws: ProtobufProblem.self) { try ObjectDecoder.stored(Array("k8s\0\u{7}".utf8)) }
     }
 
     @Test("Every message of the table exists, and the table stays small")
     func table() {
         let special: Set = ["Time", "MicroTime", "Quantity", "IntOrString", "Raw", "List"]
-        let missing = StorageFields.all.references.subtracting(special).filter {
-            StorageFields.all.fields(of: $0) == nil
+        let missing = ObjectFields.all.references.union(RequestKinds.names).subtracting(special).filter {
+            ObjectFields.all.fields(of: $0) == nil
         }
         #expect(missing.isEmpty, "\(missing.sorted())")
-        let size = [StorageFields.kinds, StorageFields.core, StorageFields.groups].map(\.utf8.count).reduce(0, +)
+        let size = [ObjectFields.kinds, ObjectFields.core, ObjectFields.groups].map(\.utf8.count).reduce(0, +)
         #expect(size < 40 << 10)
         for (version, kind) in [("v1", "Pod"), ("apps/v1", "StatefulSet"), ("coordination.k8s.io/v1", "Lease")] {
-            #expect(StorageFields.all.message(apiVersion: version, kind: kind) == kind)
+            #expect(ObjectFields.all.message(apiVersion: version, kind: kind) == kind)
         }
     }
 }

@@ -1,4 +1,4 @@
-/// The kinds that few clusters have many of, in the notation of ``StorageFields``; the fields are those of
+/// The kinds that few clusters have many of, in the notation of ``ObjectFields``; the fields are those of
 /// Kubernetes 1.34.
 enum RareKinds {
     /// The kinds by API version; a release stores the beta version of a kind that has just become stable.
