@@ -2,10 +2,10 @@ import Model
 import Plans
 import Testing
 
-/// A backup whose cluster got another incarnation after the backup began.
+/// How the job of a running backup starts and ends.
 struct BackupStartTests {
     @Test(
-        "It begins again if nothing was transferred, and fails otherwise",
+        "With a new incarnation it begins again if nothing was transferred, and fails otherwise",
         arguments: [("", BackupPhase.pending, ""), ("/backups/old/1", .failed, "old")])
     func newIncarnation(location: String, phase: BackupPhase, incarnation: String) {
         var (backup, cluster) = (EtcdBackup(), EtcdCluster())
@@ -14,5 +14,26 @@ struct BackupStartTests {
         let step = BackupStep.step(backup, .startable(cluster), now: .now)
         #expect(step.record.status.phase == phase && step.record.status.incarnation == incarnation)
         #expect(step.effects.isEmpty)
+    }
+
+    private static var running: EtcdBackup {
+        var backup = EtcdBackup()
+        backup.status.phase = .running
+        return backup
+    }
+
+    @Test("The record gets the location of the job in the pass that starts it")
+    func location() {
+        let pass = TimedPass<BackupStep>(Self.running, .startable(EtcdCluster())) { _, facts in
+            facts = .started(location: .success("/backups/1"))
+        }
+        #expect(pass.effects == ["transfer"])
+        #expect(pass.record.status.location == "/backups/1")
+    }
+
+    @Test("The job is collected only after its end")
+    func collection() {
+        #expect(TimedPass<BackupStep>(Self.running, .transfer(.running(nil))).effects.isEmpty)
+        #expect(TimedPass<BackupStep>(Self.running, .transfer(.cancelled)).effects == ["collect"])
     }
 }

@@ -26,6 +26,15 @@ struct HostStepTests {
         #expect(counters(1000).following(load, at: start + .seconds(1000)).periods == [])
     }
 
+    @Test("A new host is connected and judged in one pass")
+    func connection() {
+        let pass = TimedPass<HostStep>(EtcdHost(), HostFacts(answer: .unconnected)) { effect, facts in
+            if effect == .connect { facts = HostFacts(answer: .silence("no route")) }
+        }
+        #expect(pass.effects.prefix(2) == ["connect", "publish"])
+        #expect(pass.record.status.conditions[.ready]?.reason == "NoAnswer")
+    }
+
     @Test("Events and wake-ups follow only from changes")
     func changes() {
         var record = EtcdHost()
