@@ -1,11 +1,10 @@
-import ControllerRuntime
 package import Model
 import Hosts
 package import Plans
 import Synchronization
 
 /// Performs every ``MemberEffect``: nothing else starts or stops a member, or moves its data.
-package struct MemberExecutor: EffectExecutor {
+package struct MemberExecutor: Sendable {
     let hosts: HostBoard
     let processes: MemberProcesses
     let staging: SnapshotStaging
