@@ -159,7 +159,7 @@ let package = Package(
             [
                 "Model", "System", "Threads", "Crypto", "Manifests", "Transport", "Etcd", "Archive", "Observers",
                 "Inspectors", "Report", "LogAnalysis", "Build", "CPlatform",
-                "Kubernetes", "KeyRestore",
+                "Kubernetes", "KeyRestore", "Pods",
             ], unoptimised),
 
         // Layer 6: the one executable.
@@ -198,7 +198,7 @@ let package = Package(
             [
                 "Model", "Report", "Inspectors", "Manifests", "Transport", "Telemetry", "Crypto", "Store", "Etcd",
                 "Archive", "API", "Build", "Plans", "TestSupport",
-                "Kubernetes", "KeyRestore",
+                "Kubernetes", "KeyRestore", "Pods",
             ]),
         tests(of: "Store", ["Model", "Threads", "TestSupport"]),
         tests(of: "EtcdStore", ["TestSupport", "Transport", "Model", "Store", "Etcd", "Crypto"]),

@@ -35,6 +35,9 @@ import Transport
 
     @Test(arguments: [
         (kubeconfig(user: "exec: {command: aws}"), "has the field exec"),
+        (kubeconfig(user: "token: abc, exec: {command: aws}"), "has the field exec"),
+        (kubeconfig(user: "token: abc, auth-provider: {name: oidc}"), "has the field auth-provider"),
+        (kubeconfig(user: "token: abc, client-key: key.pem"), "has the field client-key"),
         (kubeconfig(user: "tokenFile: /etc/token"), "has the field tokenFile"),
         (kubeconfig(cluster: "certificate-authority: /etc/ca.crt"), "has the field certificate-authority"),
         (kubeconfig(user: ""), "neither a token nor a client certificate"),
@@ -46,6 +49,29 @@ import Transport
     func refuses(_ text: String, _ reason: String) {
         let problem = #expect(throws: AccessProblem.self) { try KubernetesAccess(kubeconfig: Array(text.utf8)) }
         #expect(problem?.description.contains(reason) == true && problem?.description.contains("abc") == false)
+    }
+
+    @Test func theOnlyEntriesNeedNoNames() throws {
+        let text = """
+            contexts: [{context: {}}]
+            clusters: [{cluster: {server: "https://10.0.0.5:6443"}}]
+            users: [{name: me, user: {token: "a bc\\n"}}]
+            """
+        #expect(try KubernetesAccess(kubeconfig: Array(text.utf8)).token == .text("abc"))
+    }
+
+    @Test("Even past the check of its fields, a kubeconfig of a record reaches no file")
+    func readsNoFile() async throws {
+        try await withTemporaryDirectory { directory in
+            try writeTextFile("\(directory)/ca.crt", "CA")
+            let cluster = KubeconfigEntries<RecordedKubeconfig>.Entry(
+                name: "one",
+                content: ["server": "https://10.0.0.5:6443", "certificate-authority": .string("\(directory)/ca.crt")],
+                file: RecordedKubeconfig())
+            #expect(throws: RecordedKubeconfig().failure("must name no file")) {
+                try KubeconfigServer(cluster: cluster, user: nil)
+            }
+        }
     }
 
     @Test func needsAServiceAccountWithoutAKubeconfig() {

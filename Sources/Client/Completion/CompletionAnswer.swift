@@ -1,4 +1,5 @@
 import Model
+import Pods
 
 /// The candidates for a word that a shell completes.
 ///
@@ -64,7 +65,7 @@ struct CompletionAnswer: Sendable, Equatable {
     private static func contexts(_ connection: ConnectionOptions, _ session: Session) -> [Completion] {
         // An unreadable kubeconfig offers no contexts here. The command itself reports the error.
         let sets = (try? KubeconfigSet.all(named: connection.kubeconfig, in: session)) ?? []
-        return sets.flatMap(\.contexts).map { Completion($0.name, $0.file.shownAs) }
+        return sets.flatMap(\.entries.contexts).map { Completion($0.name, $0.file.shownAs) }
     }
 
     /// The names of the records of a kind; none if the controller does not answer in time.

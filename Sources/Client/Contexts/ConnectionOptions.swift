@@ -49,7 +49,10 @@ struct ConnectionOptions: Sendable {
     /// - Throws: `APIError.unreachable` if there is no kubeconfig, `CommandFailure` if it is invalid.
     func connect(in session: Session) async throws -> Connection {
         let kubeconfig = try kubeconfig(in: session)
-        let (servers, credentials) = try await kubeconfig.open(in: session)
+        let (endpoints, credentials) = try await kubeconfig.open(in: session)
+        let engine: HTTPEngine = HTTPEngine()
+        let servers: APIServers = APIServers(
+            endpoints.map { HTTPClient(engine: engine, endpoint: $0) }, prefix: kubeconfig.prefix)
         var client = APIClient(
             servers: servers, prefix: kubeconfig.prefix, credentials: credentials,
             proof: kubeconfig.needsProof ? ServerProof(context: kubeconfig.context, file: kubeconfig.file) : nil,
@@ -61,10 +64,11 @@ struct ConnectionOptions: Sendable {
 }
 
 extension Kubeconfig {
-    /// Prepares the connections and the credentials, and runs the credential program if there is one.
+    /// Prepares the credentials, and runs the credential program if there is one.
     ///
+    /// - Returns: The endpoints, of which the first is that of `server`, and the credentials.
     /// - Throws: `CommandFailure` for an invalid URL or certificate.
-    func open(in session: Session) async throws -> (servers: APIServers, credentials: CredentialKeeper) {
+    func open(in session: Session) async throws -> (endpoints: [Endpoint], credentials: CredentialKeeper) {
         for warning in warnings { try session.warnOnce(warning) }
         let credentials = CredentialKeeper(credential, in: session)
         var tls = self.tls
@@ -76,18 +80,17 @@ extension Kubeconfig {
             }
         }
         try checkCertificate(tls)
-        let engine = HTTPEngine()
-        let clients = try ([server] + otherServers).map { url in
+        let endpoints: [Endpoint] = try ([server] + otherServers).map { url in
             do throws(EndpointError) {
                 var endpoint = try Endpoint(url: url, tls: tls)
                 endpoint.proxy = proxy
-                return HTTPClient(engine: engine, endpoint: endpoint)
+                return endpoint
             } catch {
                 throw CommandFailure(
                     "the server \(url) in \(described) cannot be used: \(error)", code: .unreachable)
             }
         }
-        return (APIServers(clients, prefix: prefix), credentials)
+        return (endpoints, credentials)
     }
 
     /// The context and its file, for messages.

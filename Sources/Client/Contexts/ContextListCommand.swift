@@ -1,4 +1,5 @@
 import Model
+import Pods
 
 /// The kubeconfig option of commands that do not connect to a controller.
 struct KubeconfigOption: Sendable {
@@ -39,13 +40,13 @@ struct ContextListCommand: Command {
         var seen: Set<String> = []
         var documents: [Value] = []
         for set in sets {
-            for entry in set.contexts where seen.insert(entry.name).inserted {
+            for entry in set.entries.contexts where seen.insert(entry.name).inserted {
                 if output == .name {
                     try session.console.print(entry.name)
                     continue
                 }
-                let isUsed = set.place == used?.place && entry.name == set.current?.name
-                let cluster = set.entry(.clusters, entry.content["cluster"]?.string ?? "")
+                let isUsed = set.place == used?.place && entry.name == set.entries.current?.name
+                let cluster = set.entries.entry(.clusters, entry.content["cluster"]?.string ?? "")
                 documents.append([
                     "name": .string(entry.name), "inUse": .bool(isUsed),
                     "server": cluster?.content["server"] ?? Value.null, "user": entry.content["user"] ?? Value.null,

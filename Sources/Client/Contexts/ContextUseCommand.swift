@@ -1,6 +1,7 @@
 import Glibc
 import Manifests
 import Model
+import Pods
 
 /// `lodestone context use`: changes the current context of a kubeconfig.
 struct ContextUseCommand: Command {
@@ -28,8 +29,8 @@ struct ContextUseCommand: Command {
     func run(in session: Session) async throws -> ExitCode {
         let sets = try KubeconfigSet.all(named: kubeconfig.file, in: session)
         guard let first = sets.first else { throw KubeconfigPlace.nothing(in: session) }
-        guard first.entry(.contexts, context) != nil else {
-            if let other = sets.first(where: { $0.entry(.contexts, context) != nil }) {
+        guard first.entries.entry(.contexts, context) != nil else {
+            if let other = sets.first(where: { $0.entries.entry(.contexts, context) != nil }) {
                 throw CommandFailure(
                     "the context \"\(context)\" is in \(other.files[0].shownAs), but commands in this directory read "
                         + "\(first.files[0].shownAs) first; give --context \(context) with each command, or set "
@@ -39,7 +40,7 @@ struct ContextUseCommand: Command {
             return .failure
         }
         // As in kubectl: the file that sets the current context now, otherwise the first file.
-        let file = first.current?.file ?? first.files[0]
+        let file = first.entries.current?.file ?? first.files[0]
         if !isDryRun { try CurrentContext(file: file).write(context) }
         session.result?.add(["context": .string(context), "file": .string(file.shownAs)])
         try session.console.print("current context set to \(context) (\(file.shownAs))\(isDryRun ? " (dry run)" : "")")

@@ -1,4 +1,5 @@
 import Model
+import Pods
 
 /// The credential of a kubeconfig's user, apart from a client certificate.
 enum Credential: Sendable {
@@ -18,20 +19,16 @@ enum Credential: Sendable {
     /// - Throws: `CommandFailure` for a credential that Lodestone does not support. Otherwise requests would be sent
     ///   without credentials.
     init(_ user: KubeconfigSet.Entry, isTrusted: Bool) throws {
-        func given(_ field: String) -> String? {
-            let text = user.content[field]?.string ?? ""
-            return text.isEmpty ? nil : text
-        }
-        if given("as") != nil {
+        if user.text("as") != nil {
             throw user.file.failure(
                 "uses impersonation for \"\(user.name)\", which Lodestone does not support; remove the field \"as\"")
         }
-        if let file = given("tokenFile") {
+        if let file = user.text("tokenFile") {
             self = .tokenFile(user.file, file)
-        } else if let token = given("token") {
+        } else if let token = user.text("token") {
             // A token copied from a file can end with a line feed, which no header may contain.
             self = .token(token.trimmed)
-        } else if given("username") != nil || given("password") != nil {
+        } else if user.text("username") != nil || user.text("password") != nil {
             throw user.file.failure(
                 "has a user name and a password for \"\(user.name)\"; a Lodestone controller accepts only tokens and "
                     + "certificates: ask an administrator to run \"lodestone token create\"")

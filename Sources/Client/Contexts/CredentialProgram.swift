@@ -1,5 +1,6 @@
 import Glibc
 import Model
+import Pods
 
 /// A program that prints a token or a certificate for the user: an exec plugin of client-go
 /// (`client.authentication.k8s.io`).

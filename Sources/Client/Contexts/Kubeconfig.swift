@@ -1,4 +1,5 @@
 import Model
+import Pods
 import Transport
 
 /// One context of a kubeconfig: the address of the controller, the credentials and the namespace.
@@ -42,37 +43,33 @@ struct Kubeconfig: Sendable {
     /// Reads a context of a set of files.
     init(_ set: KubeconfigSet, context: String? = nil) throws {
         let first = set.files[0]
-        guard let name = context ?? set.current?.name else {
+        guard let name = context ?? set.entries.current?.name else {
             throw first.failure("has no current-context; choose a context with --context NAME")
         }
-        guard let entry = set.entry(.contexts, name) else {
-            throw (set.current?.file ?? first).failure("has no context \"\(name)\"")
+        guard let entry = set.entries.entry(.contexts, name) else {
+            throw (set.entries.current?.file ?? first).failure("has no context \"\(name)\"")
         }
         let clusterName = entry.content["cluster"]?.string ?? ""
-        guard let cluster = set.entry(.clusters, clusterName) else {
+        guard let cluster = set.entries.entry(.clusters, clusterName) else {
             throw entry.file.failure("has no cluster \"\(clusterName)\"")
         }
         var user: KubeconfigSet.Entry?
-        if let userName = entry.content["user"]?.string, !userName.isEmpty {
-            guard let found = set.entry(.users, userName) else {
+        if let userName = entry.text("user") {
+            guard let found = set.entries.entry(.users, userName) else {
                 throw entry.file.failure("has no user \"\(userName)\"")
             }
             user = found
         }
-        guard let url = cluster.content["server"]?.string, !url.isEmpty else {
+        guard let url = cluster.text("server") else {
             throw cluster.file.failure("has no server for the cluster \"\(clusterName)\"")
         }
-        if let url = cluster.content["proxy-url"]?.string, !url.isEmpty { proxy = .at(url) } else { proxy = .never }
-        let schemeEnd = url.firstRange(of: "://")?.upperBound ?? url.startIndex
-        let pathStart = url[schemeEnd...].firstIndex(of: "/") ?? url.endIndex
-        server = String(url[..<pathStart])
-        let path = url[pathStart...]
-        prefix = path.hasSuffix("/") ? String(path.dropLast()) : String(path)
+        let address: KubeconfigServer = try KubeconfigServer(cluster: cluster, user: user)
+        server = address.url
+        prefix = address.prefix
+        proxy = address.proxy
+        tls = address.tls
         otherServers = Self.otherServers(of: cluster.content)
-        let namespace = entry.content["namespace"]?.string ?? ""
-        self.namespace = namespace.isEmpty ? "default" : namespace
-        let skips = cluster.content["insecure-skip-tls-verify"]?.bool ?? false
-        tls = server.lowercased().hasPrefix("https://") ? try Self.tls(cluster, user, skipsVerification: skips) : nil
+        namespace = entry.text("namespace") ?? "default"
         var credential = Credential.none
         if let user {
             credential = try Credential(user, isTrusted: set.place.kind != .nearby || user.file.isOurs)
@@ -83,7 +80,7 @@ struct Kubeconfig: Sendable {
         needsProof = set.place.kind == .shared
         start = KubeconfigPlace.start(of: entry.file.path)
         warnings =
-            skips
+            address.skipsVerification
             ? [
                 "the certificate of \(server) is not verified (insecure-skip-tls-verify); another server can read the "
                     + "credentials"
@@ -99,17 +96,6 @@ struct Kubeconfig: Sendable {
             // The path of the first server holds for all.
             server.string?.split(separator: "/", omittingEmptySubsequences: false).prefix(3).joined(separator: "/")
         }
-    }
-
-    private static func tls(
-        _ cluster: KubeconfigSet.Entry, _ user: KubeconfigSet.Entry?, skipsVerification: Bool
-    ) throws -> TLSOptions {
-        let serverName = cluster.content["tls-server-name"]?.string ?? ""
-        return TLSOptions(
-            certificateAuthority: try cluster.file.text("certificate-authority", in: cluster.content),
-            clientCertificate: try user.flatMap { try $0.file.text("client-certificate", in: $0.content) },
-            clientKey: try user.flatMap { try $0.file.text("client-key", in: $0.content) },
-            serverName: serverName.isEmpty ? nil : serverName, skipsVerification: skipsVerification)
     }
 }
 

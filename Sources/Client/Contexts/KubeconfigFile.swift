@@ -1,11 +1,12 @@
 import Glibc
 import Manifests
 import Model
+import Pods
 
 /// A kubeconfig file.
 ///
 /// It reads its content and the files it refers to. Every error names the kubeconfig.
-struct KubeconfigFile: Sendable {
+struct KubeconfigFile: KubeconfigOrigin {
     /// The absolute path.
     let path: String
     /// The path in messages, as the user or the environment gave it.
@@ -39,27 +40,12 @@ struct KubeconfigFile: Sendable {
     }
 
     /// The text of a file that the kubeconfig refers to.
-    func content(of name: String) throws -> String {
+    func content(of name: String) throws(CommandFailure) -> String {
         do {
             return try InputFile.text(resolve(name))
         } catch {
             throw failure("refers to a file that cannot be read: \(error)")
         }
-    }
-
-    /// Reads a text that is given in base64 in the field `name-data`, or as a file in the field `name`.
-    func text(_ name: String, in entry: Value) throws -> String? {
-        if let encoded = entry["\(name)-data"]?.string, !encoded.isEmpty {
-            // A long text that was folded in YAML has spaces.
-            guard let bytes = Base64.decode(encoded.filter { $0 != " " }),
-                let text = String(validating: SavedText.utf8(bytes), as: UTF8.self)
-            else {
-                throw failure("has a field \(name)-data that is not valid base64")
-            }
-            return text
-        }
-        guard let name = entry[name]?.string, !name.isEmpty else { return nil }
-        return try content(of: name)
     }
 
     /// Whether only the current user and root can write the file.

@@ -1,6 +1,7 @@
 @testable import Client
 import Glibc
 import Model
+import Pods
 import TestSupport
 import Testing
 

@@ -31,6 +31,14 @@ struct KubernetesSearchTests {
         HTTPServerResponse(status: value == nil ? 404 : status, headers: [], body: .bytes(value?.jsonBytes ?? []))
     }
 
+    private static func kubeconfig(port: Int) -> String {
+        """
+        current-context: work
+        contexts: [{name: work, context: {cluster: k}}]
+        clusters: [{name: k, cluster: {server: "http://127.0.0.1:\(port)"}}]
+        """
+    }
+
     private func search(
         _ layout: KubernetesLayout, forbidding forbidden: String = "", place: String = "shop/db",
         secrets: [String] = [], _ change: (inout MemberOptions) -> Void = { _ in }
@@ -67,13 +75,7 @@ struct KubernetesSearchTests {
         let serving = Task { await server.run() }
         defer { serving.cancel() }
         return try await withTemporaryDirectory { directory in
-            try writeTextFile(
-                "\(directory)/config",
-                """
-                current-context: work
-                contexts: [{name: work, context: {cluster: k}}]
-                clusters: [{name: k, cluster: {server: "http://127.0.0.1:\(server.port)"}}]
-                """)
+            try writeTextFile("\(directory)/config", Self.kubeconfig(port: server.port))
             let console = TestSession(in: directory, environment: ["KUBECONFIG": "\(directory)/config"])
             let (session, options) = (console.session(), KubernetesOptions(place: place, secrets: secrets))
             var (members, outcome) = (MemberOptions(), Outcome())
@@ -220,6 +222,27 @@ struct KubernetesSearchTests {
             KubernetesOptions(), timeout: .seconds(60), files: files,
             in: TestSession(environment: environment).session())
         #expect(try await reader.list("services", in: nil) == [1, 2])
+    }
+
+    @Test(
+        "The answer of a server that is not Kubernetes is explained",
+        arguments: [
+            (200, "is not Kubernetes: its answer is not JSON"), (401, "rejected the credentials"),
+            (502, "answered 502 to GET /api/v1/namespaces/shop/services/db: no upstream"),
+        ])
+    func foreignAnswers(status: Int, message: String) async throws {
+        let server = try HTTPServer(options: HTTPServerOptions()) { _ in
+            HTTPServerResponse(status: status, headers: [], body: .bytes(Array("no upstream\n".utf8)))
+        }
+        let serving = Task { await server.run() }
+        defer { serving.cancel() }
+        try await withTemporaryDirectory { directory in
+            try writeTextFile("\(directory)/config", Self.kubeconfig(port: server.port))
+            let session = TestSession(in: directory, environment: ["KUBECONFIG": "\(directory)/config"]).session()
+            let reader = try await KubernetesReader(KubernetesOptions(), timeout: .seconds(60), in: session)
+            let failure = await #expect(throws: CommandFailure.self) { try await reader.get("services", "db", in: "shop") }
+            #expect(failure?.description.contains(message) == true, "\(failure?.description ?? "")")
+        }
     }
 
     @Test(

@@ -1,4 +1,5 @@
 import Model
+import Pods
 import Transport
 
 /// Reads objects from a Kubernetes API server, and never writes.
@@ -9,14 +10,10 @@ struct KubernetesReader: Sendable {
         let description: String
     }
 
-    private static let accountDirectory: String = "/var/run/secrets/kubernetes.io/serviceaccount"
-
     /// The source of the address and the credentials, for messages.
     let origin: String
-    private let servers: APIServers
-    private let prefix: String
+    private let api: KubernetesAPI
     private let credentials: CredentialKeeper
-    private let timeout: Duration
 
     /// Finds the server as kubectl does: in a kubeconfig, or else by the service account of this Pod.
     ///
@@ -24,21 +21,26 @@ struct KubernetesReader: Sendable {
     init(_ options: KubernetesOptions, timeout: Duration, files: NodeFiles = NodeFiles(), in session: Session)
         async throws
     {
-        self.timeout = timeout
+        func client(_ endpoint: Endpoint, prefix: String) -> KubernetesAPI {
+            KubernetesAPI(KubernetesAccess(endpoint: endpoint, prefix: prefix), timeout: timeout, engine: HTTPEngine())
+        }
         let listed = session.environment["KUBECONFIG", default: ""].split(separator: ":").map(String.init)
         let usual = listed.isEmpty ? ["\(session.environment["HOME", default: ""])/.kube/config"] : listed
         let place = options.kubeconfig.map { KubeconfigPlace(files: [$0], kind: .named) }
         if let set = try KubeconfigSet(place ?? KubeconfigPlace(files: usual, kind: .shared), in: session) {
-            guard options.context != nil || set.current != nil else {
+            guard options.context != nil || set.entries.current != nil else {
                 throw set.files[0].failure("has no current-context; choose one with --kubernetes-context NAME")
             }
             let kubeconfig = try Kubeconfig(set, context: options.context)
-            (servers, credentials) = try await kubeconfig.open(in: session)
-            (prefix, origin) = (kubeconfig.prefix, kubeconfig.described)
+            let opened = try await kubeconfig.open(in: session)
+            api = client(opened.endpoints[0], prefix: kubeconfig.prefix)
+            credentials = opened.credentials
+            origin = kubeconfig.described
             return
         }
         func text(_ name: String) throws -> String? {
-            try files.bytes(files.path("\(Self.accountDirectory)/\(name)")).map { String(decoding: $0, as: UTF8.self) }
+            try files.bytes(files.path("\(KubernetesAccess.accountDirectory)/\(name)"))
+                .map { String(decoding: $0, as: UTF8.self) }
         }
         guard options.context == nil, let host = session.environment["KUBERNETES_SERVICE_HOST"],
             let token = try text("token"), let authority = try text("ca.crt")
@@ -49,35 +51,34 @@ struct KubernetesReader: Sendable {
         }
         let port = session.environment["KUBERNETES_SERVICE_PORT", default: "443"]
         let endpoint = try Endpoint(
-            url: "https://\(host.contains(":") ? "[\(host)]" : host):\(port)",
-            tls: TLSOptions(certificateAuthority: authority))
-        servers = APIServers([HTTPClient(engine: HTTPEngine(), endpoint: endpoint)])
+            url: KubernetesAccess.url(host: host, port: port), tls: TLSOptions(certificateAuthority: authority))
+        api = client(endpoint, prefix: "")
         credentials = CredentialKeeper(.token(token.trimmed), in: session)
-        (prefix, origin) = ("", "the service account of this Pod")
+        origin = "the service account of this Pod"
     }
 
     /// Reads one object of the core group.
     ///
     /// - Throws: `Refusal`, or `CommandFailure` for all other errors.
     func get(_ plural: String, _ name: String, in namespace: String) async throws -> Value {
-        try await read("/api/v1/namespaces/\(namespace)/\(plural)/\(PercentEncoding.encode(name))")
+        try await read(KubernetesAPI.path(of: plural, apiVersion: "v1", in: namespace) + "/\(PercentEncoding.encode(name))")
     }
 
-    /// Reads the objects with these labels, page by page; `namespace` is nil for all namespaces.
+    /// Reads the objects with these labels; `namespace` is nil for all namespaces.
     ///
     /// - Throws: `Refusal`, or `CommandFailure` for all other errors.
     func list(
-        _ plural: String, of group: String = "/api/v1", in namespace: String?, labels: [String: String] = [:]
+        _ plural: String, of apiVersion: String = "v1", in namespace: String?, labels: [String: String] = [:]
     ) async throws -> [Value] {
         let selector = PercentEncoding.encode(labels.map { "\($0)=\($1)" }.sorted().joined(separator: ","))
-        let path =
-            "\(group)\(namespace.map { "/namespaces/\($0)" } ?? "")/\(plural)?limit=500&labelSelector=\(selector)"
-        var (items, next): ([Value], String) = ([], "")
-        repeat {
-            let page = try await read("\(path)&continue=\(PercentEncoding.encode(next))")
-            items += page["items"]?.array ?? []
-            next = page[path: "metadata", "continue"]?.string ?? ""
-        } while !next.isEmpty
+        let path = KubernetesAPI.path(of: plural, apiVersion: apiVersion, in: namespace) + "?labelSelector=\(selector)"
+        let authorization: String? = try await credentials.authorization()
+        var items: [Value] = []
+        do throws(KubernetesError) {
+            try await api.list(path, pageSize: 500, authorization: authorization) { items += $0["items"]?.array ?? [] }
+        } catch {
+            throw failure(error, path)
+        }
         return items
     }
 
@@ -87,29 +88,26 @@ struct KubernetesReader: Sendable {
     }
 
     private func read(_ path: String) async throws -> Value {
-        let request = HTTPClientRequest(
-            path: prefix + path, headers: [("Accept", "application/json")], timeout: timeout)
-        let authorization = try await credentials.authorization()
-        let response: HTTPClientResponse
-        do throws(HTTPClientError) {
-            response = try await servers.send(request.carrying(authorization))
+        let authorization: String? = try await credentials.authorization()
+        do throws(KubernetesError) {
+            return try await api.send("GET", path, authorization: authorization)
         } catch {
-            try Task.checkCancellation()
-            throw CommandFailure("cannot reach Kubernetes with \(origin): \(error)", code: .unreachable)
+            throw failure(error, path)
         }
-        guard response.status != 200 else {
-            // The parser's own message could quote a part of a Secret.
-            guard let value = try? Value(json: response.body) else {
-                throw CommandFailure("the server of \(origin) is not Kubernetes: its answer is not JSON")
-            }
-            return value
+    }
+
+    private func failure(_ error: KubernetesError, _ path: String) -> any Error {
+        if error.isNotJSON { return CommandFailure("the server of \(origin) is not Kubernetes: its answer is not JSON") }
+        guard let status = error.status else {
+            if Task.isCancelled { return CancellationError() }
+            return CommandFailure("cannot reach Kubernetes with \(origin): \(error)", code: .unreachable)
         }
-        let message = APIRejection(code: response.status, body: response.body).message.inert
-        switch response.status {
-        case 401: throw CommandFailure("Kubernetes rejected the credentials of \(origin); they may be expired")
-        case 403: throw Refusal(isForbidden: true, description: "not allowed in Kubernetes: \(message)")
-        case 404: throw Refusal(isForbidden: false, description: message)
-        default: throw CommandFailure("Kubernetes answered \(response.status) to GET \(path): \(message)")
+        let message: String = (error.foreignRefusal.map { APIStatus(code: status, body: $0).message } ?? "\(error)").inert
+        switch status {
+        case 401: return CommandFailure("Kubernetes rejected the credentials of \(origin); they may be expired")
+        case 403: return Refusal(isForbidden: true, description: "not allowed in Kubernetes: \(message)")
+        case 404: return Refusal(isForbidden: false, description: message)
+        default: return CommandFailure("Kubernetes answered \(status) to GET \(path): \(message)")
         }
     }
 }

@@ -86,7 +86,7 @@ struct KubernetesSearch: Sendable {
     private func slices(of service: KubernetesService) async throws -> [Value] {
         do {
             return try await reader.list(
-                "endpointslices", of: "/apis/discovery.k8s.io/v1", in: service.namespace,
+                "endpointslices", of: "discovery.k8s.io/v1", in: service.namespace,
                 labels: ["kubernetes.io/service-name": service.name])
         } catch let refusal as KubernetesReader.Refusal {
             try session.warnOnce("\(refusal); without the EndpointSlices, only the name of the Service is used")
