@@ -74,7 +74,7 @@ extension APIClient {
         // Long keys do not fit into a URL.
         let isLong = given.reduce(0) { $0 + $1.1.utf8.count } > 2000
         let document = try await isLong ? json("POST", path, body: .object(body)) : json("GET", path, given)
-        var decoding = Decoding()
+        var decoding = Decoding.ignoringUnknownFields
         guard let answer = Answer.decode(document, &decoding) else {
             throw APIError.unintelligible(
                 "the controller at \(server) sent keys in an unknown format; its version may differ from that of "

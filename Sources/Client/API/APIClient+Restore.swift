@@ -24,7 +24,7 @@ extension APIClient {
     }
 
     private func report(in document: Value) throws -> KeyRestoreReport {
-        var decoding = Decoding()
+        var decoding = Decoding.ignoringUnknownFields
         guard let report = KeyRestoreReport.decode(document, &decoding) else {
             throw APIError.unintelligible(
                 "the controller at \(server) sent a plan in an unknown format; its version may differ from that of "

@@ -211,7 +211,7 @@ struct APIClient: Sendable {
     /// They belong to no record.
     func findings() async throws -> [Finding] {
         let document = try await json("GET", "/findings")
-        var decoding = Decoding()
+        var decoding = Decoding.ignoringUnknownFields
         let findings = (document["findings"]?.array ?? []).compactMap { Finding.decode($0, &decoding) }
         guard decoding.problems.isEmpty else {
             throw APIError.unintelligible(
@@ -240,7 +240,7 @@ struct APIClient: Sendable {
     /// The deleted clusters of a namespace whose data is still there.
     func deletedClusters(in namespace: String) async throws -> [DeletedCluster] {
         let document = try await json("GET", "/deleted-clusters", [("namespace", namespace)])
-        var decoding = Decoding()
+        var decoding = Decoding.ignoringUnknownFields
         return (document["clusters"]?.array ?? []).compactMap { DeletedCluster.decode($0, &decoding) }
     }
 

@@ -2,28 +2,26 @@ import Manifests
 import Model
 
 extension Resource {
-    /// The document that replaces an answer; it has the status of the answer, which the controller ignores.
+    /// Reads a record from an answer of the controller, without the fields that a newer controller has added.
     ///
-    /// A controller of an earlier version would refuse the defaults of fields that it does not know.
-    func document(replacing answer: Value) -> Value {
-        var changed = document
-        if Self.kind.hasStatus { changed["status"] = answer["status"] }
-        return changed
-    }
+    /// - Throws: `APIError.unintelligible` if a known field has a value that this program does not know.
+    init(answer document: Value) throws { self = try Self.read(document) { _ in true }.record }
 
-    /// Reads a record from an answer of the controller.
+    /// Reads a record from which a command makes another one, which would lack the settings that are unknown here.
     ///
-    /// Fields that a newer controller adds to the status are ignored. Those of the spec are not, because a command that
-    /// writes the record would remove them.
-    ///
-    /// - Throws: `APIError.unintelligible` if this program does not know another part of the record.
-    init(answer document: Value) throws {
+    /// - Throws: `APIError.unintelligible` also for an unknown field outside the status.
+    init(copying document: Value) throws { self = try Self.read(document) { $0.first == .member("status") }.record }
+
+    /// Reads a record without those unknown fields that may be ignored, and returns their paths too.
+    static func read(
+        _ document: Value, ignoring isIgnored: (ArraySlice<FieldPath.Step>) -> Bool
+    ) throws -> (record: Self, ignored: [ArraySlice<FieldPath.Step>]) {
         do throws(InvalidRecord) {
             do throws(InvalidRecord) {
-                self = try Self(document: document)
+                return (try Self(document: document), [])
             } catch {
-                let added = error.problems.filter { $0.reason == .unknown && $0.path.steps.first == .member("status") }
-                self = try Self(document: document.removing(added.map { $0.path.steps[...] }))
+                let added = error.problems.filter { $0.reason == .unknown }.map { $0.path.steps[...] }.filter(isIgnored)
+                return (try Self(document: document.removing(added)), added)
             }
         } catch {
             throw APIError.unintelligible(

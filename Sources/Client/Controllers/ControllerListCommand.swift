@@ -21,7 +21,7 @@ struct ControllerListCommand: Command {
 
     func run(in session: Session) async throws -> ExitCode {
         let document = try await connection.connect(in: session).client.json("GET", "/controllers")
-        var decoding = Decoding()
+        var decoding = Decoding.ignoringUnknownFields
         let controllers = (document["controllers"]?.array ?? []).compactMap { ControllerState.decode($0, &decoding) }
         switch output {
         case .json, .yaml: try session.console.write(output.text(of: document))

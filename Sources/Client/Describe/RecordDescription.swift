@@ -15,7 +15,7 @@ struct RecordDescription {
     ///
     /// - Throws: an error if the document is not a valid record of the kind.
     func lines(_ document: Value) throws -> [String] {
-        var metadata = Decoding()
+        var metadata = Decoding.ignoringUnknownFields
         let identity = ObjectMeta.decode(document["metadata"] ?? [:], &metadata) ?? ObjectMeta()
         var lines = head(identity)
         switch kind {
@@ -51,7 +51,7 @@ struct RecordDescription {
 
     private func conditions(_ document: Value) -> [String] {
         let conditions = (document[path: "status", "conditions"]?.array ?? []).compactMap { value in
-            var decoding = Decoding()
+            var decoding = Decoding.ignoringUnknownFields
             return Condition.decode(value, &decoding)
         }
         guard !conditions.isEmpty else { return [] }

@@ -108,7 +108,7 @@ struct UndeleteCommand: Command {
 
     /// The new record: the former one without what the controller and the API wrote.
     static func record(_ deleted: DeletedCluster, named newName: String?) throws -> EtcdCluster {
-        let former = try EtcdCluster(answer: deleted.record)
+        let former = try EtcdCluster(copying: deleted.record)
         var record = EtcdCluster()
         record.metadata = ObjectMeta(name: newName ?? former.metadata.name, namespace: former.metadata.namespace)
         record.metadata.labels = former.metadata.labels

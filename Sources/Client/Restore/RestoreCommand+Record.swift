@@ -27,7 +27,7 @@ extension RestoreCommand {
             let name = found[path: "spec", "clusterRef", "name"]?.string ?? ""
             let owner = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: name)
             if let source = try await connection.client.find(owner) {
-                succeed(try EtcdCluster(answer: source), &record)
+                succeed(try EtcdCluster(copying: source), &record)
             }
         } else if let sourceCluster {
             let source: String = try await RecordName.cluster(sourceCluster, asking: connection.client)
@@ -87,7 +87,7 @@ extension RestoreCommand {
         let query = RecordQuery(
             EtcdCluster.kind, namespace: owner.namespace ?? connection.namespace, name: owner.name)
         guard let document = try await connection.client.find(query) else { return }
-        let source = try EtcdCluster(answer: document)
+        let source = try EtcdCluster(copying: document)
         take(from: source, &restore, &record)
         guard !storage.isGiven, time != nil || revision != nil else { return }
         // A user without the right to list backups can name a former storage with the options.

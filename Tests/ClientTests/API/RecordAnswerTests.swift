@@ -2,6 +2,7 @@
 import KeyRestore
 import Model
 import Testing
+import Transport
 
 /// Records and requests between a client and a controller of another version.
 struct RecordAnswerTests {
@@ -25,9 +26,9 @@ struct RecordAnswerTests {
             "apiVersion": "lodestone.dev/v1alpha1", "kind": "EtcdHost", "metadata": ["name": "local"],
             "status": ["members": 1],
         ]
-        var host = try EtcdHost(answer: answer)
-        host.spec.drained = true
-        let sent = host.document(replacing: answer)
+        var host = try ChangedRecord<EtcdHost>(answer: answer)
+        host.record.spec.drained = true
+        let sent = try host.document()
         #expect(sent["status"] == answer["status"] && sent[path: "spec", "drained"] == .bool(true))
     }
 
@@ -38,12 +39,61 @@ struct RecordAnswerTests {
         #expect(request.body["cascade"] == (isAsked ? .bool(true) : nil))
     }
 
-    @Test(
-        "A new field of the spec, and a new value, are not",
-        arguments: [
-            cluster(spec: ["version": "3.4.23", "added": 1]), cluster(status: ["phase": "Added", "added": 1]),
-        ])
-    func others(document: Value) {
-        #expect(throws: APIError.self) { try EtcdCluster(answer: document) }
+    @Test("New fields are ignored in every part of a record")
+    func everywhere() throws {
+        var answer = Self.cluster(spec: ["version": "3.4.23", "added": 1, "storage": ["added": 2]])
+        answer["added"] = 3
+        answer["metadata"]?["added"] = 4
+        #expect(try EtcdCluster(answer: answer) == EtcdCluster(answer: Self.cluster()))
+    }
+
+    @Test("A new value of a known field is not")
+    func newValue() {
+        #expect(throws: APIError.self) { try EtcdCluster(answer: Self.cluster(status: ["phase": "Added", "added": 1])) }
+    }
+
+    @Test("A record with a new field in its spec is not copied")
+    func copy() throws {
+        #expect(try EtcdCluster(copying: Self.cluster(status: ["added": 1])).metadata.name == "orders")
+        #expect(throws: APIError.self) { try EtcdCluster(copying: Self.cluster(spec: ["version": "3.4.23", "added": 1])) }
+    }
+
+    @Test("A changed record goes back with the new fields of its spec, as a whole and as a patch")
+    func keeps() throws {
+        var answer = Self.cluster(spec: ["version": "3.4.23", "added": 1, "storage": ["added": 2]])
+        answer["metadata"]?["generation"] = 1
+        var cluster = try ChangedRecord<EtcdCluster>(answer: answer)
+        cluster.record.spec.version = "3.5.16"
+        let spec = try cluster.document()["spec"]
+        #expect(spec?["version"] == "3.5.16")
+        #expect(spec?["added"] == 1)
+        #expect(spec?[path: "storage", "added"] == 2)
+        #expect(try cluster.changeOfSpec()?.last?["value"] == spec)
+    }
+
+    @Test("A change that would remove new fields is refused")
+    func removal() throws {
+        let answer = Self.cluster(spec: ["version": "3.4.23", "tls": ["automatic": true, "added": 1]])
+        var cluster = try ChangedRecord<EtcdCluster>(answer: answer)
+        cluster.record.spec.tls = nil
+        #expect(throws: APIError.self) { try cluster.document() }
+    }
+
+    @Test("New fields are ignored in the answers that are no records")
+    func others() async throws {
+        let deleted: Value = ["name": "orders", "added": 1]
+        let finding: Value = ["severity": "Warning", "message": "The disk is full.", "added": 1]
+        let answer: Value = ["clusters": [deleted], "findings": [finding]]
+        let server = try HTTPServer(options: HTTPServerOptions()) { _ in
+            HTTPServerResponse(status: 200, headers: [], body: .bytes(answer.jsonBytes))
+        }
+        let serving = Task { await server.run() }
+        defer { serving.cancel() }
+        let endpoint = try Endpoint(url: "http://127.0.0.1:\(server.port)")
+        let client = APIClient(
+            servers: APIServers([HTTPClient(engine: HTTPEngine(), endpoint: endpoint)]), prefix: "",
+            credentials: CredentialKeeper(.none, in: TestSession().session()), timeout: .seconds(60))
+        #expect(try await client.findings().count == 1)
+        #expect(try await client.deletedClusters(in: "default").count == 1)
     }
 }
