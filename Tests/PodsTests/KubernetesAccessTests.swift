@@ -51,6 +51,13 @@ import Transport
         #expect(problem?.description.contains(reason) == true && problem?.description.contains("abc") == false)
     }
 
+    @Test func toleratesDoubleSlashesAndBytesThatAreNoText() throws {
+        let text = Self.kubeconfig(server: "https://10.0.0.5:6443//k8s//", cluster: "certificate-authority-data: /0NB")
+        let access = try KubernetesAccess(kubeconfig: Array(text.utf8))
+        #expect(access.prefix == "/k8s")
+        #expect(access.endpoint.tls?.certificateAuthority == "\u{FFFD}CA")
+    }
+
     @Test func theOnlyEntriesNeedNoNames() throws {
         let text = """
             contexts: [{context: {}}]

@@ -48,6 +48,8 @@ struct KubeconfigFile: KubeconfigOrigin {
         }
     }
 
+    func text(of data: [UInt8]) -> String? { String(validating: data, as: UTF8.self) }
+
     /// Whether only the current user and root can write the file.
     var isOurs: Bool {
         var status = stat()

@@ -40,7 +40,8 @@ struct KubeconfigSet: Sendable {
         guard let context else {
             for place in KubeconfigPlace.candidates(named: file, in: session) {
                 // A kubeconfig of kubectl without a current context is ignored.
-                if let set = try KubeconfigSet(place, in: session), set.entries.current != nil || place.kind != .shared {
+                if let set = try KubeconfigSet(place, in: session), set.entries.current != nil || place.kind != .shared
+                {
                     return set
                 }
             }

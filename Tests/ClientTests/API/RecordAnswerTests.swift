@@ -49,13 +49,17 @@ struct RecordAnswerTests {
 
     @Test("A new value of a known field is not")
     func newValue() {
-        #expect(throws: APIError.self) { try EtcdCluster(answer: Self.cluster(status: ["phase": "Added", "added": 1])) }
+        #expect(throws: APIError.self) {
+            try EtcdCluster(answer: Self.cluster(status: ["phase": "Added", "added": 1]))
+        }
     }
 
     @Test("A record with a new field in its spec is not copied")
     func copy() throws {
         #expect(try EtcdCluster(copying: Self.cluster(status: ["added": 1])).metadata.name == "orders")
-        #expect(throws: APIError.self) { try EtcdCluster(copying: Self.cluster(spec: ["version": "3.4.23", "added": 1])) }
+        #expect(throws: APIError.self) {
+            try EtcdCluster(copying: Self.cluster(spec: ["version": "3.4.23", "added": 1]))
+        }
     }
 
     @Test("A changed record goes back with the new fields of its spec, as a whole and as a patch")

@@ -67,6 +67,14 @@ struct KubeconfigTests {
         #expect(trusting.tls?.skipsVerification == true && trusting.warnings.count == 1)
     }
 
+    @Test("A certificate that is not text is rejected")
+    func binary() async {
+        let error = await #expect(throws: CommandFailure.self) {
+            try await kubeconfig(text(cluster: "{certificate-authority-data: /0NB}"))
+        }
+        #expect(error?.description.hasSuffix("certificate-authority-data that is not valid base64") == true)
+    }
+
     private func authorization(_ kubeconfig: Kubeconfig) async throws -> String? {
         try await CredentialKeeper(kubeconfig.credential, in: TestSession().session()).authorization()
     }

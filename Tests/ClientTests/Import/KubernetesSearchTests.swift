@@ -31,7 +31,7 @@ struct KubernetesSearchTests {
         HTTPServerResponse(status: value == nil ? 404 : status, headers: [], body: .bytes(value?.jsonBytes ?? []))
     }
 
-    private static func kubeconfig(port: Int) -> String {
+    private static func kubeconfig(port: UInt16) -> String {
         """
         current-context: work
         contexts: [{name: work, context: {cluster: k}}]
@@ -240,7 +240,9 @@ struct KubernetesSearchTests {
             try writeTextFile("\(directory)/config", Self.kubeconfig(port: server.port))
             let session = TestSession(in: directory, environment: ["KUBECONFIG": "\(directory)/config"]).session()
             let reader = try await KubernetesReader(KubernetesOptions(), timeout: .seconds(60), in: session)
-            let failure = await #expect(throws: CommandFailure.self) { try await reader.get("services", "db", in: "shop") }
+            let failure = await #expect(throws: CommandFailure.self) {
+                try await reader.get("services", "db", in: "shop")
+            }
             #expect(failure?.description.contains(message) == true, "\(failure?.description ?? "")")
         }
     }

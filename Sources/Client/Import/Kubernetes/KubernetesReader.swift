@@ -61,7 +61,8 @@ struct KubernetesReader: Sendable {
     ///
     /// - Throws: `Refusal`, or `CommandFailure` for all other errors.
     func get(_ plural: String, _ name: String, in namespace: String) async throws -> Value {
-        try await read(KubernetesAPI.path(of: plural, apiVersion: "v1", in: namespace) + "/\(PercentEncoding.encode(name))")
+        try await read(
+            KubernetesAPI.path(of: plural, apiVersion: "v1", in: namespace) + "/\(PercentEncoding.encode(name))")
     }
 
     /// Reads the objects with these labels; `namespace` is nil for all namespaces.
@@ -97,12 +98,15 @@ struct KubernetesReader: Sendable {
     }
 
     private func failure(_ error: KubernetesError, _ path: String) -> any Error {
-        if error.isNotJSON { return CommandFailure("the server of \(origin) is not Kubernetes: its answer is not JSON") }
+        if error.isNotJSON {
+            return CommandFailure("the server of \(origin) is not Kubernetes: its answer is not JSON")
+        }
         guard let status = error.status else {
             if Task.isCancelled { return CancellationError() }
             return CommandFailure("cannot reach Kubernetes with \(origin): \(error)", code: .unreachable)
         }
-        let message: String = (error.foreignRefusal.map { APIStatus(code: status, body: $0).message } ?? "\(error)").inert
+        let message: String = (error.foreignRefusal.map { APIRejection(code: status, body: $0).message } ?? "\(error)")
+            .inert
         switch status {
         case 401: return CommandFailure("Kubernetes rejected the credentials of \(origin); they may be expired")
         case 403: return Refusal(isForbidden: true, description: "not allowed in Kubernetes: \(message)")
