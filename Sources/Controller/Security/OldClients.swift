@@ -32,39 +32,17 @@ struct ConnectionsByTLS: Equatable, Sendable {
 
 /// The last counts of clients for each cluster that changes between connections with and without TLS.
 final class OldClientBoard: Sendable {
-    private struct Entry {
-        var counts: [String: Int] = [:]
-        var problem: String?
-        var quietSince: Timestamp?
-        var time: Timestamp
-    }
-
-    /// The time between two counts.
-    private static let interval = Duration.seconds(5)
-
-    /// How long no client may be connected in the old way before members reject it.
-    static let patience = Duration.seconds(60)
-
-    private let entries = Mutex<[String: Entry]>([:])
+    private let entries: Mutex<[String: OldClientCount]> = Mutex([:])
 
     /// Stores the connections in the old way to each member; nil for a member that does not show them.
     func put(_ counts: [String: Int?], of cluster: EtcdCluster, at now: Timestamp) {
-        let unknown = counts.filter { $0.value == nil }.keys.sorted()
-        let connected = counts.compactMapValues(\.self).filter { $0.value > 0 }
-        entries.withLock { entries in
-            // Clients may have come and gone if no count was made for a while.
-            let last = entries[cluster.metadata.uid].flatMap { now - $0.time < Self.patience ? $0 : nil }
-            entries[cluster.metadata.uid] = Entry(
-                counts: connected,
-                problem: unknown.isEmpty ? nil : "\(unknown.joined(separator: ", ")) did not answer",
-                quietSince: unknown.isEmpty && connected.isEmpty ? last?.quietSince ?? now : nil, time: now)
-        }
+        let uid: String = cluster.metadata.uid
+        entries.withLock { $0[uid] = OldClientCount(counts, after: $0[uid], at: now) }
     }
 
     /// Whether the clients of a cluster must be counted again.
     func isDue(_ cluster: EtcdCluster, at now: Timestamp) -> Bool {
-        guard let time = entries.withLock({ $0[cluster.metadata.uid]?.time }) else { return true }
-        return now - time >= Self.interval || time > now
+        entries.withLock { $0[cluster.metadata.uid] }?.isOld(at: now) ?? true
     }
 
     /// Removes the counts of a cluster after its change.
@@ -72,14 +50,6 @@ final class OldClientBoard: Sendable {
 
     /// What is known about the clients of a cluster.
     func verdict(on cluster: EtcdCluster, at now: Timestamp) -> OldClients {
-        if cluster.metadata.annotations[EtcdCluster.dropOldClients] == "true" { return .gone }
-        guard let entry = entries.withLock({ $0[cluster.metadata.uid] }) else { return .quiet }
-        if !entry.counts.isEmpty { return .connected(entry.counts) }
-        if let problem = entry.problem { return .unknown(problem) }
-        // An old count says nothing about clients that have connected since.
-        guard let since = entry.quietSince, now - since >= Self.patience, now - entry.time < Self.patience else {
-            return .quiet
-        }
-        return .gone
+        OldClients(of: cluster, by: entries.withLock { $0[cluster.metadata.uid] }, at: now)
     }
 }
