@@ -33,37 +33,35 @@ enum SteadyGrowthScenario: Scenario {
         // The first quota lasts for so many minutes.
         let rate = Double(quota.bytes) / Double(life.either(25, 40, Soak.isLong ? 600 : 25) * 60)
         func used(at time: Timestamp) -> Double { Double(1 << 20) + rate * (time - start).seconds }
-        controller.features[.autopilot] = { controller, cluster, pass in
-            var facts = AutopilotFacts(of: cluster, at: life.now)
+        controller.autopilot.addTrends = { evidence in
             let count = min(Int((life.now - start).seconds / 60), 12)
             let first = start + .seconds(60 * (Int((life.now - start).seconds / 60) - count))
             let values: [Double?] = (0...count).map { used(at: min(first + .seconds(60 * ($0 + 1)), life.now)) }
-            facts.evidence.minutes = ClusterTrends(start: first, step: .seconds(60), [.used: values, .size: values])
-            return try controller.take(ClusterStep.step(cluster, .autopilot(facts), in: &pass), &cluster) { _, _ in }
+            evidence.minutes = ClusterTrends(start: first, step: .seconds(60), [.used: values, .size: values])
         }
         simulator.run(atMost: 30) { simulator.gap == nil }
         controller.mishaps = ControllerModel.Mishaps(
             kills: life.index % 2 * 5, lostAnswers: life.either(0, 10), lostWrites: life.either(0, 10))
-        if life.index % 3 == 2 { controller.edit { $0.spec.args[World.badFlag] = "1" } }
-        let spec = controller.record?.spec
+        if life.index % 3 == 2 { simulator.main.edit { $0.spec.args[World.badFlag] = "1" } }
+        let spec = simulator.main.record?.spec
         var isKilled = false
         while !life.hasFailed, used(at: life.now) < Double(quota.bytes * (Soak.isLong ? 5 : 2)) {
             // Whatever the next step changes, these quotas hold until then.
             let quotas = simulator.world.homes.compactMap { $0.process?.launch.settings.quota?.bytes }
             simulator.step()
-            if !isKilled, controller.record?.status.autopilot?.isUrgent == true, life.chance(30) {
+            if !isKilled, simulator.main.record?.status.autopilot?.isUrgent == true, life.chance(30) {
                 controller.kill()
                 isKilled = true
             }
             let size = Int64(used(at: life.now))
             life.require(size < quotas.min() ?? .max, .roomKept, "\(ByteCount(size).rounded) with quotas of \(quotas)")
             life.require(quotas.allSatisfy { $0 <= quota.bytes * 6 }, .boundsKept, "quotas of \(quotas)")
-            guard let raft = simulator.raft, raft.hasQuorum else { continue }
+            guard let raft = simulator.main.raft, raft.hasQuorum else { continue }
             raft.commit { $0.inUse = size }
             for home in raft.connected { home.data?.fileSize = size }
         }
-        life.require(controller.record?.spec == spec, .boundsKept, "the spec was changed")
-        let decisions = controller.record?.status.autopilot?.decisions.count ?? 0
+        life.require(simulator.main.record?.spec == spec, .boundsKept, "the spec was changed")
+        let decisions = simulator.main.record?.status.autopilot?.decisions.count ?? 0
         life.require(decisions <= 4, .noNeedlessChange, "\(decisions) rolling restarts")
         life.count("the data has outgrown its first quota")
     }
@@ -83,7 +81,7 @@ enum FlatLoadScenario: Scenario {
             cluster.spec.autopilot = autopilot
         }
         simulator.run(atMost: 30) { simulator.gap == nil }
-        guard var cluster = simulator.controller.record else { return }
+        guard var cluster = simulator.main.record else { return }
         let peaks: [(TrendMetric, Double)] = [
             (.used, Double(life.draw(1100...1500) << 20)), (.heap, Double(life.draw(700...1000) << 20)),
             (.peakCPU, Double(life.draw(80...150)) / 100),
@@ -101,18 +99,21 @@ enum FlatLoadScenario: Scenario {
                 cluster.status.members[index].dbSizeInUse = ByteCount(Int64(used))
                 cluster.status.members[index].dbSize = ByteCount(Int64(peaks[0].1))
             }
-            var facts = AutopilotFacts(of: cluster, at: life.now)
-            facts.evidence.hours = ClusterTrends(start: start, step: .seconds(3600), hours)
             // Old revisions are removed every five minutes.
             let minutes: [Double?] = (0..<33).map { used * (0.8 + 0.05 * Double($0 % 5)) }
-            facts.evidence.minutes = ClusterTrends(
-                start: life.now - .seconds(33 * 60), step: .seconds(60), [.used: minutes])
-            var step = AutopilotStep.Result(cluster)
-            AutopilotStep.take(&step, facts, declared: AutopilotSettings(of: cluster.spec))
-            cluster = step.record
+            simulator.controller.autopilot.addTrends = { [hours] evidence in
+                evidence.hours = ClusterTrends(start: start, step: .seconds(3600), hours)
+                evidence.minutes = ClusterTrends(
+                    start: life.now - .seconds(33 * 60), step: .seconds(60), [.used: minutes])
+            }
+            // Whole passes, every minute of a month, would take too long.
+            var driver = ClusterDriver(over: cluster, at: life.now)
+            life.require((try? AutopilotStage.run(&driver, simulator.controller)) == nil, .noNeedlessChange, "it acts")
+            cluster = driver.result
             let state = cluster.status.autopilot
             life.require(
-                facts.isReview && state?.decisions == [] && state?.obstacle == "", .noNeedlessChange,
+                state?.adviceTime == life.now.wholeSeconds && state?.decisions == [] && state?.obstacle == "",
+                .noNeedlessChange,
                 "in hour \(hour): \(state?.decisions.first?.message ?? state?.message ?? "")")
         }
         life.count("the month has ended")

@@ -285,6 +285,7 @@ final class BackupWorld {
                 life.count("recording", "the recording starts in \(spec.place)")
                 recording = recording ?? Recording(storage: storage(spec), nextTime: life.now + .seconds(5))
             case .stopRecording: stopRecording()
+            case .collect: break
             case .endLog:
                 pruning.cancel(Self.job)
                 if recording?.state.isUnderway ?? false { stopRecording() } else { recording = nil }

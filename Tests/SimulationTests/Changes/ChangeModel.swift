@@ -15,27 +15,17 @@ struct ChangeModel {
         (self.controller, world, life) = (controller, controller.world, controller.life)
     }
 
-    func facts(of cluster: EtcdCluster) -> DecisionFacts {
-        var upgrade = UpgradeEvidence(watch: .seconds(3))
-        if cluster.status.rollout != nil, cluster.status.rollout?.completionTime == nil {
-            if case .succeeded(let result) = controller.changes.peek(Self.check) { upgrade.check = result.check }
-            upgrade.backups = controller.backups.records
-        }
-        return DecisionFacts(
-            installed: HostVersions(byHost: [HostName.own: World.versions]), upgrade: upgrade, oldClients: .gone,
-            placement: controller.members.placement(for: cluster))
-    }
-
     func perform(_ effect: ChangeEffect, for cluster: EtcdCluster) throws {
+        let jobs = controller.clusters.changes[cluster]
         switch effect {
-        case .make(let action): controller.changes.start(Self.change) { try make(action, cluster) }
+        case .make(let action): jobs.start(Self.change) { try make(action, cluster) }
         case .conclude:
-            controller.forgetMembers()
-            _ = controller.changes.collect(Self.change)
+            controller.clusters.observer(of: cluster).forgetMembers()
+            _ = jobs.collect(Self.change)
         case .compare:
-            _ = controller.changes.collect(Self.check)
+            _ = jobs.collect(Self.check)
             let start = life.now
-            controller.changes.start(Self.check) {
+            jobs.start(Self.check) {
                 let serving = world.raft(of: cluster)?.connected.filter(\.serves) ?? []
                 var check = RolloutCheck(
                     time: start, verdict: serving.count == cluster.status.members.count ? .consistent : .unknown,
@@ -43,20 +33,23 @@ struct ChangeModel {
                 for home in serving { check.reads[home.name] = 1000 }
                 return ChangeResult(check: check)
             }
-        case .backUp(let backup): controller.backups.create(backup, of: cluster)
+        case .backUp(let backup): controller.store.backups.create(backup)
         case .retirePorts, .proposeNothing: break
         }
+        if life.chance(controller.mishaps.kills / 4) { throw ControllerModel.Killed() }
     }
 
     /// What the loop of a host does about members that were replaced while it was away.
     func retireFormerMembers(of cluster: EtcdCluster) {
-        let isPlanned = world.homes.allSatisfy { home in
+        let isPlanned = world.homes(of: cluster.metadata.name).allSatisfy { home in
             home.incarnation == cluster.status.incarnation
                 && (cluster.status.members + cluster.status.learners).contains {
                     $0.name == home.name && $0.host == home.host.name
                 }
         }
-        guard !isPlanned, !cluster.status.clusterID.isEmpty, let (_, list) = confirm(cluster) else { return }
+        guard !isPlanned, cluster.spec.provider == .local, !cluster.status.clusterID.isEmpty,
+            let (_, list) = confirm(cluster)
+        else { return }
         for home in CreationModel.found(in: world, for: cluster) {
             guard let member = FormerMember(home, of: cluster, among: list) else { continue }
             life.count("a former member is retired")
@@ -66,8 +59,9 @@ struct ChangeModel {
 
     /// The member list from a member that serves.
     private func confirm(_ cluster: EtcdCluster) -> (Raft, ConfirmedMembers)? {
-        controller.observer.refresh()
-        let health = controller.observer.observe(cluster).members
+        let observer = controller.clusters.observer(of: cluster)
+        observer.refresh()
+        let health = observer.observe(cluster).members
         guard let first = health.first(where: { !$0.isLearner && $0.isServing }),
             let raft = world.listener(at: first.endpoint)?.data?.raft
         else { return nil }

@@ -42,10 +42,10 @@ enum LearnerScenario: Scenario {
             switch life.draw(0...9) {
             case 0...1: strikeLearner(in: simulator)
             case 2...3:
-                simulator.faults.strike(in: simulator.raft, among: Faults.Kind.allCases.filter { $0 != .lostHost })
+                simulator.faults.strike(in: simulator.main.raft, among: Faults.Kind.allCases.filter { $0 != .lostHost })
             case 4:
                 let far = simulator.world.hosts.last?.labels ?? [:]
-                controller.edit { cluster in
+                simulator.main.edit { cluster in
                     cluster.spec.learners = cluster.spec.learners == nil ? ClusterLearners() : nil
                     cluster.spec.learners?.hostSelector = far
                 }
@@ -62,7 +62,7 @@ enum LearnerScenario: Scenario {
     }
 
     private static func learner(in simulator: Simulator) -> Home? {
-        guard let cluster = simulator.controller.record, let learner = cluster.status.learners.first else { return nil }
+        guard let cluster = simulator.main.record, let learner = cluster.status.learners.first else { return nil }
         return simulator.world.home(of: learner, in: cluster)
     }
 
@@ -82,12 +82,12 @@ enum LearnerScenario: Scenario {
         simulator.faults.strike(.lostHost, far)
         simulator.faults.strike(.lostData, voter)
         let isRepaired = simulator.run(atMost: 100) {
-            let status = simulator.controller.record?.status
-            return simulator.raft?[id] == nil && status?.readyMembers == 3
+            let status = simulator.main.record?.status
+            return simulator.main.raft?[id] == nil && status?.readyMembers == 3
                 && status?.conditions[.progressing]?.reason == "UpToDate"
         }
         life.require(isRepaired, .converges, "the repair waits for the learner")
-        let status = simulator.controller.record?.status
+        let status = simulator.main.record?.status
         life.require(
             status?.conditions[.learnersReady]?.status == .false && status?.learners.first?.lag?.entries == nil,
             .freshEvidence, "a learner that is gone is ready, or has a lag")

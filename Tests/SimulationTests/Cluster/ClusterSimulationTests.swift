@@ -33,7 +33,7 @@ enum ClusterScenario: Scenario {
     static func configure(_ cluster: inout EtcdCluster, size: Int, _ life: Life) {
         cluster.spec.size = size
         cluster.spec.version = life.either("3.4.37", "3.5.30", "3.5.30")
-        cluster.spec.backup = BackupPolicy()
+        cluster.spec.backup = .daily
         cluster.spec.placement = ClusterPlacement()
         cluster.spec.placement?.replaceAfter = .seconds(30)
     }
@@ -56,21 +56,25 @@ enum ClusterScenario: Scenario {
         for _ in 0..<life.draw(1...3) where !life.hasFailed {
             if life.chance(45) {
                 simulator.faults.strike(
-                    in: simulator.raft, among: Faults.Kind.allCases + [.silentAgent, .cutHost, .lostHost])
+                    in: simulator.main.raft, among: Faults.Kind.allCases + [.silentAgent, .cutHost, .lostHost])
             } else {
                 user.make(
                     life.pick(User.Edit.allCases + [.size, .flag, .operation, .encryption, .olderRecord]) ?? .size)
             }
             simulator.run(steps: life.draw(0...10))
             // The worst moment for a fault is after a change was decided, and before it is made.
-            if life.chance(35), simulator.run(atMost: 4, until: { simulator.controller.changes.nextEnd != nil }) {
-                simulator.faults.strike(in: simulator.raft, among: [.crash, .hang, .isolation, .hostOff, .lostData])
+            if life.chance(35),
+                simulator.run(
+                    atMost: 4, until: { simulator.controller.clusters.changes[simulator.main.name].nextEnd != nil })
+            {
+                simulator.faults.strike(
+                    in: simulator.main.raft, among: [.crash, .hang, .isolation, .hostOff, .lostData])
             }
             if life.chance(20) { user.saveRecord() }
         }
         // A deletion meets a host that is away, before or after its member is replaced.
         if simulator.world.hosts.count > 1, life.chance(12) {
-            simulator.faults.strike(in: simulator.raft, among: [.cutHost, .lostHost])
+            simulator.faults.strike(in: simulator.main.raft, among: [.cutHost, .lostHost])
             simulator.run(steps: life.either(0, 0, 30))
             user.make(.deletion)
         }

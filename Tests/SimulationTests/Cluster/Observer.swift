@@ -2,7 +2,7 @@ import Model
 
 @testable import Plans
 
-/// What `MemberFinder` and `HealthObserver` see of the world; it lives and dies with the controller.
+/// What `MemberFinder` and `HealthObserver` see of one cluster; it lives and dies with the controller.
 final class Observer {
     /// How long a member list is used before it is read again.
     private static let listLifetime = Duration.seconds(30)
@@ -17,13 +17,42 @@ final class Observer {
         var learners: [Raft.Member] = []
     }
 
+    /// Whether an observation has ended in the background, so that the next pass does not wait for it.
+    private(set) var isAwaited = false
+    private unowned let controller: ControllerModel
     private let world: World
+    /// The newest observation, with the number of processes that had started or ended before it.
+    private var health: (seen: HealthObservation, generation: Int64?, events: Int)?
     private var known: (list: [Raft.Member], target: [String], expiry: Timestamp)?
 
-    init(_ world: World) { self.world = world }
+    init(_ controller: ControllerModel) { (self.controller, world) = (controller, controller.world) }
 
     /// Makes the next observation read the member list again.
     func refresh() { known = nil }
+
+    func forgetObservation() { health = nil }
+
+    /// Drops the member list and the observation.
+    func forgetMembers() { (known, health) = (nil, nil) }
+
+    /// The last observation while it counts; one that waits for a member may end after the pass.
+    func evidence(of cluster: EtcdCluster) -> ClusterEvidence {
+        let now = world.life.now
+        let age = isAwaited ? ClusterEvidence.longestAge : ClusterEvidence.longestAge(for: cluster, at: now)
+        let mayWait = !isAwaited
+        isAwaited = false
+        if let health, health.generation == cluster.metadata.generation, health.events == world.events,
+            now - health.seen.takenAt <= age
+        {
+            return .seen(health.seen)
+        }
+        let seen = observe(cluster)
+        health = (seen, cluster.metadata.generation, world.events)
+        guard mayWait, !seen.members.allSatisfy(\.isServing), world.life.chance(10) else { return .seen(seen) }
+        isAwaited = true
+        controller.clusters.loop.wake(cluster.metadata.name, after: .seconds(2))
+        return ClusterEvidence(awaitedFor: cluster, controllerStart: controller.startTime, at: now)
+    }
 
     /// The members that any member of the record lists.
     func listing(of cluster: EtcdCluster) -> Listing {
@@ -37,7 +66,8 @@ final class Observer {
         if known?.target != target { known = nil }
         if known.map({ $0.expiry <= world.life.now }) ?? true {
             // A learner does not give its list.
-            var answers = recorded.compactMap { world.listener(at: $0.endpoint) }.filter(\.answers).compactMap(\.data)
+            let endpoints = cluster.spec.provider == .local ? recorded.map(\.endpoint) : cluster.spec.endpoints
+            var answers = endpoints.compactMap(world.listener).filter(\.answers).compactMap(\.data)
                 .filter { data in !data.state.members.contains { $0.id == data.id && $0.isLearner } }
             if let raft = world.raft(of: cluster) { answers.removeAll { $0.raft !== raft } }
             var list: [Raft.Member] = []
@@ -74,6 +104,8 @@ final class Observer {
 
     /// Probes every member.
     func observe(_ cluster: EtcdCluster) -> HealthObservation {
+        let client = controller.connections.client(of: cluster)
+        func probe(_ member: Raft.Member) -> MemberHealth { self.probe(member, as: client) }
         var listing = listing(of: cluster)
         var members = listing.members.map(probe)
         if members.contains(where: { $0.status.failure?.failureClass == .otherMember }) {
@@ -95,9 +127,10 @@ final class Observer {
 
     private static let refused = EvidenceFailure(.unreachable, "connection refused")
     private static let timeout = EvidenceFailure(.timeout, "no answer in time")
+    private static let wrongPassword = EvidenceFailure(.refused, "authentication failed")
     private static let quick = Duration.milliseconds(1)
 
-    private func probe(_ member: Raft.Member) -> MemberHealth {
+    private func probe(_ member: Raft.Member, as client: Client) -> MemberHealth {
         var health = MemberHealth(
             name: member.name, id: member.id == 0 ? nil : member.id, endpoint: member.clientURL,
             isLearner: member.isLearner)
@@ -107,6 +140,11 @@ final class Observer {
         }
         guard home.answers, let data = home.data else {
             (health.status, health.connection) = (.failed(Self.timeout), .answered(Self.quick))
+            return health
+        }
+        guard client.isLoggedIn(by: data.state.keys.users) else {
+            (health.status, health.linearizableRead) = (.failed(Self.wrongPassword), .failed(Self.wrongPassword))
+            health.connection = .answered(Self.quick)
             return health
         }
         guard member.id == 0 || member.id == data.id else {

@@ -44,13 +44,13 @@ enum SingleEventScenario: Scenario {
         case .fault(let kind):
             // Only a cluster with a history can fill its databases.
             simulator.run(atMost: 30) {
-                simulator.faults.strike(in: simulator.raft, among: [kind])
+                simulator.faults.strike(in: simulator.main.raft, among: [kind])
                 return life.counts[kind.rawValue] != nil
             }
         case .edit(let edit): user.make(edit)
         case .operation(let type): user.request(type) { if type == .compact { $0.all = true } }
         case .deletionWithoutHost:
-            simulator.faults.strike(in: simulator.raft, among: [.lostHost])
+            simulator.faults.strike(in: simulator.main.raft, among: [.lostHost])
             user.make(.deletion)
         }
         simulator.run(steps: 8)

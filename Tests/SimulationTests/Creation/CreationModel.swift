@@ -2,38 +2,9 @@ import Model
 
 @testable import Plans
 
-/// The facts and effects of the stages that give a cluster its members and their certificates.
+/// The effects of the stages that give a cluster its members, and what the hosts have of them.
 enum CreationModel {
-    static func create(_ controller: ControllerModel, _ cluster: inout EtcdCluster, _ pass: inout ClusterPass) throws
-        -> Outcome?
-    {
-        let now = pass.now
-        let perform: (CreationEffect, EtcdCluster, inout CreationFacts) throws -> Void = {
-            try Self.perform($0, for: $1, &$2, controller)
-        }
-        if let end = try controller.take(CreationStep.claim(cluster, expectsAnswers: false), &cluster, { _, _ in }) {
-            return end
-        }
-        do {
-            return try controller.rounds(
-                &cluster, from: CreationFacts(), { CreationStep.takeOver($0, $1, now: now) }, perform: perform)
-                ?? controller.rounds(
-                    &cluster, from: CreationFacts(), { CreationStep.plan($0, $1, now: now) }, perform: perform)
-        } catch let problem as AccessProblem {
-            return try controller.take(CreationStep.refuse(cluster, problem, now: now), &cluster) { _, _ in }
-        }
-    }
-
-    /// The stage that changes the homes of an undeletion or an adoption.
-    static func finish(by step: @escaping (EtcdCluster, CreationFacts) -> CreationStep.Result)
-        -> ControllerModel.Feature
-    {
-        { controller, cluster, _ in
-            try controller.rounds(&cluster, from: CreationFacts(), step) { try perform($0, for: $1, &$2, controller) }
-        }
-    }
-
-    private static func perform(
+    fileprivate static func perform(
         _ effect: CreationEffect, for cluster: EtcdCluster, _ facts: inout CreationFacts, _ controller: ControllerModel
     ) throws {
         switch effect {
@@ -43,40 +14,11 @@ enum CreationModel {
             try UnheardHosts(for: cluster, controller.members.placement(for: cluster), silent: silent).requireNone()
             facts.members = try controller.members.planMembers(of: cluster)
             facts.incarnation = "token-\(controller.world.newID())"
-        case .members(let effect): try controller.perform(effect, for: cluster)
         case .findAdoptable(let wish): facts.adoption = try adoption(wish, for: cluster, in: controller.world)
         case .findDeleted(let uid):
-            guard controller.deleted?.metadata.uid == uid else { throw ModelError("no cluster has the uid \(uid)") }
-            facts.former = controller.deleted
+            facts.former = controller.store.clusters.deleted.last { $0.metadata.uid == uid }
+            if facts.former == nil { throw ModelError("no cluster has the uid \(uid)") }
         }
-    }
-
-    /// Certificates never expire, and all members trust them.
-    static func issueCertificates(_ controller: ControllerModel, _ cluster: inout EtcdCluster, _: inout ClusterPass)
-        throws
-        -> Outcome?
-    {
-        cluster = CertificateStep.settle(cluster).record
-        guard CertificateStep.isEncrypted(cluster) else {
-            if cluster.status.tls != nil { cluster = CertificateStep.cleared(cluster).record }
-            return nil
-        }
-        var (facts, urls) = (CertificateFacts(), [String: String]())
-        facts.trust = "authority"
-        for member in cluster.status.members where CertificateStep.lacksOtherPeerURL(member, in: cluster) {
-            urls[member.name] = try controller.members.planOtherPeerURL(of: member)
-        }
-        cluster = CertificateStep.distribute(cluster, facts, rootPassword: nil, otherPeerURLs: (urls, nil)).record
-        cluster = CertificateStep.report(cluster, facts).record
-        return nil
-    }
-
-    static func search(_ controller: ControllerModel, _ cluster: inout EtcdCluster, _ pass: inout ClusterPass) throws
-        -> Outcome?
-    {
-        guard let question = MemberSearch.question(about: cluster, pass.observed) else { return nil }
-        let facts = facts(for: question, about: cluster, in: controller.world)
-        return try controller.take(MemberSearch.step(cluster, facts), &cluster) { _, _ in controller.forgetMembers() }
     }
 
     /// The answer of the hosts; nil if they have no member that the record lacks.
@@ -109,7 +51,7 @@ enum CreationModel {
 
     /// What the files on the hosts that answer show.
     static func found(in world: World, for cluster: EtcdCluster) -> [FoundHome] {
-        world.homes.filter(\.host.answers).map { home in
+        world.homes(of: cluster.metadata.name).filter(\.host.answers).map { home in
             var found = FoundHome(
                 host: home.host.name, path: "/\(home.incarnation)/\(home.name)", incarnation: home.incarnation,
                 name: home.name)
@@ -130,5 +72,43 @@ enum CreationModel {
                 data.damage == .corrupt ? nil : FoundHome.MemberList(members: members, index: data.state.index)
             return found
         }
+    }
+}
+
+extension ModelledStage where Facts == CreationFacts, Effect == CreationEffect {
+    static func facts(of _: EtcdCluster, in _: ClusterPass, _: ControllerModel) -> CreationFacts { CreationFacts() }
+
+    static func perform(
+        _ effect: CreationEffect, for cluster: EtcdCluster, noting facts: inout CreationFacts,
+        _ controller: ControllerModel
+    ) throws {
+        try CreationModel.perform(effect, for: cluster, &facts, controller)
+    }
+}
+
+extension ClaimStage: ModelledStage {
+    /// Hosts answer at once, or not at all.
+    static func facts(of _: EtcdCluster, in _: ClusterPass, _: ControllerModel) -> Bool { false }
+}
+
+extension TakeOverStage: ModelledStage {}
+
+extension PlanningStage: ModelledStage {}
+
+extension UndeletionStage: ModelledStage {}
+
+extension AdoptionStage: ModelledStage {}
+
+extension SearchStage: ModelledStage {
+    static func facts(of cluster: EtcdCluster, in pass: ClusterPass, _ controller: ControllerModel) -> Facts {
+        MemberSearch.question(about: cluster, pass.observed).flatMap {
+            CreationModel.facts(for: $0, about: cluster, in: controller.world)
+        }
+    }
+
+    static func perform(
+        _: MemberSearch.Effect, for cluster: EtcdCluster, noting _: inout Facts, _ controller: ControllerModel
+    ) {
+        controller.clusters.observer(of: cluster).forgetMembers()
     }
 }

@@ -14,59 +14,38 @@ import Testing
 enum BudgetScenario: Scenario {
     static let expected = ["the rival has a turn", "planned work", "repaired without a turn", "the spec is reached"]
 
-    /// What `DisruptionKeeper` does, and the record of the rival.
-    private final class Budget {
-        private let limits = DisruptionLimits(perHost: nil, total: 1)
-        private var ledger = DisruptionLedger()
-        private var kills = 0
-        private(set) var rival: ClusterDisruption?
+    /// A cluster that is only a script, so that it can keep its turn for any time.
+    private final class Rival {
+        private(set) var turn: ClusterDisruption?
 
-        init(_ controller: ControllerModel) {
-            controller.features[.connections] = { [self] controller, cluster, pass in
-                recall(controller.life)
-                ledger.note(stored: cluster.status.disruption, of: "orders", at: pass.now)
-                return nil
-            }
-            controller.features[.budget] = { [self] controller, cluster, pass in
-                guard let request = pass.request else { return nil }
-                let answer = ledger.ask(request, for: "orders", within: limits, at: pass.now)
-                return try controller.take(ClusterStep.step(cluster, .budget(answer), in: &pass), &cluster) { _, _ in }
-            }
-        }
-
-        /// A controller that was killed knows only the records.
-        private func recall(_ life: Life) {
-            let count = life.counts["the controller is killed"] ?? 0
-            if count != kills { (ledger, kills) = (DisruptionLedger(), count) }
-            ledger.note(stored: rival, of: "rival", at: life.now)
-        }
-
-        /// A pass over the rival, which ends its turn, or else asks for one.
-        func passOverRival(wants: Bool, _ controller: ControllerModel) {
+        /// A pass over it, which ends its turn, or else asks for one.
+        func pass(wants: Bool, _ controller: ControllerModel) {
             let life = controller.life
-            recall(life)
-            ledger.note(written: controller.record?.status.disruption, of: "orders", at: life.now)
             if !wants {
-                rival = nil
-            } else if rival?.state != .active {
-                let request = ClusterDisruption("r", for: .version, hosts: [], at: rival?.requestTime ?? life.now)
-                rival = ledger.ask(request, for: "rival", within: limits, at: life.now)
-                if rival?.state == .active { life.count("the rival has a turn", "the rival has a turn") }
+                turn = nil
+            } else if turn?.state != .active {
+                let request = ClusterDisruption("r", for: .version, hosts: [], at: turn?.requestTime ?? life.now)
+                turn = controller.budget.ask(request, for: "rival")
+                if turn?.state == .active { life.count("the rival has a turn", "the rival has a turn") }
             }
-            ledger.note(stored: rival, of: "rival", at: life.now)
-            if ledger.due(within: limits, at: life.now).contains("orders") { controller.wake() }
+            controller.budget.store(turn, ofScripted: "rival")
         }
     }
 
     static func live(_ life: Life) {
         let simulator = Simulator(life, hosts: 4) { ClusterScenario.configure(&$0, size: 3, life) }
-        let (controller, user, budget) = (simulator.controller, User(simulator), Budget(simulator.controller))
+        let (controller, user, rival) = (simulator.controller, User(simulator), Rival())
+        var budget = EtcdDisruptionBudget()
+        (budget.metadata.name, budget.spec) = (EtcdDisruptionBudget.onlyName, DisruptionLimits(perHost: nil, total: 1))
+        simulator.store.budgets.create(budget)
         simulator.run(atMost: 30) { simulator.gap == nil }
         func check() {
-            guard let status = controller.record?.status else { return }
+            guard let status = simulator.main.record?.status else { return }
             let isActive = status.disruption?.state == .active
-            life.require(!isActive || budget.rival?.state != .active, .withinBudget, "both clusters have a turn")
-            guard let action = status.action, controller.changes.peek(ChangeModel.change).isUnderway else { return }
+            life.require(!isActive || rival.turn?.state != .active, .withinBudget, "both clusters have a turn")
+            guard let action = status.action,
+                simulator.controller.clusters.changes[simulator.main.name].peek(ChangeModel.change).isUnderway
+            else { return }
             let member = status.members.first { $0.name == action.member }
             let isRestart = action.type == .restart && member?.formerSettings != nil && member?.phase == .running
             let planned = status.members.count { !$0.peerURL.isEmpty }
@@ -77,15 +56,15 @@ enum BudgetScenario: Scenario {
         }
 
         // While the rival keeps its turn, the edit waits and a damaged member is replaced.
-        budget.passOverRival(wants: true, controller)
+        rival.pass(wants: true, controller)
         user.make(life.either(.flag, .version, .drain))
         simulator.run(steps: 4)
         let fault = life.either(Faults.Kind.lostData, .corruptData, .crash)
-        let before = simulator.raft?.state.members.map(\.id)
-        simulator.faults.strike(in: simulator.raft, among: [fault])
+        let before = simulator.main.raft?.state.members.map(\.id)
+        simulator.faults.strike(in: simulator.main.raft, among: [fault])
         let isRepaired = simulator.run(atMost: 100) {
             check()
-            guard let raft = simulator.raft, fault == .crash || raft.state.members.map(\.id) != before else {
+            guard let raft = simulator.main.raft, fault == .crash || raft.state.members.map(\.id) != before else {
                 return false
             }
             return raft.voters.count == 3 && raft.state.members.allSatisfy { raft.home(of: $0.id)?.serves ?? false }
@@ -96,20 +75,22 @@ enum BudgetScenario: Scenario {
         controller.mishaps = ControllerModel.Mishaps(
             kills: life.either(0, 10, 25), lostAnswers: life.either(0, 30), lostWrites: life.either(0, 15))
         for _ in 0..<60 where !life.hasFailed {
-            if life.chance(30) { budget.passOverRival(wants: life.chance(50), controller) }
+            if life.chance(30) { rival.pass(wants: life.chance(50), controller) }
             if life.chance(2) { user.make(life.either(.flag, .version, .drain)) }
-            if life.chance(2) { simulator.faults.strike(in: simulator.raft, among: [.crash, .hang, .silentAgent]) }
+            if life.chance(2) {
+                simulator.faults.strike(in: simulator.main.raft, among: [.crash, .hang, .silentAgent])
+            }
             simulator.step()
             check()
         }
-        budget.passOverRival(wants: false, controller)
+        rival.pass(wants: false, controller)
         for host in simulator.world.hosts { host.isDrained = false }
         user.relent()
         simulator.settle {
             check()
             user.help()
         }
-        let isFree = simulator.run(atMost: 10) { controller.record?.status.disruption == nil }
+        let isFree = simulator.run(atMost: 10) { simulator.main.record?.status.disruption == nil }
         life.require(isFree, .converges, "the turn does not end")
     }
 }

@@ -1,7 +1,7 @@
 import Model
 import Plans
 
-/// The jobs of one record, like a `JobBoard`: their work is done a while after their start, and a kill loses them.
+/// The jobs of one record: their work is done a while after their start, and a kill loses them.
 final class Jobs<Progress: Sendable, Output: Sendable> {
     private struct Entry {
         let name: String
@@ -15,8 +15,10 @@ final class Jobs<Progress: Sendable, Output: Sendable> {
 
     init(in life: Life) { self.life = life }
 
+    var isEmpty: Bool { entries.isEmpty }
+
     /// When the next job ends; nil if none runs.
-    var nextEnd: Timestamp? { entries.filter(\.state.isUnderway).map(\.end).min() }
+    var nextEnd: Timestamp? { entries.isEmpty ? nil : entries.filter(\.state.isUnderway).map(\.end).min() }
 
     /// Starts a job, unless there is one of this name, in any state.
     func start(_ name: String, taking time: Duration = .milliseconds(300), _ work: @escaping () throws -> Output) {
@@ -29,6 +31,7 @@ final class Jobs<Progress: Sendable, Output: Sendable> {
     /// - Returns: Whether a job has ended, which wakes its record.
     @discardableResult
     func run() -> Bool {
+        guard !entries.isEmpty else { return false }
         let due = entries.filter { $0.state.isUnderway && $0.end <= life.now }
         for entry in due {
             let state: JobState<Progress, Output>

@@ -19,6 +19,7 @@ final class Life {
     /// Whether the history is written, which is only done when a life has failed and is run again.
     let isNarrated: Bool
     private var random: SeededRandom
+    private var lastSerialNumber = 0
     /// Its place among the lives of the run, from 0.
     var index = 0
 
@@ -44,6 +45,12 @@ final class Life {
 
     /// One of the arguments.
     func either<Element>(_ first: Element, _ others: Element...) -> Element { pick([first] + others) ?? first }
+
+    /// A number that is new in this life, from 1.
+    func serialNumber() -> Int {
+        lastSerialNumber += 1
+        return lastSerialNumber
+    }
 
     func advance(by time: Duration) { now = now + time }
 
@@ -93,6 +100,8 @@ enum Invariant: String, Sendable {
     case noNeedlessChange = "the autopilot changes nothing without need"
     case converges = "once faults end, the spec is reached and no operation waits for ever"
     case verified = "no client reaches a cluster that is not verified"
+    case passwordWorks = "the password in the Secret works, and no former one returns unannounced"
+    case reachable = "a cluster and its successor admit the same clients"
     case learnersStay = "a member of spec.learners never gets a vote"
     case oneProcess = "no member has two processes, and no claim two Pods"
     case claimKept = "a claim is deleted only after its quarantine"

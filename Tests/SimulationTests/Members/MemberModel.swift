@@ -5,11 +5,23 @@ import Model
 /// What the module `Members` does, in the world: it performs ``MemberEffect``, reports processes and hosts, and finds
 /// places for new members.
 struct MemberModel {
-    let world: World
+    private unowned let controller: ControllerModel
+    private let world: World
+
+    init(_ controller: ControllerModel) { (self.controller, world) = (controller, controller.world) }
 
     private var life: Life { world.life }
 
     // MARK: Effects
+
+    /// If the effect has changed a process, something may go wrong after it.
+    func performInPass(_ effect: MemberEffect, for cluster: EtcdCluster) throws {
+        let before = world.events
+        try perform(effect, for: cluster)
+        guard world.events != before else { return }
+        try controller.mayBeKilled()
+        try controller.answer()
+    }
 
     func perform(_ effect: MemberEffect, for cluster: EtcdCluster) throws {
         switch effect {
@@ -46,7 +58,8 @@ struct MemberModel {
             try stop(cluster)
             for home in reachableHomes(of: cluster) { world.quarantine(home, reason: reason, isCopy: true) }
         case .quarantineFormerData:
-            for home in world.homes where home.host.answers && home.incarnation != cluster.status.incarnation {
+            for home in world.homes(of: cluster.metadata.name)
+            where home.host.answers && home.incarnation != cluster.status.incarnation {
                 world.stop(home)
                 world.quarantine(home, reason: "the cluster was created again")
             }
@@ -92,8 +105,10 @@ struct MemberModel {
     private func start(_ launch: MemberLaunch, of cluster: EtcdCluster, isFenced: Bool = false) {
         let member = launch.member
         guard let host = world.host(member.hostName), host.answers, !host.isEnding else { return }
+        let home = host.claim(member.name, of: cluster)
+        home.certificate = controller.certificates.certificate(forMembersOf: cluster) ?? home.certificate
         world.ensureRunning(
-            host.claim(member.name, of: cluster.status.incarnation),
+            home,
             Home.Launch(
                 settings: launch.settings, clientURL: launch.clientURL, peerURL: member.peerURL, peers: launch.peers,
                 isJoining: member.isJoining, mustHoldData: launch.mustHoldData,
@@ -101,7 +116,7 @@ struct MemberModel {
     }
 
     private func restart(_ member: MemberStatus, of cluster: EtcdCluster) throws {
-        let home = try host(member.hostName).claim(member.name, of: cluster.status.incarnation)
+        let home = try host(member.hostName).claim(member.name, of: cluster)
         let served = home.serves
         requireDispensable(home, "is restarted")
         world.stop(home)
@@ -143,7 +158,9 @@ struct MemberModel {
 
     /// Checks that no other member is still starting after the controller has stopped it.
     func requireNoOtherChange(than home: Home, _ what: String) {
-        let other = world.homes.first { $0 !== home && $0.process?.readyTime != nil && $0.process?.isChange == true }
+        let other = world.homes(of: home.cluster).first {
+            $0 !== home && $0.process?.readyTime != nil && $0.process?.isChange == true
+        }
         life.require(other == nil, .oneAtATime, "\(home.name) \(what) while \(other?.name ?? "") is being restarted")
     }
 
@@ -152,7 +169,7 @@ struct MemberModel {
         guard !cluster.spec.hibernated, cluster.metadata.deletionTimestamp == nil,
             cluster.status.phase != .hibernated, cluster.status.lastOperation?.type != "Adopt"
         else { return }
-        let serving = homes.first { $0.serves && $0.process?.launch.isFenced == false }
+        let serving = homes.first { $0.servesClients }
         life.require(serving == nil, .quorumKept, "all members are stopped while \(serving?.name ?? "") serves clients")
     }
 
@@ -224,7 +241,7 @@ struct MemberModel {
         let places = try choose { () throws(ChangeRefusal) in try placement(for: cluster).spread(cluster.spec.size ?? 3)
         }
         var cluster = cluster
-        if world.hosts.count > 1 { cluster.requireTLS() }
+        if places.contains(where: { !$0.isOwn || !$0.isLoopback }) { cluster.requireTLS() }
         return places.enumerated().compactMap { number, place in
             world.host(place.name).map { planMember(number, of: cluster, on: $0) }
         }

@@ -50,7 +50,7 @@ final class PodEvents {
 
     /// Backs up the records of all kinds.
     func saveRecords() {
-        guard simulator.raft != nil else { return }
+        guard simulator.main.raft != nil else { return }
         user.saveRecord()
         saved = pools.records
     }
@@ -67,7 +67,7 @@ final class PodEvents {
             template.spec = ["priorityClassName": "missing"]
             pools.use(template: template)
         case .resources:
-            controller.edit {
+            simulator.main.edit {
                 $0.spec.resources = ClusterResources(cpu: nil, memory: .gibibytes(Int64(life.draw(1...9))))
             }
         case .outage:
@@ -83,14 +83,14 @@ final class PodEvents {
             for pod in kubernetes.pods.prefix(life.either(1, 5)) { kubernetes.delete(.init(.claim, pod.name)) }
         case .size: user.make(.size)
         case .move:
-            let pool = pools.pool.metadata.name
-            controller.edit { $0.spec.place(in: $0.spec.pool.isEmpty ? pool : "") }
+            let pool = PoolModel.name
+            simulator.main.edit { $0.spec.place(in: $0.spec.pool.isEmpty ? pool : "") }
         case .olderRecords:
             guard let saved else { break }
             user.make(.olderRecord)
             pools.restore(saved)
         case .edit: user.make(life.either(.flag, .version, .quota, .hibernation, .pause, .operation))
-        case .member: faults.strike(in: simulator.raft, among: [.crash, .hang, .isolation, .corruptData])
+        case .member: faults.strike(in: simulator.main.raft, among: [.crash, .hang, .isolation, .corruptData])
         case .eviction, .forcedDeletion, .silentNode, .lostNode, .lostVolume, .drainedHost:
             if let pod = life.pick(kubernetes.pods.filter { $0.node != nil }) { strike(kind, pod) }
         }
@@ -104,7 +104,7 @@ final class PodEvents {
         switch kind {
         case .eviction: kubernetes.evict(pod)
         case .forcedDeletion: kubernetes.deleteByForce(pod)
-        case .drainedHost: pools.edit(pod.name) { $0.spec.drained = true }
+        case .drainedHost: simulator.store.hosts.edit(pod.name) { $0.spec.drained = true }
         case .silentNode where node.silentSince == nil:
             node.silentSince = life.now
             // A person does not wait for the node, although the member still runs there.
@@ -126,7 +126,7 @@ final class PodEvents {
     }
 
     private func survives(without pods: [KubernetesModel.Pod]) -> Bool {
-        simulator.raft.map { faults.survives($0, without: pods.flatMap(\.host.homes)) } ?? false
+        simulator.main.raft.map { faults.survives($0, without: pods.flatMap(\.host.homes)) } ?? false
     }
 
     /// Takes back what keeps the controller from reaching the spec, and requires that it is reached.
@@ -136,7 +136,7 @@ final class PodEvents {
         }
         if pools.pool.spec.podTemplate != nil { pools.use(template: nil) }
         user.relent()
-        controller.edit { $0.spec.hibernated = false }
+        simulator.main.edit { $0.spec.hibernated = false }
         simulator.settle(with: user.help)
     }
 

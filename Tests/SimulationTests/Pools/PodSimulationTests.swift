@@ -28,12 +28,13 @@ enum PodScenario: Scenario {
     /// A cluster that has not formed yet, beside four machines and a pool whose watches may be late.
     static func start(_ life: Life, _ configure: (inout EtcdClusterSpec) -> Void) -> (Simulator, PoolModel) {
         let simulator = Simulator(life, hosts: 4) { cluster in
-            cluster.spec.backup = BackupPolicy()
+            cluster.spec.backup = .daily
             cluster.spec.place(in: "kubernetes")
             configure(&cluster.spec)
         }
         let pools = PoolModel(simulator.controller)
-        simulator.pools = pools
+        simulator.add(pools)
+        simulator.patience = 3000
         for kind in PoolObject.Kind.allCases where life.chance(25) {
             pools.kubernetes.mirror.lags[kind] = .seconds(life.either(1, 1, 20))
         }
@@ -49,7 +50,7 @@ enum PodScenario: Scenario {
             if isOnMachines { spec.place(in: "") }
         }
         let events = PodEvents(simulator, pools)
-        simulator.run(atMost: life.chance(90) ? 150 : life.draw(1...12)) { simulator.gap == nil }
+        simulator.run(atMost: life.chance(90) ? 300 : life.draw(1...12)) { simulator.gap == nil }
         simulator.controller.mishaps = ControllerModel.Mishaps(
             kills: life.either(0, 0, 10), lostAnswers: life.either(0, 0, 30), lostWrites: life.either(0, 0, 15))
         events.saveRecords()
@@ -81,7 +82,7 @@ enum SinglePodEventScenario: Scenario {
         let (simulator, pools) = PodScenario.start(life) { $0.size = size }
         let events = PodEvents(simulator, pools)
         simulator.settle()
-        func members() -> [UInt64] { simulator.raft?.voters.map(\.id) ?? [] }
+        func members() -> [UInt64] { simulator.main.raft?.voters.map(\.id) ?? [] }
         func pods() -> [String] { pools.kubernetes.pods.map(\.uid) }
         let before = (members: members(), pods: pods())
         events.saveRecords()

@@ -2,207 +2,161 @@ import Model
 
 @testable import Plans
 
-/// The loops of one pool and of its hosts around the real `PoolStep` and `HostStep`; it decides nothing.
-final class PoolModel {
+/// The loop of one pool around the real `PoolStep`, with Kubernetes and the loop of its hosts; it decides nothing.
+final class PoolModel: Activity {
     /// The records of the pool and of its hosts.
     struct Records {
         fileprivate let pool: EtcdHostPool
         fileprivate let hosts: [EtcdHost]
     }
 
-    /// What a heartbeat would show; a host is asked soon after that has changed.
-    private struct Pulse: Equatable {
-        var answers: Bool
-        var isEnding: Bool
-        var members: Int
-        var versions: [String]
-        var sighting: PodSighting
-    }
-
+    static let name = "kubernetes"
     static let image = "registry.example/lodestone:1"
     static let quarantineAge = Duration.seconds(900)
 
     let kubernetes: KubernetesModel
-    private(set) var pool = EtcdHostPool()
     /// Whether nothing happens in this life that may cost the quorum.
     var expectsQuorum = false
-    private let controller: ControllerModel
+    private unowned let controller: ControllerModel
     private let world: World
-    private var due: Timestamp
-    private var quietPasses = 0
-    private var startTime: Timestamp?
-    /// What the last pass has seen of the cluster, of the API server and of the records of hosts.
-    private var outline: [String] = []
-    private var writes = 0
+    private let store: RecordStore
+    private let podHosts: PodHostModel
+    private lazy var loop = controller.addLoop(over: store.pools) { [unowned self] in try reconcile(&$0) }
+    /// Whether the controller has listed the objects since its start.
+    private var isConnected = false
+    /// The troubles of the API server that the last pass could know.
+    private var troubles = (isDown: false, emptyKinds: 0)
     private var irreplaceable: Set<String> = []
-    private var pulses: [String: Pulse] = [:]
-    private var heartbeats: [String: Timestamp] = [:]
 
+    /// Stores the record of the pool.
     init(_ controller: ControllerModel) {
-        (self.controller, world, due) = (controller, controller.world, controller.life.now)
+        (self.controller, world, store) = (controller, controller.world, controller.store)
         kubernetes = KubernetesModel(controller.world)
-        pool.metadata = ObjectMeta(name: "kubernetes", namespace: "")
-        pool.metadata.uid = "pool-1"
+        podHosts = PodHostModel(controller, kubernetes)
+        var pool = EtcdHostPool()
+        pool.metadata.name = Self.name
         (pool.spec.namespace, pool.spec.image, pool.spec.namespaces) = ("etcd", Self.image, ["default"])
         for version in World.versions { pool.spec.etcdImages[version] = "registry.example/etcd:v\(version)" }
+        store.pools.create(pool)
+        loop.longestRest = .seconds(110)
+        controller.onKill { [unowned self] in (isConnected, irreplaceable) = (false, []) }
+        // Like `PoolChanges`.
+        loop.follow(store.hosts) { old, new in
+            let isSame =
+                old?.metadata == new?.metadata && old?.status.members == new?.status.members
+                && old?.status.etcdVersions == new?.status.etcdVersions
+                && old?.status.conditions == new?.status.conditions
+            return isSame ? [] : [Self.name]
+        }
+        loop.follow(store.clusters) { old, new in
+            func outline(_ cluster: EtcdCluster?) -> [String]? {
+                cluster?.hostedMembers.map { "\($0.host) \($0.isJoining)" }
+            }
+            return old?.metadata == new?.metadata && outline(old) == outline(new) ? [] : [Self.name]
+        }
     }
 
     private var life: Life { world.life }
     private var mirror: MirrorModel { kubernetes.mirror }
-    private var hosts: [EtcdHost] { world.hosts.compactMap(\.record) }
+    private var hosts: [EtcdHost] { store.hosts.all }
 
     // MARK: The store
+
+    var pool: EtcdHostPool { store.pools[Self.name] ?? EtcdHostPool() }
 
     var records: Records { Records(pool: pool, hosts: hosts) }
 
     func restore(_ records: Records) {
-        pool = records.pool
-        for host in world.hosts where host.isPod {
-            put(records.hosts.first { $0.metadata.name == host.name }, on: host)
-        }
+        store.pools.replace(records.pool)
+        for host in hosts { store.hosts.remove(host.metadata.name) }
+        for host in records.hosts { store.hosts.replace(host) }
     }
 
-    func use(image: String) { (pool.spec.image, writes) = (image, writes + 1) }
+    func use(image: String) { store.pools.edit(Self.name) { $0.spec.image = image } }
 
-    func use(template: PodTemplate?) { (pool.spec.podTemplate, writes) = (template, writes + 1) }
+    func use(template: PodTemplate?) { store.pools.edit(Self.name) { $0.spec.podTemplate = template } }
 
-    /// Changes the record of a host; it ends with its last finalizer.
-    func edit(_ name: String, _ change: (inout EtcdHost) -> Void) {
-        guard let host = world.host(name), let before = host.record else { return }
-        var record = before
-        change(&record)
-        if record.spec != before.spec { record.metadata.generation = (before.metadata.generation ?? 0) + 1 }
-        put(record.metadata.deletionTimestamp != nil && record.metadata.finalizers.isEmpty ? nil : record, on: host)
-    }
+    // MARK: Time
 
-    private func put(_ record: EtcdHost?, on host: Host) {
-        (host.record, host.isRemoved, host.isDrained) = (record, record == nil, record?.spec.drained ?? false)
-        (pulses[host.name], heartbeats[host.name], writes) = (nil, nil, writes + 1)
-        if record == nil { (host.isUnheard, host.silentSince) = (true, nil) }
-    }
+    var nextEvent: Timestamp? { earlier(kubernetes.nextEvent, controller.isRunning ? mirror.nextEvent : nil) }
 
-    // MARK: The loops
-
-    var nextEvent: Timestamp? {
-        guard controller.startTime <= life.now else { return kubernetes.nextEvent }
-        return [kubernetes.nextEvent, mirror.nextEvent, due, heartbeats.values.min()].compactMap(\.self).min()
-    }
-
+    /// Lets Kubernetes work, and wakes the records that its changes concern.
     func work() {
         kubernetes.work()
         check()
-        if startTime != controller.startTime {
-            for host in world.hosts where host.isPod { (host.isUnheard, host.silentSince) = (true, nil) }
-            (pulses, heartbeats) = ([:], [:])
-        }
-        guard controller.startTime <= life.now else { return }
-        let isStart = startTime != controller.startTime
-        startTime = controller.startTime
-        let isNews = mirror.receive(all: isStart)
-        for host in world.hosts { ask(host) }
-        let present = outlineOfRecords
-        if isStart || isNews || present != outline { (due, quietPasses, outline) = (life.now, 0, present) }
-        guard due <= life.now else { return }
-        let before = writes
-        pass()
-        // Passes that change nothing follow each other ever more slowly.
-        quietPasses += 1
-        due = life.now + .seconds(writes != before ? 0 : min(110, 10 * quietPasses * quietPasses))
-        kubernetes.work()
-    }
-
-    /// What wakes the pool, like `PoolChanges`.
-    private var outlineOfRecords: [String] {
-        let cluster = controller.record
-        return ["\(writes) \(mirror.isDown) \(mirror.emptyKinds.count) \(cluster?.metadata.generation ?? 0)"]
-            + (cluster?.hostedMembers ?? []).map { "\($0.host) \($0.isJoining)" }
-    }
-
-    private func ask(_ host: Host) {
-        guard let record = host.record else { return }
-        let sighting = mirror.sighting(of: host.name)
-        let pulse = Pulse(
-            answers: host.trouble == nil && sighting.mayAnswer(record), isEnding: host.isEnding,
-            members: host.homes.count { $0.data != nil }, versions: kubernetes.versions[host.name] ?? [],
-            sighting: sighting)
-        guard pulse != pulses[host.name] else { return heartbeats[host.name] = nil }
-        let time = heartbeats[host.name] ?? life.now + .seconds(life.chance(15) ? 4 : 0)
-        guard time <= life.now else { return heartbeats[host.name] = time }
-        (pulses[host.name], heartbeats[host.name]) = (pulse, nil)
-
-        var status = EtcdHostStatus()
-        (status.address, status.members, status.etcdVersions) = (host.address, Int64(pulse.members), pulse.versions)
-        status.pod = HostPodStatus()
-        status.pod?.ending = pulse.isEnding
-        var facts = HostFacts(
-            answer: pulse.answers ? .status(status, clockOffset: 0) : .silence("no answer"),
-            clusters: [controller.record].compactMap(\.self))
-        facts.pod = sighting
-        let step = HostStep.step(record, facts, now: life.now)
-        host.record = step.record
-        let (old, new) = (record.status, step.record.status)
-        if (old.conditions[.ready]?.status, old.members, old.etcdVersions)
-            != (new.conditions[.ready]?.status, new.members, new.etcdVersions)
-        {
-            writes += 1
-        }
-        for effect in step.effects {
-            switch effect {
-            case .publish(let silence, _):
-                if host.isUnheard != (silence != nil) { controller.endQuietTime() }
-                (host.isUnheard, host.silentSince) = (
-                    silence != nil, silence == nil ? nil : host.silentSince ?? life.now
-                )
-            case .wakeClusters: controller.wake()
-            // Each pass over the cluster looks for former members.
-            case .retireFormerMembers, .removeRelease, .connect, .forgetRemovedHosts: break
-            }
-        }
+        guard controller.isRunning else { return }
+        let present = (isDown: mirror.isDown, emptyKinds: mirror.emptyKinds.count)
+        if mirror.receive() || present != troubles { loop.wake(Self.name) }
+        troubles = present
+        podHosts.wakeChangedHosts()
     }
 
     // MARK: A pass
 
-    private var step: PoolStep {
+    private var facts: PoolFacts {
         var facts = PoolFacts()
         (facts.objects, facts.hosts, facts.quarantineAge) = (mirror.objects, hosts, Self.quarantineAge)
-        facts.clusters = [controller.record].compactMap(\.self)
-        (facts.clientSecrets, facts.irreplaceable) = (["default/orders": "1"], irreplaceable)
-        return PoolStep(pool, facts, now: life.now)
+        (facts.clusters, facts.irreplaceable) = (store.clusters.all, irreplaceable)
+        for cluster in facts.clusters { facts.clientSecrets[cluster.displayName] = "1" }
+        return facts
     }
 
-    private func pass() {
-        // Without the objects, `PoolReconciler` takes no step.
-        guard !mirror.isDown else { return }
-        life.count("pool pass")
-        let (effects, isCurrent) = (step.effects, mirror.isCurrent)
+    private func read() -> PoolStage.Facts {
+        guard isConnected else { return .unconnected }
+        guard !mirror.isDown else {
+            return .unknown(AccessProblem(reason: "NoAnswer", description: "no answer in time"))
+        }
+        return .known(facts)
+    }
+
+    private func reconcile(_ pool: inout EtcdHostPool) throws -> Outcome {
+        var now = life.now
+        let outcome = try controller.run(PoolStage.self, &pool, &now, isRoutine: { _ in true }) { _, _ in
+            read()
+        } perform: { effect, _, facts in
+            switch effect {
+            case .connect:
+                mirror.receive(all: true)
+                isConnected = true
+                facts = read()
+            case .disconnect: isConnected = false
+            case .write(let step): facts = .written(step, refusals: try write(step.effects))
+            // Only the report of the fleet shows it.
+            case .publish: break
+            }
+        }
+        return outcome ?? .settled
+    }
+
+    /// Returns the errors of the writes that failed.
+    private func write(_ effects: [PoolEffect]) throws -> [String] {
+        let isCurrent = mirror.isCurrent
+        var refusals: [String] = []
         irreplaceable = []
         for effect in effects {
             guard !life.chance(controller.mishaps.lostWrites) else {
                 life.count("a write of the pool fails")
+                refusals.append("\(effect.key) cannot be written")
                 continue
             }
-            let before = (writes, kubernetes.version)
             perform(effect, isCurrent: isCurrent)
-            if before != (writes, kubernetes.version), life.chance(controller.mishaps.kills / 4) {
-                return controller.kill()
-            }
+            if life.chance(controller.mishaps.kills / 4) { throw ControllerModel.Killed() }
         }
+        return refusals
     }
 
     private func perform(_ effect: PoolEffect, isCurrent: Bool) {
         let key = effect.key
         switch effect {
-        case .createHost(var record):
+        case .createHost(let record):
             life.count("a host is created", "host \(key.name) is created \(record.metadata.annotations.keys.sorted())")
-            let host = world.hosts.first { $0.name == key.name } ?? addHost(for: record)
-            (record.metadata.uid, record.metadata.generation) = ("host-\(writes)", 1)
-            put(record, on: host)
+            store.hosts.create(record)
         case .updateHost(let record):
             life.note("host \(key.name) is \(record.metadata.finalizers.isEmpty ? "released" : "drained")")
-            edit(key.name) { $0 = record }
+            store.hosts.edit(key.name) { $0 = record }
         case .deleteHost:
             life.count("a host is deleted", "host \(key.name) is deleted")
-            edit(key.name) { $0.metadata.deletionTimestamp = life.now }
+            store.hosts.delete(key.name)
         case .create(_, let document, _), .recreate(let document): kubernetes.create(document, as: key)
         case .check(let dryRun): _ = passes(dryRun, as: key)
         case .startTrial(_, let document, let dryRun, _):
@@ -241,13 +195,6 @@ final class PoolModel {
         life.count("a successor is refused")
         irreplaceable.insert(key.name)
         return false
-    }
-
-    private func addHost(for record: EtcdHost) -> Host {
-        let host = Host(name: record.metadata.name, address: MemberStatus.host(of: record.spec.url) ?? "", isPod: true)
-        (host.trouble, host.isUnheard) = (.off, true)
-        world.hosts.append(host)
-        return host
     }
 
     // MARK: Invariants
@@ -291,8 +238,8 @@ final class PoolModel {
 
     /// How Kubernetes or the hosts differ from the spec; nil if they do not, and another pass would do nothing.
     var gap: String? {
-        let spec = controller.record?.spec
-        let members = controller.record?.hostedMembers.map(\.hostName).sorted() ?? []
+        let spec = controller.store.clusters.all.first?.spec
+        let members = controller.store.clusters.all.first?.hostedMembers.map(\.hostName).sorted() ?? []
         let names = hosts.map(\.metadata.name).sorted()
         guard names == (spec?.pool.isEmpty == false ? members : []) else {
             return "the pool has the hosts \(names), and the members are on \(members)"
@@ -314,6 +261,6 @@ final class PoolModel {
             else { return "Pod \(pod.name) or its claim differs from the spec" }
         }
         guard kubernetes.drains.isEmpty, mirror.isCurrent else { return "a drain or a watch has not ended" }
-        return step.effects.first.map { "another pass changes \($0.key)" }
+        return PoolStep(pool, facts, now: life.now).effects.first.map { "another pass changes \($0.key)" }
     }
 }

@@ -2,56 +2,28 @@ import Model
 
 @testable import Plans
 
-/// The facts and effects of a recovery, like `ClusterRecovery`.
+/// The facts and effects of a recovery.
 ///
 /// `RecoverTests` and `LostHistoryTests` hold it to real etcd.
-struct RecoveryModel {
-    let restore: RestoreModel
-    private unowned let controller: ControllerModel
-
-    /// Makes the controller recover.
-    init(_ controller: ControllerModel) {
-        (self.controller, restore) = (controller, RestoreModel(controller))
-        controller.features[.recovery] = { [self] _, cluster, pass in try advance(&cluster, &pass) }
-        restore.extract = Remains(controller: controller).extract
-    }
+private struct RecoveryModel {
+    unowned let controller: ControllerModel
 
     private var world: World { controller.world }
     private var life: Life { controller.life }
 
-    private func advance(_ cluster: inout EtcdCluster, _ pass: inout ClusterPass) throws -> Outcome? {
-        let now = pass.now
-        _ = try take(&cluster) { cluster, _ in RecoveryStep.takeRequest(cluster, now: now) }
-        let early = try take(&cluster) { RecoveryStep.step($0, $1, now: now) }
-        guard early == nil, RecoveryStep.isRestoring(cluster) else { return early }
-        _ = try CreationModel.issueCertificates(controller, &cluster, &pass)
-        var restored = cluster
-        restored.spec = RecoveryStep.restoringSpec(of: cluster)
-        let outcome = try restore.advance(&restored, at: now)
-        restored.spec = cluster.spec
-        cluster = restored
-        return try take(&cluster) { cluster, _ in RecoveryStep.conclude(cluster, now: now) } ?? outcome
-    }
-
-    private func take(_ cluster: inout EtcdCluster, _ step: (EtcdCluster, RecoveryFacts) -> RecoveryStep.Result) throws
-        -> Outcome?
-    {
-        try controller.rounds(&cluster, from: RecoveryFacts(), step, perform: perform)
-    }
-
-    private func perform(_ effect: RecoveryEffect, for cluster: EtcdCluster, _ facts: inout RecoveryFacts) throws {
+    func perform(_ effect: RecoveryEffect, for cluster: EtcdCluster, _ facts: inout RecoveryFacts) throws {
         switch effect {
-        case .collect(let work): facts.job = controller.restores.collect(work.rawValue)
+        case .collect(let work): facts.job = controller.clusters.restores[cluster].collect(work.rawValue)
         case .start(let work):
             let remains = Remains(controller: controller)
-            controller.restores.start(work.rawValue) {
+            controller.clusters.restores[cluster].start(work.rawValue) {
                 let left = try remains.requireLostQuorum(of: cluster)
                 return work == .survey ? try remains.survey(left, of: cluster) : RestoreResult()
             }
         case .search:
             facts.search = CreationModel.facts(for: MemberSearch.Question(listed: nil), about: cluster, in: world)
-        case .found: controller.forgetMembers()
-        case .members(let effect): try controller.perform(effect, for: cluster)
+        case .found: controller.clusters.observer(of: cluster).forgetMembers()
+        case .members(let effect): try controller.members.performInPass(effect, for: cluster)
         case .planIncarnation:
             let raft = world.raft(of: cluster)
             let intact = world.homes.compactMap(\.data).count { data in
@@ -70,7 +42,7 @@ struct RecoveryModel {
                     begun.status.members[index] = member
                     life.count("a recovery moves a member", "\(member.name) is planned on \(member.host)")
                 }
-                if plansFence { facts.fence = try restore.fence(for: begun) }
+                if plansFence { facts.fence = try controller.restores.fence(for: begun) }
             } catch {
                 facts.failure = error
             }
@@ -79,8 +51,30 @@ struct RecoveryModel {
     }
 }
 
+extension RecoveryRequestStage: ModelledStage {}
+
+extension RecoveryStage: ModelledStage {
+    static func facts(of _: EtcdCluster, in _: ClusterPass, _: ControllerModel) -> RecoveryFacts { RecoveryFacts() }
+
+    static func perform(
+        _ effect: RecoveryEffect, for cluster: EtcdCluster, noting facts: inout RecoveryFacts,
+        _ controller: ControllerModel
+    ) throws {
+        try RecoveryModel(controller: controller).perform(effect, for: cluster, &facts)
+    }
+}
+
+extension RebuildStage: ModelledStage {
+    static func perform(
+        _ effect: RestoreEffect, for cluster: EtcdCluster, noting facts: inout RestoreFacts,
+        _ controller: ControllerModel
+    ) throws {
+        try RestoreStage.perform(effect, for: restored(cluster), noting: &facts, controller)
+    }
+}
+
 /// What the jobs of a recovery find, like `RecoveryJob` and `RemainsFinder`.
-private struct Remains {
+struct Remains {
     unowned let controller: ControllerModel
 
     private var world: World { controller.world }
@@ -88,8 +82,9 @@ private struct Remains {
     /// No time passes within a job, so a process that does not answer has been watched long enough at once.
     func requireLostQuorum(of cluster: EtcdCluster) throws -> [MemberRemains] {
         var check = QuorumCheck(of: cluster)
-        controller.observer.refresh()
-        var seen = QuorumCheck.Observation(controller.observer.observe(cluster))
+        let observer = controller.clusters.observer(of: cluster)
+        observer.refresh()
+        var seen = QuorumCheck.Observation(observer.observe(cluster))
         (seen.remains, seen.silentHosts) = (remains(of: cluster), world.silentHosts)
         seen.found = CreationModel.found(in: world, for: cluster)
         while true {
@@ -106,7 +101,8 @@ private struct Remains {
             of: cluster, remains.map { examine($0, of: cluster) }, found: CreationModel.found(in: world, for: cluster),
             silentHosts: world.silentHosts)
         evidence.add(
-            controller.backups.records, of: cluster, served: servedIncarnations(of: cluster), at: world.life.now)
+            controller.store.backups(of: cluster), of: cluster, served: servedIncarnations(of: cluster),
+            at: world.life.now)
         return evidence.result(for: remains)
     }
 
@@ -162,17 +158,21 @@ private struct Remains {
     }
 
     /// The original homes in quarantine on the hosts that answer, the newest first.
-    private var originals: [(home: Home, time: Timestamp)] {
-        world.hosts.filter(\.answers).flatMap { $0.quarantine.reversed() }.filter { !$0.isCopy }
-            .map { ($0.home, $0.time) }.sorted { $0.time > $1.time }
+    private func originals(of cluster: EtcdCluster) -> [(home: Home, time: Timestamp)] {
+        world.hosts.filter(\.answers).flatMap { $0.quarantine.reversed() }.filter {
+            !$0.isCopy && $0.home.cluster == cluster.metadata.name
+        }
+        .map { ($0.home, $0.time) }.sorted { $0.time > $1.time }
     }
 
     private func stored(_ name: String, of cluster: EtcdCluster) -> (home: Home, time: Timestamp)? {
         let last = servedIncarnations(of: cluster).first
-        return originals.first { $0.home.name == name && $0.home.incarnation == last && $0.home.data != nil }
+        return originals(of: cluster).first {
+            $0.home.name == name && $0.home.incarnation == last && $0.home.data != nil
+        }
     }
 
     private func servedIncarnations(of cluster: EtcdCluster) -> [String] {
-        cluster.servedIncarnations(besides: originals.map(\.home.incarnation))
+        cluster.servedIncarnations(besides: originals(of: cluster).map(\.home.incarnation))
     }
 }

@@ -41,12 +41,12 @@ enum MemoryLimitScenario: Scenario {
         controller.mishaps = ControllerModel.Mishaps(
             kills: life.either(0, 15), lostAnswers: life.either(0, 30), lostWrites: life.either(0, 25))
         for step in 0..<life.draw(8...20) where !life.hasFailed {
-            if step == 6 { controller.edit { $0.spec.resources?.memory = high } }
+            if step == 6 { simulator.main.edit { $0.spec.resources?.memory = high } }
             kill()
             simulator.step()
         }
         simulator.settle(with: kill)
-        let status = controller.record?.status
+        let status = simulator.main.record?.status
         life.require(
             world.homes.allSatisfy { $0.process?.launch.settings.resources?.memory == high }
                 && status?.conditions[.resourcesEnforced]?.status == .true, .converges, "a member has its former limit")
@@ -70,24 +70,17 @@ enum LostMemoryScenario: Scenario {
             (cluster.spec.storage.medium, cluster.spec.storage.acceptDataLoss) = (.memory, !hasBackups)
         }
         let (world, controller) = (simulator.world, simulator.controller)
-        let restore = RecoveryModel(controller).restore
+        let restore = controller.restores
         var statements = 0
         func believe() {
             guard life.counts["event MemoryDataLost"] ?? 0 > statements else { return }
-            (statements, world.clients.statedLoss) = (life.counts["event MemoryDataLost"] ?? 0, .max)
+            (statements, simulator.main.clients.statedLoss) = (life.counts["event MemoryDataLost"] ?? 0, .max)
         }
         for round in 0..<life.either(1, 2, 2) where !life.hasFailed {
-            guard simulator.run(atMost: 60, until: { simulator.gap == nil }), let cluster = controller.record else {
-                break
-            }
+            guard simulator.run(atMost: 60, until: { simulator.gap == nil }) else { break }
             simulator.run(steps: life.draw(1...3))
-            if hasBackups, round == 0 || life.chance(50) {
-                var backup = EtcdBackup(of: cluster, before: "loss", at: life.now)
-                backup.metadata.name = "backup-\(round)"
-                controller.backups.create(backup, of: cluster)
-                simulator.run(atMost: 10) { controller.backups.nextEnd == nil }
-            }
-            for _ in 0..<life.draw(0...6) { world.clients.work(in: world) }
+            if hasBackups, round == 0 || life.chance(50) { User(simulator).awaitBackup() }
+            for _ in 0..<life.draw(0...6) { simulator.main.clients.work() }
             let isOutage = life.chance(60)
             for host in world.hosts where isOutage || life.chance(40) { restart(host, in: simulator) }
             controller.mishaps = ControllerModel.Mishaps(
@@ -99,7 +92,7 @@ enum LostMemoryScenario: Scenario {
             }
             restore.failures = 0
             simulator.settle(with: believe)
-            if controller.record?.status.recovery?.startsEmpty == true {
+            if simulator.main.record?.status.recovery?.startsEmpty == true {
                 life.count("it starts empty")
                 life.require(!hasBackups, .writesKept, "the cluster starts empty without consent")
             }
@@ -114,6 +107,6 @@ enum LostMemoryScenario: Scenario {
             if home.lastLaunch?.isFenced == false { home.data = nil }
         }
         if host.isOwn { simulator.controller.kill() } else { simulator.faults.strike(.hostOff, first) }
-        simulator.controller.wake()
+        simulator.main.wake()
     }
 }

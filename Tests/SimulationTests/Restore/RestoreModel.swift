@@ -17,9 +17,7 @@ final class RestoreModel {
 
     /// The backups and sent snapshots by name, besides the backups that the cluster has made.
     var sources: [String: Source] = [:]
-    /// The data of the member that a recovery has chosen.
-    var extract: (RecoveryChoice, EtcdCluster) throws -> Keyspace = { _, _ in throw ModelError("no data is left") }
-    /// The migration that fills the cluster, and the keys of its source.
+    /// A migration that is only a script, with the keys of its source; it stands in place of those in the store.
     var migration: EtcdMigration?
     var migrated = Keyspace()
     var isKubernetes = false
@@ -27,46 +25,23 @@ final class RestoreModel {
     var failures = 0
     /// Whether the members get other keys than the snapshot has, which only their verification shows.
     var isToolFaulty = false
-    /// The snapshot from which members are created.
-    private(set) var staged: Keyspace?
+    /// The snapshots from which members are created, by the name of their cluster.
+    private(set) var staged: [String: Keyspace] = [:]
 
     private unowned let controller: ControllerModel
-    /// Whether the data that was created last has been compared with its figures.
-    private var isVerified = false
+    /// The incarnations whose data, as it was created last, has been compared with its figures.
+    private var verified: Set<String> = []
     private var received: Int64 = 0
 
-    /// Makes the controller restore; it keeps this model.
-    @discardableResult
-    init(_ controller: ControllerModel) {
-        self.controller = controller
-        controller.features[.restore] = { _, cluster, pass in try self.advance(&cluster, at: pass.now) }
-    }
+    init(_ controller: ControllerModel) { self.controller = controller }
 
     private var world: World { controller.world }
     private var life: Life { controller.life }
 
-    /// Takes the next step of the restore of a record, like `RestoreExecutor`.
-    func advance(_ cluster: inout EtcdCluster, at now: Timestamp) throws -> Outcome? {
-        let before = cluster.status.restore?.phase
-        let outcome = try controller.rounds(
-            &cluster, from: RestoreFacts(ownHost: HostName.own), { RestoreStep.step($0, $1, now: now) }
-        ) { effect, cluster, facts in
-            do {
-                try perform(effect, for: cluster, &facts)
-            } catch let killed as ControllerModel.Killed {
-                life.count("killed in \(before?.rawValue ?? "Pending")")
-                throw killed
-            }
-        }
-        if let restore = cluster.status.restore, restore.phase != before {
-            life.count("phase \(restore.phase.rawValue)", "restore: \(restore.phase.rawValue): \(restore.message)")
-        }
-        return outcome
-    }
-
     /// Gives clients the addresses of a stored record that may serve, and checks what they find there.
-    func admitClients() {
-        guard let cluster = controller.record else { return }
+    func admitClients(of cluster: EtcdCluster) {
+        guard cluster.status.restore != nil || cluster.spec.restore != nil else { return }
+        let isVerified = verified.contains(cluster.status.incarnation)
         let isOpen = cluster.status.restore?.phase == .succeeded
         for member in cluster.plannedMembers {
             guard let home = world.listener(at: member.endpoint), let process = home.process else { continue }
@@ -86,29 +61,36 @@ final class RestoreModel {
 
     // MARK: Effects
 
-    private func perform(_ effect: RestoreEffect, for cluster: EtcdCluster, _ facts: inout RestoreFacts) throws {
+    fileprivate func perform(_ effect: RestoreEffect, for cluster: EtcdCluster, _ facts: inout RestoreFacts) throws {
+        let jobs = controller.clusters.restores[cluster]
         func views() -> [ProcessView] { Array(controller.members.views(of: cluster).values) }
         switch effect {
-        case .read(.migration): facts.migration = migration
+        case .read(.migration): facts.migration = migration(of: cluster)
         case .read(.receivedBytes):
             received += Int64(life.draw(0...60))
             facts.receivedBytes = received
         case .read(.processes): facts.processes = views()
-        case .read(.job(let name)): facts.job = controller.restores.collect(name)
-        case .members(.run): try controller.perform(Self.opening(cluster), for: cluster)
+        case .read(.job(let name)): facts.job = jobs.collect(name)
+        case .members(.run): try controller.members.performInPass(Self.opening(cluster), for: cluster)
         case .members(let effect):
-            if effect == .removeStaging { staged = nil }
+            if effect == .removeStaging { staged[cluster.metadata.name] = nil }
             if case .quarantineData(_, true) = effect, cluster.status.restore?.replacesData == true {
-                life.require(staged != nil, .writesKept, "a complete copy is given up before the next one is staged")
+                life.require(
+                    staged[cluster.metadata.name] != nil, .writesKept,
+                    "a complete copy is given up before the next one is staged")
             }
-            try controller.perform(effect, for: cluster)
+            try controller.members.performInPass(effect, for: cluster)
         case .planFence: facts.fence = try fence(for: cluster)
         case .extendFence(let names):
             var joining = cluster
             joining.status.members.removeAll { !names.contains($0.name) }
             facts.fence = (try? fence(for: joining)) ?? [:]
         case .endUpkeep:
-            controller.changes.cancelAll()
+            controller.clusters.changes[cluster].cancelAll()
+            for inspection in controller.store.inspections.all
+            where inspection.metadata.ownerReferences.contains(where: { $0.uid == cluster.metadata.uid }) {
+                controller.store.inspections.delete(inspection.metadata.name)
+            }
             facts.isUpkeepOver = true
         case .choose(let plansFence):
             do {
@@ -119,18 +101,30 @@ final class RestoreModel {
             }
         case .start(let name, let restore): start(name, restore, cluster)
         case .askForKubernetes(let name, _):
-            controller.restores.start(name) { [unowned self] in
+            jobs.start(name) { [unowned self] in
                 try interfere()
                 return RestoreResult(isKubernetes: isKubernetes)
             }
         case .endJobs:
-            facts.areJobsGone = controller.restores.nextEnd == nil || life.chance(70)
-            if facts.areJobsGone { controller.restores.cancelAll() }
+            facts.areJobsGone = jobs.nextEnd == nil || life.chance(70)
+            if facts.areJobsGone { jobs.cancelAll() }
         // No other process listens on a planned port.
         case .replan: break
         case .planAgain: life.require(false, .modelled, "\(effect)")
         }
-        if life.chance(controller.mishaps.kills / 4) { throw ControllerModel.Killed() }
+    }
+
+    private func migration(of cluster: EtcdCluster) -> EtcdMigration? {
+        migration ?? cluster.spec.restore?.migrationRef.flatMap { controller.store.migrations[$0.name] }
+    }
+
+    /// A snapshot of the source of the migration that fills a cluster.
+    private func seed(for cluster: EtcdCluster) throws -> Keyspace {
+        guard migration == nil else { return migrated }
+        guard let source = migration(of: cluster).flatMap({ controller.store.clusters[$0.spec.sourceRef.name] }) else {
+            throw ModelError("the source has no record")
+        }
+        return try controller.connect(to: source).state.keys
     }
 
     /// The start at the final addresses, which no client uses before the migration has ended.
@@ -149,14 +143,15 @@ final class RestoreModel {
     }
 
     private func source(_ name: String) throws -> Source {
-        guard let source = sources[name] ?? controller.backups.keys[name].map({ Source(keys: $0) }) else {
+        guard let source = sources[name] ?? controller.backups.keys(of: name).map({ Source(keys: $0) }) else {
             throw RestoreFailure("BackupMissing", "\(name) does not exist", .over)
         }
         return source
     }
 
-    private func backup(of cluster: EtcdCluster) throws -> ChosenBackup {
-        let name = cluster.spec.restore?.backupRef?.name ?? cluster.spec.restore?.backup ?? ""
+    func backup(of cluster: EtcdCluster) throws -> ChosenBackup {
+        let wanted = cluster.spec.restore?.backupRef?.name ?? cluster.spec.restore?.backup ?? ""
+        let name = controller.store.backups[wanted]?.storedName ?? wanted
         try interfere()
         return ChosenBackup(
             name: name, owner: BackedUpCluster(), storage: BackupStorageSpec(), encryption: nil,
@@ -167,7 +162,7 @@ final class RestoreModel {
         var figures = DataFigures()
         (figures.revision, figures.keys) = (source.keys.revision, Int64(source.keys.writes.count))
         (figures.hashKV, figures.etcdVersion) = (Int64(source.keys.writes.last ?? 0), "3.5.30")
-        (figures.authEnabled, figures.leases) = (source.needsUser, source.leases)
+        (figures.authEnabled, figures.leases) = (source.needsUser || source.keys.users.isEnabled, source.leases)
         return figures
     }
 
@@ -185,7 +180,7 @@ final class RestoreModel {
         let runs = isRaise || [.starting, .opening].contains(restore.phase)
         if restore.phase == .opening { try? controller.members.perform(.stopReachable, for: cluster) }
         if runs { try? controller.members.perform(run, for: cluster) }
-        controller.restores.start(name, taking: .milliseconds(runs ? 2600 : 400)) { [unowned self] in
+        controller.clusters.restores[cluster].start(name, taking: .milliseconds(runs ? 2600 : 400)) { [unowned self] in
             do {
                 try interfere(restore.phase == .restoring ? life.either(.again, .fetchAgain) : .again)
                 let serving = runs ? try serve(run, cluster, restore) : []
@@ -201,58 +196,71 @@ final class RestoreModel {
     {
         switch restore.phase {
         case .fetching where cluster.isRaised(restore):
-            let result = stage(Source(keys: serving.first?.data?.state.keys ?? Keyspace()), restore.revisionBump)
+            let result = stage(
+                Source(keys: serving.first?.data?.state.keys ?? Keyspace()), restore.revisionBump, for: cluster)
             try controller.members.perform(.stop(), for: cluster)
             return result
-        case .fetching where cluster.spec.restore?.migrationRef != nil: return stage(Source(keys: migrated), nil)
+        case .fetching where cluster.spec.restore?.migrationRef != nil:
+            return stage(Source(keys: try seed(for: cluster)), nil, for: cluster)
         case .fetching:
             let bump = cluster.spec.restore?.revisionBump
             if let choice = cluster.recoveredChoice, !choice.isBackup {
-                return stage(Source(keys: try extract(choice, cluster)), bump)
+                return stage(
+                    Source(keys: try Remains(controller: controller).extract(choice, of: cluster)), bump, for: cluster)
             }
             let source = try source(restore.backup)
             if source.isDamaged { throw RestoreFailure("BackupDamaged", "\(restore.backup) is damaged", .over) }
-            var result = stage(source, bump)
+            var result = stage(source, bump, for: cluster)
             if cluster.spec.restore?.snapshot == nil { (result.backup, result.seed) = (result.seed, nil) }
             return result
         case .restoring: try createData(of: cluster)
         case .starting:
-            guard !restore.authEnabled else { break }
+            if let choice = cluster.recoveredChoice, choice.isBackup || choice.loss != .exact {
+                try controller.users.renew(in: cluster, behind: restore.fence, hasUsers: restore.authEnabled)
+            }
+            // The password in the Secret can be newer than the backup.
+            let users = serving.first?.data?.state.keys.users ?? Users()
+            let isLoggedIn = users.isEnabled && controller.connections.client(of: cluster).isLoggedIn(by: users)
+            guard !restore.authEnabled || isLoggedIn else { break }
             // A migration compares its destination with the source itself.
-            if cluster.spec.restore?.migrationRef == nil { try verify(serving, restore) } else { isVerified = true }
+            if cluster.spec.restore?.migrationRef == nil { try verify(serving, restore) }
+            verified.insert(cluster.status.incarnation)
             return RestoreResult(clusterID: serving.first?.data?.raft.id)
         case .opening: return RestoreResult(clusterID: serving.first?.data?.raft.id)
         case .proving:
             try controller.members.perform(.stop(), for: cluster)
             guard restore.authEnabled else { break }
             try verify(cluster.plannedMembers.compactMap { world.home(of: $0, in: cluster) }, restore)
+            verified.insert(cluster.status.incarnation)
         case .pending, .following, .succeeded, .failed:
             life.require(false, .modelled, "work in phase \(restore.phase.rawValue)")
         }
         return RestoreResult()
     }
 
-    private func stage(_ source: Source, _ bump: Int64?) -> RestoreResult {
+    private func stage(_ source: Source, _ bump: Int64?, for cluster: EtcdCluster) -> RestoreResult {
         var raised = source
         raised.keys = source.keys.raised(by: bump ?? 0)
-        staged = raised.keys
+        staged[cluster.metadata.name] = raised.keys
         let replayed = raised.keys == source.keys ? nil : Self.figures(of: raised)
         return RestoreResult(seed: Self.figures(of: source), replayed: replayed, revisionBump: bump)
     }
 
     /// A directory with other data is made again, because no member can have used it.
     private func createData(of cluster: EtcdCluster) throws {
-        guard var keys = staged else { throw RestoreFailure("RestoreDelayed", "no snapshot is staged", .fetchAgain) }
+        guard var keys = staged[cluster.metadata.name] else {
+            throw RestoreFailure("RestoreDelayed", "no snapshot is staged", .fetchAgain)
+        }
         if isToolFaulty { keys.writes.append(0) }
-        isVerified = false
+        verified.remove(cluster.status.incarnation)
         let peers = cluster.plannedMembers.map { MemberPeer(name: $0.name, url: $0.peerURL) }
         for member in cluster.plannedMembers {
             let host = try controller.members.host(member.hostName)
-            let home = host.claim(member.name, of: cluster.status.incarnation)
+            let home = host.claim(member.name, of: cluster)
             if host.isDiskFull || home.process != nil { throw ModelError("the data of \(home.name) cannot be written") }
             if home.data?.state.index == 1 { home.data = nil }
             world.createData(in: home, peers: peers, keys: keys)
-            world.raft(token: home.incarnation, peers: peers).state.keys = keys
+            world.raft(for: home, peers: peers).state.keys = keys
         }
     }
 
@@ -260,7 +268,7 @@ final class RestoreModel {
     private func serve(_ run: MemberEffect, _ cluster: EtcdCluster, _ restore: ClusterRestoreStatus) throws -> [Home] {
         try controller.members.perform(run, for: cluster)
         let serving = cluster.plannedMembers.compactMap { world.home(of: $0, in: cluster) }.filter(\.serves)
-        let isFailover = migration?.spec.goal == .failedOver && !cluster.isRaised(restore)
+        let isFailover = migration(of: cluster)?.spec.goal == .failedOver && !cluster.isRaised(restore)
         guard serving.count == cluster.plannedMembers.count || isFailover && !serving.isEmpty else {
             throw RestoreFailure("MembersDoNotServe", "\(serving.count) restored members serve", .again)
         }
@@ -274,6 +282,35 @@ final class RestoreModel {
                 throw RestoreFailure("ProofFailed", "\(home.name) has other keys than the backup", .over)
             }
         }
-        isVerified = true
+    }
+}
+
+extension ModelledStage where Facts == RestoreFacts {
+    static func facts(of _: EtcdCluster, in _: ClusterPass, _: ControllerModel) -> RestoreFacts {
+        RestoreFacts(ownHost: HostName.own)
+    }
+}
+
+extension RestoreStage: ModelledStage {
+    static func perform(
+        _ effect: RestoreEffect, for cluster: EtcdCluster, noting facts: inout RestoreFacts,
+        _ controller: ControllerModel
+    ) throws {
+        do {
+            try controller.restores.perform(effect, for: cluster, &facts)
+            if controller.life.chance(controller.mishaps.kills / 4) { throw ControllerModel.Killed() }
+        } catch let killed as ControllerModel.Killed {
+            controller.life.count("killed in \(cluster.status.restore?.phase.rawValue ?? "Pending")")
+            throw killed
+        }
+    }
+}
+
+extension UnreadSourceStage: ModelledStage {
+    static func perform(
+        _ effect: RestoreEffect, for cluster: EtcdCluster, noting facts: inout RestoreFacts,
+        _ controller: ControllerModel
+    ) throws {
+        try RestoreStage.perform(effect, for: cluster, noting: &facts, controller)
     }
 }

@@ -19,21 +19,22 @@ import Testing
 
 extension Simulator {
     /// Makes the controller unreliable in some lives.
-    func disturb(_ restore: RestoreModel) {
+    func disturbRestores() {
         controller.mishaps = ControllerModel.Mishaps(
             kills: life.either(0, 10, 20), lostAnswers: life.either(0, 30), lostWrites: life.either(0, 15))
-        restore.failures = life.either(0, 0, 30)
+        controller.restores.failures = life.either(0, 0, 30)
     }
 
     /// Lets a fault that passes happen to a planned member or its host, whether the member runs or not.
-    func strikePlannedMember() {
-        guard let cluster = controller.record, let member = life.pick(cluster.plannedMembers),
+    func strikePlannedMember(of subject: SimulatedCluster? = nil) {
+        let subject = subject ?? main
+        guard let cluster = subject.record, let member = life.pick(cluster.plannedMembers),
             let host = world.host(member.hostName)
         else { return }
         let kinds = Faults.Kind.allCases.filter {
             !$0.isPermanent && $0 != .fullDatabase && !($0.isOfHost && host.isOwn)
         }
-        faults.strike(life.pick(kinds) ?? .crash, host.claim(member.name, of: cluster.status.incarnation))
+        faults.strike(life.pick(kinds) ?? .crash, host.claim(member.name, of: cluster))
     }
 
     /// Ends the processes that hang, as a user does when a restore reports that its members do not serve.
@@ -42,21 +43,20 @@ extension Simulator {
     }
 
     /// Requires that a restore has failed permanently, and that none of its members runs.
-    func requireGivenUp(_ restore: RestoreModel, for reason: String) {
+    func requireGivenUp(for reason: String) {
         faults.end(all: true)
         controller.mishaps = ControllerModel.Mishaps()
         run(atMost: 200) {
-            restore.admitClients()
             endHangingProcesses()
-            return controller.record?.status.restore?.phase == .failed
+            return main.record?.status.restore?.phase == .failed
         }
         run(steps: 3)
-        let status = controller.record?.status
+        let status = main.record?.status
         life.require(
             status?.restore?.phase == .failed && status?.conditions[.restored]?.reason == reason, .converges,
             "the restore has not failed with \(reason): \(status?.restore?.message ?? "")")
         life.require(world.homes.allSatisfy { $0.process == nil }, .verified, "a member runs after the restore failed")
-        life.require(restore.staged == nil, .converges, "the snapshot is still staged")
+        life.require(controller.restores.staged.isEmpty, .converges, "the snapshot is still staged")
         life.count("the restore is given up")
     }
 }
@@ -85,33 +85,29 @@ enum RestoreScenario: Scenario {
             }
             cluster.spec.restore = restore
         }
-        let (controller, restore) = (simulator.controller, RestoreModel(simulator.controller))
+        let restore = simulator.controller.restores
         let defect = life.chance(25) ? life.either("BackupMissing", "BackupDamaged", "ProofFailed") : nil
         (source.isDamaged, restore.isToolFaulty) = (defect == "BackupDamaged", defect == "ProofFailed")
         if defect != "BackupMissing" { restore.sources["first"] = source }
-        simulator.disturb(restore)
+        simulator.disturbRestores()
         for _ in 0..<life.draw(1...4) {
-            simulator.run(atMost: life.draw(1...14)) {
-                restore.admitClients()
-                return false
-            }
+            simulator.run(steps: life.draw(1...14))
             if life.chance(60) { simulator.strikePlannedMember() }
-            if life.chance(15) { controller.edit { $0.spec.paused.toggle() } }
+            if life.chance(15) { simulator.main.edit { $0.spec.paused.toggle() } }
         }
-        controller.edit { $0.spec.paused = false }
+        simulator.main.edit { $0.spec.paused = false }
         restore.failures = 0
-        if let defect { return simulator.requireGivenUp(restore, for: defect) }
-        simulator.settle {
-            restore.admitClients()
-            simulator.endHangingProcesses()
+        if let defect { return simulator.requireGivenUp(for: defect) }
+        simulator.settle(with: simulator.endHangingProcesses)
+        guard let keys = simulator.main.raft?.state.keys, let status = simulator.main.record?.status.restore else {
+            return
         }
-        guard let keys = simulator.raft?.state.keys, let status = controller.record?.status.restore else { return }
         let wanted = source.keys.raised(by: bump ?? 0)
         life.require(keys.continues(wanted), .writesKept, "the cluster lacks keys of its backup")
         life.require(
             status.revision == wanted.revision && keys.compactRevision == wanted.compactRevision, .revisionsRise,
             "restored revision \(status.revision ?? 0) instead of \(wanted.revision)")
-        life.require(restore.staged == nil && status.fence.isEmpty, .converges, "the snapshot or the fence is left")
+        life.require(restore.staged.isEmpty && status.fence.isEmpty, .converges, "the snapshot or the fence is left")
     }
 }
 
@@ -131,8 +127,7 @@ enum FillingScenario: Scenario {
             cluster.spec.restore?.migrationRef = LocalReference(name: "move")
         }
         let script = MigrationScript(simulator)
-        let restore = script.restore
-        simulator.disturb(restore)
+        simulator.disturbRestores()
         script.refill()
         for _ in 0..<life.draw(1...3) {
             script.run(atMost: life.either(life.draw(1...12), 40)) { script.phase == .ready }
@@ -150,7 +145,7 @@ enum FillingScenario: Scenario {
             script.run(atMost: life.draw(0...10)) { false }
             life.note("USER the migration is cancelled")
             script.change { $0.status.phase = .cancelled }
-            return simulator.requireGivenUp(restore, for: "MigrationOver")
+            return simulator.requireGivenUp(for: "MigrationOver")
         }
         script.end(withFailover: life.chance(70))
     }
@@ -162,14 +157,14 @@ private final class MigrationScript {
     private let simulator: Simulator
 
     init(_ simulator: Simulator) {
-        (self.simulator, restore) = (simulator, RestoreModel(simulator.controller))
+        (self.simulator, restore) = (simulator, simulator.controller.restores)
         var migration = EtcdMigration()
         migration.spec.destinationRef = LocalReference(name: "orders")
         (restore.migration, restore.isKubernetes) = (migration, simulator.life.chance(75))
     }
 
     private var life: Life { simulator.life }
-    private var status: ClusterRestoreStatus { simulator.controller.record?.status.restore ?? ClusterRestoreStatus() }
+    private var status: ClusterRestoreStatus { simulator.main.record?.status.restore ?? ClusterRestoreStatus() }
     var phase: MigrationPhase? { restore.migration?.status.phase }
 
     func change(_ change: (inout EtcdMigration) -> Void) {
@@ -177,7 +172,7 @@ private final class MigrationScript {
         change(&migration)
         restore.migration = migration
         life.note("the migration is \(migration.status.phase.rawValue), filling \(migration.status.seeding)")
-        simulator.controller.wake()
+        simulator.main.wake()
     }
 
     func refill() {
@@ -190,7 +185,6 @@ private final class MigrationScript {
     @discardableResult
     func run(atMost steps: Int, until isDone: () -> Bool) -> Bool {
         simulator.run(atMost: steps) {
-            restore.admitClients()
             replicate()
             return isDone()
         }
@@ -212,7 +206,7 @@ private final class MigrationScript {
     }
 
     private func apply() -> Bool {
-        guard let raft = simulator.raft, raft.hasQuorum else { return false }
+        guard let raft = simulator.main.raft, raft.hasQuorum else { return false }
         if raft.state.keys != restore.migrated { raft.commit { $0.keys = restore.migrated } }
         return true
     }
@@ -237,16 +231,12 @@ private final class MigrationScript {
         if isFailover { for _ in 0..<3 { write() } }
         change { ($0.status.phase, $0.status.frozenRevision) = (.completed, isFailover ? nil : copied.revision) }
         simulator.run(atMost: life.draw(0...25)) {
-            restore.admitClients()
             if status.phase != .succeeded, life.chance(8) { simulator.strikePlannedMember() }
             return false
         }
         restore.failures = 0
-        simulator.settle {
-            restore.admitClients()
-            simulator.endHangingProcesses()
-        }
-        guard let keys = simulator.raft?.state.keys else { return }
+        simulator.settle(with: simulator.endHangingProcesses)
+        guard let keys = simulator.main.raft?.state.keys else { return }
         life.require(keys.continues(copied), .writesKept, "the destination lacks keys that it had")
         let isRaised = keys.compactRevision > restore.migrated.revision
         if isRaised { life.count("the revision is raised") }

@@ -26,19 +26,19 @@ enum DowngradeScenario: Scenario {
         simulator.run(atMost: 30) { simulator.gap == nil }
         controller.mishaps = ControllerModel.Mishaps(
             kills: life.either(0, 25, 50), lostAnswers: life.either(0, 60), lostWrites: life.either(0, 25))
-        controller.edit { $0.spec.version = "3.5.30" }
-        simulator.run(atMost: 60) { controller.record?.status.downgradingTo != nil }
+        simulator.main.edit { $0.spec.version = "3.5.30" }
+        simulator.run(atMost: 60) { simulator.main.record?.status.downgradingTo != nil }
         simulator.run(steps: life.draw(0...25))
         let event = life.index % 5
         switch event {
-        case 1: simulator.faults.strike(in: simulator.raft, among: [.lostData, .lostHost, .corruptData])
-        case 2: simulator.faults.strike(in: simulator.raft)
+        case 1: simulator.faults.strike(in: simulator.main.raft, among: [.lostData, .lostHost, .corruptData])
+        case 2: simulator.faults.strike(in: simulator.main.raft)
         case 3:
             life.count("the version is set back", "USER the version is set back")
-            controller.edit { $0.spec.version = "3.6.14" }
+            simulator.main.edit { $0.spec.version = "3.6.14" }
         case 4:
             func trying() -> Home? {
-                guard let cluster = controller.record else { return nil }
+                guard let cluster = simulator.main.record else { return nil }
                 return cluster.plannedMembers.filter { $0.formerSettings != nil }
                     .compactMap { simulator.world.home(of: $0, in: cluster) }
                     .first { $0.process?.launch.settings.version == "3.5.30" }
@@ -49,13 +49,13 @@ enum DowngradeScenario: Scenario {
         }
         simulator.run(steps: life.draw(0...20))
         simulator.settle {
-            guard let cluster = controller.record, cluster.status.rollout?.stopReason.isEmpty == false,
+            guard let cluster = simulator.main.record, cluster.status.rollout?.stopReason.isEmpty == false,
                 cluster.status.conditions[.progressing]?.status == .false
             else { return user.help() }
-            controller.edit { $0.metadata.annotations[EtcdCluster.retryKey] = "again" }
+            simulator.main.edit { $0.metadata.annotations[EtcdCluster.retryKey] = "again" }
         }
         guard !life.hasFailed else { return }
-        life.require(simulator.raft?.state.downgrade == nil, .converges, "the downgrade is still enabled")
+        life.require(simulator.main.raft?.state.downgrade == nil, .converges, "the downgrade is still enabled")
         // After a fault, a host may start a member with stored settings that came too early.
         let isEarly = life.counts[World.earlyStart] != nil && ![1, 2].contains(event)
         life.require(!isEarly, .converges, "a member got etcd 3.5 before its data was converted")

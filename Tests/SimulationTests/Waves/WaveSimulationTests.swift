@@ -5,7 +5,8 @@ import Testing
 @Suite struct WaveSimulationTests {
     private enum SmallFleet: Scenario {
         static let expected: [String] = [
-            "change of the leader", "lost write", "lost status", "lost answer of the budget", "edit of a user",
+            "change of the leader", "lost write", "the status is not stored", "lost answer of the budget",
+            "edit of a user",
             "wait for the budget", "Completed", "Reverted",
         ]
 

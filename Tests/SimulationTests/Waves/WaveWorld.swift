@@ -3,11 +3,15 @@ import Plans
 
 /// A rollout over a `WaveFleet`, with a controller that is killed and users who interfere.
 final class WaveWorld {
+    private static let name = "new"
     private static let tick: Duration = .seconds(30)
 
     private let life: Life
     private let fleet: WaveFleet
-    private var rollout: EtcdRollout = EtcdRollout()
+    private let simulator: Simulator
+    private lazy var loop = simulator.controller.addLoop(over: simulator.store.rollouts) { [unowned self] in
+        try reconcile(&$0)
+    }
     /// The versions that the rollout has written, by cluster.
     private var writes: [Int: [String]] = [:]
     /// The clusters whose version a user has set.
@@ -18,8 +22,9 @@ final class WaveWorld {
     init(clusters: Int, hosts: Int, isBad: Bool, in life: Life) {
         self.life = life
         fleet = WaveFleet(clusters: clusters, hosts: hosts, isBad: isBad, in: life)
-        rollout.metadata = ObjectMeta(name: "new")
-        rollout.metadata.generation = 1
+        simulator = Simulator(life, hosts: 1)
+        var rollout = EtcdRollout()
+        rollout.metadata = ObjectMeta(name: Self.name)
         (rollout.spec.selector, rollout.spec.change.version) = (["fleet": "a"], WaveFleet.new)
         rollout.spec.waves = [
             Wave(name: "canary", percent: 1, atOnce: max(1, clusters / 200)),
@@ -28,7 +33,13 @@ final class WaveWorld {
         ]
         for index in 0..<3 { rollout.spec.waves[index].soak = .seconds(300) }
         rollout.spec.waves[2].approval = true
+        simulator.store.rollouts.create(rollout)
+        simulator.controller.mishaps.lostWrites = 8
+        simulator.controller.onKill(fleet.changeLeader)
+        loop.didStore = { [unowned self] in check($0, since: $1) }
     }
+
+    private var rollout: EtcdRollout { simulator.store.rollouts[Self.name] ?? EtcdRollout() }
 
     /// Lets the rollout run until it ends or stops; after a stop, the user takes the way back.
     func live() {
@@ -38,11 +49,13 @@ final class WaveWorld {
             if life.chance(4) {
                 life.count("change of the leader", "another controller leads")
                 life.advance(by: life.either(.zero, .zero, .seconds(600)))
-                fleet.changeLeader()
+                simulator.controller.kill()
             }
+            guard simulator.controller.isRunning else { continue }
             fleet.pass(lost: 5)
             interfere()
-            pass()
+            loop.wakeAll()
+            simulator.controller.work()
             let isSilent =
                 rollout.status.message.hasSuffix("not observed recently")
                 && rollout.status.stalledTime.map { life.now - $0 > .seconds(900) } ?? false
@@ -81,8 +94,7 @@ final class WaveWorld {
     private static func index(_ name: String) -> Int { Int(name.drop { !$0.isNumber }) ?? 0 }
 
     private func edit(_ change: (inout EtcdRolloutSpec) -> Void) {
-        change(&rollout.spec)
-        rollout.metadata.generation? += 1
+        simulator.store.rollouts.edit(Self.name) { change(&$0.spec) }
     }
 
     private func interfere() {
@@ -100,20 +112,25 @@ final class WaveWorld {
         }
     }
 
-    private func pass() {
-        var facts = WaveFacts()
-        for cluster in fleet.clusters { facts.subjects[cluster.subject.cluster.displayName] = cluster.subject }
-        var step = WaveStep(rollout, facts, now: life.now)
-        while !step.questions.isEmpty {
-            for question in step.questions { facts.trials[question.cluster] = .accepted([]) }
-            step = WaveStep(rollout, facts, now: life.now)
+    private func reconcile(_ rollout: inout EtcdRollout) throws -> Outcome {
+        var now = life.now
+        let outcome = try simulator.controller.run(WaveStep.self, &rollout, &now) { _, _ in
+            var facts = WaveFacts()
+            for cluster in fleet.clusters { facts.subjects[cluster.subject.cluster.displayName] = cluster.subject }
+            return facts
+        } perform: { effect, _, facts in
+            switch effect {
+            case .tryOut(let writes): for write in writes { facts.trials[write.cluster] = .accepted([]) }
+            case .write(let write): if life.chance(10) { life.count("lost write") } else { make(write) }
+            // The fleet keeps its reads, is inspected in every tick, and has no backups.
+            case .rememberReads, .inspect, .backUp: break
+            }
         }
-        for case .write(let write) in step.result.effects {
-            if life.chance(10) { life.count("lost write") } else { make(write) }
-        }
-        guard !life.chance(8) else { return life.count("lost status") }
-        if step.result.record.status.message != rollout.status.message { life.note(step.result.record.status.message) }
-        rollout = step.result.record
+        return outcome ?? .settled
+    }
+
+    private func check(_ rollout: EtcdRollout, since base: EtcdRollout) {
+        if rollout.status.message != base.status.message { life.note(rollout.status.message) }
         if rollout.status.reason == ClusterDisruption.waitReason { life.count("wait for the budget") }
         for (number, wave) in rollout.status.waves.enumerated() {
             if waves.count < fleet.clusters.count {

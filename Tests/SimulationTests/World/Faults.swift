@@ -45,12 +45,14 @@ final class Faults {
 
     /// Lets something happen to a member of a cluster; the data of a quorum is never destroyed.
     func strike(in raft: Raft?, among kinds: [Kind] = Kind.allCases) {
-        let homes = world.homes.filter { $0.process != nil }
+        let homes = world.homes.filter { $0.process != nil && (raft == nil || $0.cluster == raft?.cluster) }
         guard let kind = life.pick(kinds.filter { !$0.isOfHost || world.hosts.count > 1 }),
-            let home = life.pick(homes.filter { !kind.isOfHost || !$0.host.isOwn })
+            let home = life.pick(homes.filter { !kind.isOfHost || !$0.host.isOwn && !$0.host.isRemoved })
         else { return }
         if kind.isPermanent {
-            guard let raft, survives(raft, without: kind.isOfHost ? home.host.homes : [home]) else { return }
+            let lost = kind.isOfHost ? home.host.homes : [home]
+            let others = lost.compactMap { $0.data?.raft }.filter { $0.cluster != raft?.cluster }
+            guard let raft, ([raft] + others).allSatisfy({ survives($0, without: lost) }) else { return }
         }
         strike(kind, home)
     }

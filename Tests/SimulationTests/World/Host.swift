@@ -24,14 +24,14 @@ final class Host {
     var isDiskFull = false
     var isDrained = false
     var labels: [String: String] = [:]
-    /// Whether a user has removed its record.
+    /// Whether it has no record, so that the controller runs nothing on it.
     var isRemoved = false
     var homes: [Home] = []
     /// The homes in quarantine, the oldest first.
     var quarantine: [(home: Home, time: Timestamp, reason: String, isCopy: Bool)] = []
     /// Whether it is a Pod, whose homes are on its claim.
     let isPod: Bool
-    /// The record of a Pod, which its views are read from.
+    /// The stored record of a Pod, which its views are read from.
     var record: EtcdHost?
     /// Whether the last heartbeat of a Pod has failed, so that the controller does not call it.
     var isUnheard = false
@@ -64,9 +64,10 @@ final class Host {
     }
 
     /// The home of a member, which is created if it does not exist.
-    func claim(_ name: String, of incarnation: String) -> Home {
+    func claim(_ name: String, of cluster: EtcdCluster) -> Home {
+        let incarnation = cluster.status.incarnation
         if let home = home(name, of: incarnation) { return home }
-        let home = Home(name: name, incarnation: incarnation, host: self)
+        let home = Home(name: name, cluster: cluster.metadata.name, incarnation: incarnation, host: self)
         homes.append(home)
         return home
     }
@@ -113,6 +114,8 @@ final class Home {
     }
 
     let name: String
+    /// The name of the record for which it was made.
+    let cluster: String
     let incarnation: String
     unowned let host: Host
     var data: Data?
@@ -120,6 +123,8 @@ final class Home {
     var hasHeldData = false
     /// The note about kills for memory beside the data.
     var memoryKills: MemoryKills?
+    /// What it shows to clients with TLS.
+    var certificate: Certificate?
     var process: Process?
     /// Whether the other members do not reach it, although clients and the controller do.
     var isIsolated = false
@@ -137,8 +142,8 @@ final class Home {
     /// The exits that the controller has not seen yet.
     var newExits: Int64 = 0
 
-    init(name: String, incarnation: String, host: Host) {
-        (self.name, self.incarnation, self.host) = (name, incarnation, host)
+    init(name: String, cluster: String, incarnation: String, host: Host) {
+        (self.name, self.cluster, self.incarnation, self.host) = (name, cluster, incarnation, host)
     }
 
     /// Whether its process can exchange messages with other members.
@@ -158,6 +163,9 @@ final class Home {
         guard answers, let data, process?.connectedSince != nil else { return false }
         return data.raft.hasQuorum && data.raft[data.id]?.isLearner == false
     }
+
+    /// Whether it serves at an address that clients know.
+    var servesClients: Bool { serves && process?.launch.isFenced == false }
 
     /// Makes the supervisor forget the member; its process continues.
     func forget() { (launch, trouble, isBlocked, restartTime, failures) = (nil, nil, false, nil, 0) }

@@ -1,5 +1,15 @@
 import Model
 
+/// The authentication of etcd, of whose users only root is modelled.
+struct Users: Equatable {
+    var isEnabled = false
+    /// Nil if root does not exist.
+    var rootPassword: String?
+
+    /// Without authentication, etcd accepts any password and none.
+    func accept(_ password: String?) -> Bool { !isEnabled || password == rootPassword }
+}
+
 /// The keys of a cluster at one moment, as far as clients can notice a difference.
 struct Keyspace: Equatable {
     /// The writes that it contains, in their order; no two writes of a life have the same number.
@@ -7,6 +17,8 @@ struct Keyspace: Equatable {
     var revision: Int64 = 1
     /// A client that asks for an earlier revision is made to read everything again.
     var compactRevision: Int64 = 0
+    /// They are in the same database, so a snapshot has them; a change of them has no revision.
+    var users = Users()
 
     /// Whether it contains all writes of an earlier state.
     func continues(_ earlier: Keyspace) -> Bool {
@@ -19,7 +31,8 @@ struct Keyspace: Equatable {
 
     /// The same keys at a higher revision, before which everything is compacted.
     func raised(by amount: Int64) -> Keyspace {
-        amount > 0 ? Keyspace(writes: writes, revision: revision + amount, compactRevision: revision + amount) : self
+        guard amount > 0 else { return self }
+        return Keyspace(writes: writes, revision: revision + amount, compactRevision: revision + amount, users: users)
     }
 }
 
@@ -56,6 +69,8 @@ final class Raft {
     let id: UInt64
     /// What decides the cluster ID: members with the same token and the same peers belong together.
     let origin: [String]
+    /// The name of the record for which it was formed.
+    let cluster: String
     var state: State
     /// The members that have had data, which must never take part again without it.
     var started: Set<UInt64> = []
@@ -73,8 +88,8 @@ final class Raft {
     /// The homes whose processes take part now.
     var connected: [Home] = []
 
-    init(id: UInt64, origin: [String], members: [Member]) {
-        (self.id, self.origin, state) = (id, origin, State(members: members))
+    init(id: UInt64, origin: [String], cluster: String, members: [Member]) {
+        (self.id, self.origin, self.cluster, state) = (id, origin, cluster, State(members: members))
     }
 
     var idText: String { String(id, radix: 16) }

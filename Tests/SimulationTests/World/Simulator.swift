@@ -2,51 +2,107 @@ import Model
 
 @testable import Plans
 
-/// One cluster over time: the world, its faults and the controller, each acting when it is due.
+/// One life of the whole: the world, its faults, the records and the controller, each acting when it is due.
 final class Simulator {
     let life: Life
     let world: World
     let faults: Faults
+    let store: RecordStore
     let controller: ControllerModel
-    /// Kubernetes and the loops around it, if the cluster can use a pool.
-    var pools: PoolModel?
+    /// One for each name that a record has had.
+    private(set) var clusters: [SimulatedCluster] = []
+    /// How many steps ``settle(with:)`` may take.
+    var patience = 600
+    private var activities: [any Activity] = []
 
-    /// Stores the record of a new cluster.
-    init(_ life: Life, hosts: Int, _ configure: (inout EtcdCluster) -> Void) {
+    init(_ life: Life, hosts: Int, isControllerOnLoopback: Bool = false) {
         self.life = life
-        world = World(life, hosts: hosts)
+        world = World(life, hosts: hosts, isControllerOnLoopback: isControllerOnLoopback)
         faults = Faults(world)
-        var cluster = EtcdCluster()
-        cluster.metadata = ObjectMeta(name: "orders", namespace: "default")
-        (cluster.metadata.uid, cluster.metadata.generation) = ("uid-1", 1)
-        cluster.metadata.creationTimestamp = life.now
-        (cluster.spec.size, cluster.spec.version) = (3, "3.5.30")
-        configure(&cluster)
-        controller = ControllerModel(world, cluster)
-        life.note("\(cluster.spec.size ?? 0) members of etcd \(cluster.spec.version ?? "") on \(hosts) hosts")
+        store = RecordStore(in: life)
+        controller = ControllerModel(world, store)
+        store.clusters.watch { [unowned self] old, new in
+            if old == nil, let new { _ = cluster(new.metadata.name) }
+        }
+        controller.clusters.loop.didStore = { [unowned self] in cluster($0.metadata.name).check($0, since: $1) }
     }
 
-    /// The etcd cluster of the stored record.
-    var raft: Raft? { controller.record.flatMap(world.raft(of:)) }
+    /// Begins with the record of one cluster.
+    convenience init(_ life: Life, hosts: Int, _ configure: (inout EtcdCluster) -> Void) {
+        self.init(life, hosts: hosts)
+        addCluster("orders", configure)
+    }
 
-    /// Advances the clock to the next thing that is due, and lets it happen.
-    func step() {
-        let own = [world.nextEvent, faults.nextEnd].compactMap(\.self).min()
-        let next =
-            [own, controller.nextEvent, pools?.nextEvent, life.now + .seconds(120)].compactMap(\.self).min() ?? life.now
-        life.advance(by: max(next - life.now, .milliseconds(10)))
+    /// Adds something that acts beside the controller.
+    func add(_ activity: some Activity) { activities.append(activity) }
+
+    // MARK: Clusters
+
+    /// The first cluster.
+    var main: SimulatedCluster { clusters[0] }
+
+    /// The cluster of a name, which may get its record later.
+    func cluster(_ name: String) -> SimulatedCluster {
+        for cluster in clusters where cluster.name == name { return cluster }
+        let cluster = SimulatedCluster(name, controller)
+        clusters.append(cluster)
+        return cluster
+    }
+
+    /// Stores the record of a new cluster.
+    @discardableResult
+    func addCluster(_ name: String, _ configure: (inout EtcdCluster) -> Void = { _ in }) -> SimulatedCluster {
+        var record = EtcdCluster()
+        record.metadata = ObjectMeta(name: name)
+        (record.spec.size, record.spec.version) = (3, "3.5.30")
+        configure(&record)
+        store.clusters.create(record)
+        life.note(
+            "\(name): \(record.spec.size ?? 0) members of etcd \(record.spec.version ?? ""), \(world.hosts.count) hosts"
+        )
+        return cluster(name)
+    }
+
+    /// Starts members that others run, and stores a record with their endpoints.
+    @discardableResult
+    func addImportedCluster(_ name: String, size: Int = 1, _ configure: (inout EtcdCluster) -> Void = { _ in })
+        -> SimulatedCluster
+    {
+        var record = EtcdCluster()
+        record.metadata = ObjectMeta(name: name)
+        record.spec.provider = .imported
+        record.spec.endpoints = world.startForeignMembers(size, of: name)
+        configure(&record)
+        store.clusters.create(record)
+        return cluster(name)
+    }
+
+    // MARK: Time
+
+    /// Advances the clock to the next thing that is due, but not beyond `end`, and lets it happen.
+    func step(upTo end: Timestamp? = nil) {
+        let own = earlier(world.nextEvent, faults.nextEnd)
+        var next = earlier(earlier(own, controller.nextEvent), end)
+        for activity in activities { next = earlier(next, activity.nextEvent) }
+        life.advance(by: min(max(next.map { $0 - life.now } ?? .seconds(120), .milliseconds(10)), .seconds(120)))
         if let own, own <= life.now {
             faults.end()
             world.tick()
-            controller.endQuietTime()
+            controller.endRest()
         }
-        world.clients.work(in: world)
+        for cluster in clusters { cluster.work() }
         controller.work()
-        pools?.work()
+        for record in store.clusters.all { controller.restores.admitClients(of: record) }
+        for activity in activities { activity.work() }
     }
 
     func run(steps: Int) {
         for _ in 0..<steps where !life.hasFailed { step() }
+    }
+
+    func run(for time: Duration) {
+        let end = life.now + time
+        while life.now < end, !life.hasFailed { step(upTo: end) }
     }
 
     /// Runs until something is true; false if it is not within a number of steps.
@@ -59,83 +115,34 @@ final class Simulator {
         return false
     }
 
-    /// Ends all faults, and requires that the spec is reached; `help` is a user who follows the status.
+    // MARK: The end
+
+    /// How the world or a status differs from the specs; nil if it does not.
+    var gap: String? {
+        for cluster in clusters where cluster.isAwaited {
+            if let gap = cluster.gap { return "\(cluster.name): \(gap)" }
+        }
+        return controller.gap ?? activities.lazy.compactMap(\.gap).first
+    }
+
+    /// Ends all faults, and requires that the specs are reached; `help` is a user who follows the status.
     func settle(with help: () -> Void = {}) {
         life.note("all faults end")
         faults.end(all: true)
         controller.mishaps = ControllerModel.Mishaps()
-        let intact = world.homes.filter { $0.data != nil }
-        let isReached = run(atMost: pools == nil ? 600 : 1500) {
+        let intact = world.homes.filter { $0.data != nil && store.clusters[$0.cluster]?.isDrill != true }
+        let isReached = run(atMost: patience) {
             help()
             return gap == nil
         }
         guard !life.hasFailed || isReached else { return }
         life.require(isReached, .converges, gap ?? "")
         life.count("the spec is reached")
+        for cluster in clusters where cluster.isAwaited { cluster.requireWorkingPassword() }
         // The data in a Pod ends with the quarantine of its claim.
-        for home in intact where controller.record == nil && !home.host.isPod {
+        for home in intact where store.clusters[home.cluster] == nil && !home.host.isPod {
             life.require(home.data != nil, .quarantined, "the data of \(home.name) is gone after the deletion")
             if world.homes.contains(where: { $0 === home }) { life.count("an orphan keeps its data") }
         }
-    }
-
-    /// Whether a deleted cluster had removed this member while its host was away.
-    ///
-    /// The controller reports such a home as `OrphanMembers`, and leaves it to a person.
-    private func isOrphan(_ home: Home) -> Bool {
-        guard let deleted = controller.deleted, home.host.hasBeenSilent, let data = home.data else { return false }
-        return data.raft[data.id] == nil
-            && !deleted.hostedMembers.contains { world.home(of: $0, in: deleted) === home }
-    }
-
-    /// How the world or the status differs from the spec; nil if it does not.
-    var gap: String? { gapOfMembers ?? pools?.gap }
-
-    private var gapOfMembers: String? {
-        guard let cluster = controller.record else {
-            return world.homes.first { $0.data != nil && $0.host.answers && !isOrphan($0) }.map {
-                "\($0.name) is left after the deletion"
-            }
-        }
-        let (spec, status) = (cluster.spec, cluster.status)
-        if cluster.metadata.deletionTimestamp != nil { return "the record is not deleted" }
-        if spec.hibernated {
-            guard status.phase == .hibernated else { return "the cluster is \(status.phase.rawValue), not hibernated" }
-            let homes = cluster.hostedMembers.compactMap { world.home(of: $0, in: cluster) }.filter(\.host.answers)
-            return homes.first { $0.process != nil }.map { "\($0.name) runs" }
-        }
-        guard status.phase == .running else { return "the cluster is \(status.phase.rawValue)" }
-        let progress = status.conditions[.progressing]
-        guard progress?.reason == "UpToDate", status.observedGeneration == cluster.metadata.generation else {
-            return "Progressing: \(progress?.message ?? "")"
-        }
-        if status.operation?.state == .running || cluster.metadata.annotations[EtcdCluster.operationKey] != nil {
-            return "the operation has not ended"
-        }
-        guard let raft, raft.voters.count == spec.size, raft.state.alarms.isEmpty,
-            raft.state.members.count - raft.voters.count == spec.learners?.count ?? 0
-        else {
-            return "etcd has \(raft?.state.members.count ?? 0) members and \(raft?.state.alarms.count ?? 0) alarms"
-        }
-        for member in raft.state.members where member.isLearner {
-            guard let home = raft.home(of: member.id), let settings = home.process?.launch.settings,
-                (settings.version, settings.args) == (spec.version, spec.args), !home.host.isDrained,
-                settings.tls == (cluster.appliedTLS == nil ? .off : .required),
-                status.conditions[.learnersReady]?.status == .true
-            else { return "the learner \(member.name) does not follow as the spec says" }
-        }
-        for member in raft.voters {
-            guard let home = raft.home(of: member.id), home.serves, let launch = home.process?.launch else {
-                return "\(member.name) does not serve"
-            }
-            let settings = launch.settings
-            guard (settings.version, settings.args, settings.quota) == (spec.version, spec.args, spec.storage.quota),
-                settings.tls == (cluster.appliedTLS == nil ? .off : .required), !launch.isFenced, !home.host.isDrained
-            else { return "\(member.name) does not run as the spec says" }
-        }
-        let left = world.homes.first { home in
-            home.host.answers && home.data != nil && !raft.connected.contains { $0 === home }
-        }
-        return left.map { "the data of \($0.name) on \($0.host.name) is not in quarantine" }
     }
 }

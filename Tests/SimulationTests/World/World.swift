@@ -2,7 +2,7 @@ import Model
 
 @testable import Plans
 
-/// Hosts, the etcd processes on them, and clients: everything that happens without the controller.
+/// Hosts and the etcd processes on them: everything that happens without the controller.
 ///
 /// The model is right only as far as etcd and `Hosts` behave like it. These tests on real etcd hold it to them:
 ///
@@ -18,11 +18,12 @@ import Model
 /// | full databases, operations | `OperationTests` |
 /// | an empty member has the same cluster ID; lost writes and raised revisions | `LostHistoryTests`, `RecoverTests` |
 ///
-/// Not modelled: members whose data differs, users, the end of certificates, taken ports of machines, and the time that elections and
-/// defragmentations take.
+/// Not modelled: members whose data differs, other users than root, the end of certificates, taken ports of machines, and
+/// the time that elections and defragmentations take.
 final class World {
     /// The etcd versions of every host.
     static let versions = ["3.4.37", "3.5.30", "3.5.33", "3.6.14"]
+    static let installed = HostVersions(byHost: [HostName.own: versions])
     /// What is counted when etcd does not start because the cluster has a newer version.
     static let earlyStart = "etcd cannot read newer data"
     /// A flag with which etcd does not start.
@@ -31,24 +32,28 @@ final class World {
     let life: Life
     /// The controller's own host first.
     var hosts: [Host]
-    let clients: Clients
+    /// Clients that keep their way of connecting while a cluster changes to TLS or back, by the name of the cluster.
+    var oldClients: [String: Client] = [:]
     private(set) var rafts: [Raft] = []
-    /// Whether a process has ended since this was last reset, which wakes its cluster.
+    /// Whether a process has ended since this was last reset, which wakes the clusters.
     var hasNews = false
     /// How often a process has started or ended; an observation from before is stale.
     private(set) var events = 0
     private var lastPID: Int64 = 100
 
     /// With one host, members listen on loopback; with more, they need TLS.
-    init(_ life: Life, hosts count: Int) {
+    init(_ life: Life, hosts count: Int, isControllerOnLoopback: Bool) {
         self.life = life
-        clients = Clients(life)
         hosts = (0..<count).map {
-            Host(name: $0 == 0 ? HostName.own : "host-\($0)", address: count == 1 ? "127.0.0.1" : "10.0.0.\($0 + 1)")
+            let isOnLoopback = count == 1 || $0 == 0 && isControllerOnLoopback
+            return Host(
+                name: $0 == 0 ? HostName.own : "host-\($0)", address: isOnLoopback ? "127.0.0.1" : "10.0.0.\($0 + 1)")
         }
     }
 
     var homes: [Home] { hosts.flatMap(\.homes) }
+
+    func homes(of cluster: String) -> [Home] { homes.filter { $0.cluster == cluster } }
 
     var silentHosts: [String] { hosts.filter { !$0.answers && !$0.isRemoved }.map(\.name) }
 
@@ -80,11 +85,11 @@ final class World {
     // MARK: Data
 
     /// The cluster that a token and a list of peers make; the same ones always make the same cluster.
-    func raft(token: String, peers: [MemberPeer]) -> Raft {
-        let origin = [token] + peers.map(\.url).sorted()
+    func raft(for home: Home, peers: [MemberPeer]) -> Raft {
+        let origin = [home.incarnation] + peers.map(\.url).sorted()
         if let raft = rafts.first(where: { $0.origin == origin }) { return raft }
         let members = peers.map { Raft.Member(id: newID(), name: $0.name, peerURL: $0.url) }
-        let raft = Raft(id: newID(), origin: origin, members: members)
+        let raft = Raft(id: newID(), origin: origin, cluster: home.cluster, members: members)
         rafts.append(raft)
         return raft
     }
@@ -95,7 +100,7 @@ final class World {
     /// Creates the data of a new cluster's member from a snapshot, as a restore does.
     func createData(in home: Home, peers: [MemberPeer], keys: Keyspace) {
         life.require(home.data == nil, .quarantined, "the data of \(home.name) is overwritten")
-        let raft = raft(token: home.incarnation, peers: peers)
+        let raft = raft(for: home, peers: peers)
         guard let member = raft.state.members.first(where: { $0.name == home.name }) else { return }
         // Members that are all created again begin a new log under the former IDs.
         if !homes.contains(where: { $0.data?.raft === raft }) {
@@ -118,6 +123,29 @@ final class World {
     }
 
     // MARK: Processes
+
+    /// Starts a cluster on a machine that has no record, and returns its client URLs.
+    func startForeignMembers(_ size: Int, of cluster: String) -> [String] {
+        let host = Host(name: "machine-of-\(cluster)", address: "127.0.1.\(hosts.count)")
+        host.isRemoved = true
+        hosts.append(host)
+        let peers = (0..<size).map {
+            MemberPeer(name: "\(cluster)-\($0)", url: "http://\(host.address):\(host.allocatePort())")
+        }
+        var spec = EtcdClusterSpec()
+        spec.version = "3.5.30"
+        return peers.map { peer in
+            let home = Home(name: peer.name, cluster: cluster, incarnation: "foreign-\(cluster)", host: host)
+            let url = "http://\(host.address):\(host.allocatePort())"
+            host.homes.append(home)
+            ensureRunning(
+                home,
+                Home.Launch(
+                    settings: MemberSettings(of: spec), clientURL: url, peerURL: peer.url, peers: peers,
+                    mustHoldData: false))
+            return url
+        }
+    }
 
     /// Starts a member if it does not run; while it waits for a restart or has failed, only with other settings.
     func ensureRunning(_ home: Home, _ launch: Home.Launch) {
@@ -192,7 +220,7 @@ final class World {
     }
 
     private func bootstrap(_ home: Home, _ launch: Home.Launch) {
-        let raft = raft(token: home.incarnation, peers: launch.peers)
+        let raft = raft(for: home, peers: launch.peers)
         guard let member = raft.state.members.first(where: { $0.peerURL == launch.peerURL }) else {
             return exit(home, .removed)
         }
@@ -303,59 +331,5 @@ final class World {
         guard raft.connected.count == raft.state.members.count, !raft.hasRun36 else { return }
         defer { raft.hasRun36 = raft.line.minor >= 6 }
         raft.line = raft.connected.compactMap { $0.process.map { Self.line(of: $0.launch) } }.min() ?? raft.line
-    }
-}
-
-/// Clients, which use every address that is not fenced, and remember what was acknowledged and what they saw.
-final class Clients {
-    /// The state after the last write that was acknowledged.
-    private(set) var acknowledged = Keyspace()
-    /// The state that was last read at each address.
-    private(set) var seen: [String: Keyspace] = [:]
-    /// How many acknowledged writes the controller has stated as lost, at most; `.max` if it said that this is unknown.
-    var statedLoss = 0
-    /// Whether a user has asked for revisions that go back.
-    var acceptsLowerRevisions = false
-    /// The last time at which a member served, and at which all voting members of its cluster did.
-    private(set) var servedTime: (one: Timestamp?, all: Timestamp?)
-    /// The last time at which a member served, also at a private address.
-    private(set) var answerTime: Timestamp?
-    private let life: Life
-    private var lastWrite = 0
-
-    init(_ life: Life) { self.life = life }
-
-    /// Reads at every address that serves, and may write at one.
-    func work(in world: World) {
-        if world.homes.contains(where: \.serves) { answerTime = life.now }
-        let serving = world.homes.filter { $0.serves && $0.process?.launch.isFenced == false }
-        guard let raft = life.pick(serving)?.data?.raft else { return }
-        servedTime.one = life.now
-        if serving.count >= raft.voters.count { servedTime.all = life.now }
-        for home in serving { read(at: home) }
-        guard raft.state.alarms.isEmpty, life.chance(40) else { return }
-        lastWrite += 1
-        raft.commit { state in
-            state.keys.writes.append(lastWrite)
-            state.keys.revision += 1
-        }
-        acknowledged = raft.state.keys
-        life.count("write")
-    }
-
-    private func read(at home: Home) {
-        guard let keys = home.data?.raft.state.keys, let address = home.process?.launch.clientURL else { return }
-        if !keys.continues(acknowledged) {
-            let lost = keys.lacks(acknowledged)
-            life.count("writes are lost", "\(home.name) serves without \(lost) acknowledged writes")
-            life.require(
-                lost <= statedLoss, .writesKept, "\(home.name) lacks \(lost) writes, and \(statedLoss) were stated")
-            (acknowledged, statedLoss) = (keys, 0)
-        }
-        if let before = seen.updateValue(keys, forKey: address), !keys.continues(before) {
-            life.require(
-                keys.compactRevision > before.revision || acceptsLowerRevisions, .revisionsRise,
-                "\(address) serves another history at revision \(keys.revision); clients saw \(before.revision)")
-        }
     }
 }

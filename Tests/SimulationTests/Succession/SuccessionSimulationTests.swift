@@ -1,0 +1,96 @@
+import Model
+import Testing
+
+@testable import Plans
+
+@Suite struct SuccessionSimulationTests {
+    @Test func successorsServeTheClientsOfTheirSource() async {
+        await Simulation<SuccessionScenario>.check(lives: 24, long: 3_000)
+    }
+}
+
+/// Another cluster takes the place of one that has clients on other machines, TLS or users.
+///
+/// The controller's machine has only a loopback address, so it is the one place where a successor must not run.
+enum SuccessionScenario: Scenario {
+    private enum Way: CaseIterable {
+        case restore, restoreAfterDeletion, recovery, undeletion
+    }
+
+    /// Its lives have every mode of a cluster, so a stage that no pass reaches fails the run.
+    static let expected =
+        [
+            "a successor is reached from afar", "a successor is reached", "an authority is passed on",
+            "event SettingsInherited", "the password works", "the controller is killed",
+        ] + ClusterMode.All.stages.map { ControllerModel.occurrence(of: $0) }
+
+    static func live(_ life: Life) {
+        let ways = Way.allCases
+        let isOnNetwork = life.index / ways.count % 3 != 2
+        let simulator = Simulator(life, hosts: isOnNetwork ? 5 : 1, isControllerOnLoopback: true)
+        let source = simulator.addCluster("orders") { cluster in
+            cluster.spec.size = isOnNetwork ? 3 : life.either(1, 3)
+            cluster.spec.backup = .daily
+            if life.chance(50) { cluster.spec.tls = .withOwnAuthority }
+        }
+        let user = User(simulator)
+        if life.chance(60) { user.turnUsers(on: true) }
+        simulator.settle()
+        if life.index % 6 == 5 {
+            for _ in 0..<2 {
+                user.make(.hibernation)
+                simulator.settle()
+            }
+        }
+        guard let backup = user.awaitBackup(), let record = source.record else {
+            return life.require(false, .converges, "the backup fails")
+        }
+        if life.chance(40) {
+            user.changePassword()
+            simulator.settle()
+        }
+        let reach = source.reach
+        life.require(reach.isFromOtherMachines == isOnNetwork, .reachable, "the source has other machines than planned")
+        simulator.disturbRestores()
+        switch ways[life.index % ways.count] {
+        case .restore: restore(backup, in: simulator).requireReachable(like: reach)
+        case .restoreAfterDeletion:
+            delete(source, in: simulator)
+            restore(backup, in: simulator).requireReachable(like: reach, hasNewAuthority: true)
+        case .recovery:
+            // At least one machine on the network is left.
+            for home in source.homes {
+                simulator.faults.strike(home.host.isOwn || life.chance(30) ? .lostData : .lostHost, home)
+            }
+            Rescuer(simulator).rescue(disturbedFor: life.draw(0...30))
+            source.requireReachable(like: reach)
+        case .undeletion:
+            delete(source, in: simulator)
+            simulator.addCluster(source.name) { cluster in
+                cluster.spec = record.spec
+                cluster.metadata.annotations[EtcdCluster.undeletionKey] = record.metadata.uid
+            }
+            simulator.run(steps: life.draw(0...12))
+            simulator.settle()
+            source.requireReachable(like: reach, hasNewAuthority: true)
+        }
+    }
+
+    private static func delete(_ cluster: SimulatedCluster, in simulator: Simulator) {
+        cluster.delete()
+        let isGone = simulator.run(atMost: 200) { cluster.record == nil }
+        simulator.life.require(isGone, .converges, "the record stays")
+    }
+
+    private static func restore(_ backup: EtcdBackup, in simulator: Simulator) -> SimulatedCluster {
+        let copy = simulator.addCluster("copy") { cluster in
+            var restore = ClusterRestore()
+            (restore.backupRef, restore.inherit) = (LocalReference(name: backup.metadata.name), true)
+            (cluster.spec.size, cluster.spec.restore) = (1, restore)
+        }
+        simulator.run(steps: simulator.life.draw(0...25))
+        simulator.controller.restores.failures = 0
+        simulator.settle()
+        return copy
+    }
+}
