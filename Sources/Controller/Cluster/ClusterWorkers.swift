@@ -13,14 +13,19 @@ extension ConnectionStage: WorkedStage {
 extension SettingsStage: WorkedStage {}
 
 extension EvidenceStage: WorkedStage {
-    static func facts(of cluster: EtcdCluster, in pass: ClusterPass, from parts: ClusterParts) async throws -> Facts {
-        let evidence: ClusterEvidence = await evidence(of: cluster, at: pass.now, from: parts)
-        if case .running = evidence { return Facts(evidence) }
-        guard cluster.spec.provider == .local else { return Facts(evidence) }
-        return Facts(evidence, processes: try await parts.local.processes.views(of: cluster))
+    static func facts(of _: EtcdCluster, in _: ClusterPass, from _: ClusterParts) -> Facts { nil }
+
+    static func perform(_ effect: Effect, for cluster: EtcdCluster, noting seen: inout Facts, with parts: ClusterParts)
+        async throws
+    {
+        switch effect {
+        case .observe(let now):
+            let evidence: ClusterEvidence = await evidence(of: cluster, at: now, from: parts)
+            let hasProcesses: Bool = evidence != .running && cluster.spec.provider == .local
+            seen = Seen(evidence, processes: hasProcesses ? try await parts.local.processes.views(of: cluster) : [:])
+        }
     }
 
-    /// Returns the newest observation of the members, or starts one if it is too old or the members changed since.
     private static func evidence(of cluster: EtcdCluster, at now: Timestamp, from parts: ClusterParts) async
         -> ClusterEvidence
     {

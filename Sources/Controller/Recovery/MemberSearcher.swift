@@ -28,14 +28,15 @@ struct MemberSearcher: Sendable {
 }
 
 extension SearchStage: WorkedStage {
-    static func facts(of cluster: EtcdCluster, in pass: ClusterPass, from parts: ClusterParts) async -> Facts {
-        guard let question = MemberSearch.question(about: cluster, pass.observed) else { return nil }
-        return await parts.recovery.searcher.facts(of: cluster, for: question)
-    }
+    static func facts(of _: EtcdCluster, in _: ClusterPass, from _: ClusterParts) -> Facts { .notSearched }
 
-    static func perform(
-        _ effect: MemberSearch.Effect, for cluster: EtcdCluster, noting _: inout Facts, with parts: ClusterParts
-    ) {
-        parts.recovery.searcher.perform(effect, for: cluster)
+    static func perform(_ effect: Effect, for cluster: EtcdCluster, noting facts: inout Facts, with parts: ClusterParts)
+        async
+    {
+        let searcher: MemberSearcher = parts.recovery.searcher
+        switch effect {
+        case .search(let question): facts = .searched(await searcher.facts(of: cluster, for: question))
+        case .conclude(let effect): searcher.perform(effect, for: cluster)
+        }
     }
 }

@@ -2,7 +2,15 @@ package import Model
 
 /// Judges the newest observation of the members.
 package enum EvidenceStage: ClusterStage {
-    package struct Facts {
+    /// The answer to ``Effect/observe(at:)``; nil before it.
+    package typealias Facts = Seen?
+
+    package enum Effect: Sendable {
+        /// Takes the newest observation, or starts one if it is too old or the members have changed since.
+        case observe(at: Timestamp)
+    }
+
+    package struct Seen {
         let evidence: ClusterEvidence
         /// The processes of a Local cluster; they are not read while the evidence is `running`.
         let processes: [String: ProcessView]
@@ -13,11 +21,12 @@ package enum EvidenceStage: ClusterStage {
         }
     }
 
-    package static func step(_ cluster: EtcdCluster, _ facts: Facts, in pass: inout ClusterPass) -> Step<
-        EtcdCluster, Never
+    package static func step(_ cluster: EtcdCluster, _ seen: Facts, in pass: inout ClusterPass) -> Step<
+        EtcdCluster, Effect
     > {
+        guard let seen else { return Awaited(effect: Effect.observe(at: pass.now)).step(cluster) }
         var step: Step<EtcdCluster, Never> = Step(cluster)
-        facts.evidence.judge(with: facts.processes, &step, &pass)
-        return step
+        seen.evidence.judge(with: seen.processes, &step, &pass)
+        return Step(adopting: step)
     }
 }

@@ -50,12 +50,27 @@ package enum RebuildStage: ClusterStage {
 
 /// Looks for members that the record lacks.
 package enum SearchStage: ClusterStage {
-    /// Nil if no member is known to be missing.
-    package typealias Facts = MemberSearch.Facts?
+    package enum Facts {
+        case notSearched
+        /// The answer to ``Effect/search(_:)``; nil if no member is known to be missing.
+        case searched(MemberSearch.Facts?)
+    }
 
-    package static func step(_ cluster: EtcdCluster, _ facts: Facts, in _: inout ClusterPass) -> Step<
-        EtcdCluster, MemberSearch.Effect
+    package enum Effect: Sendable {
+        /// Asks all hosts for the members, and allocates ports for those whose client URL is unknown.
+        case search(MemberSearch.Question)
+        case conclude(MemberSearch.Effect)
+    }
+
+    package static func step(_ cluster: EtcdCluster, _ facts: Facts, in pass: inout ClusterPass) -> Step<
+        EtcdCluster, Effect
     > {
-        MemberSearch.step(cluster, facts)
+        var step: Step<EtcdCluster, Effect> = Step(cluster)
+        if case .searched(let found) = facts {
+            step.include(MemberSearch.step(cluster, found), as: Effect.conclude)
+        } else if let question = MemberSearch.question(about: cluster, pass.observed) {
+            return Awaited(effect: Effect.search(question)).step(cluster)
+        }
+        return step
     }
 }

@@ -11,11 +11,15 @@ extension StatusStage: ModelledStage {}
 extension ReportStage: ModelledStage {}
 
 extension EvidenceStage: ModelledStage {
-    static func facts(of cluster: EtcdCluster, in _: ClusterPass, _ controller: ControllerModel) -> Facts {
+    static func facts(of _: EtcdCluster, in _: ClusterPass, _: ControllerModel) -> Facts { nil }
+
+    static func perform(_: Effect, for cluster: EtcdCluster, noting seen: inout Facts, _ controller: ControllerModel) {
         let evidence = controller.clusters.observer(of: cluster).evidence(of: cluster)
-        guard evidence != .running, cluster.spec.provider == .local else { return Facts(evidence) }
-        return Facts(evidence, processes: controller.members.views(of: cluster))
+        let hasProcesses = evidence != .running && cluster.spec.provider == .local
+        seen = Seen(evidence, processes: hasProcesses ? controller.members.views(of: cluster) : [:])
     }
+
+    static func isRoutine(_: Effect) -> Bool { true }
 }
 
 extension PlacementStage: ModelledStage {

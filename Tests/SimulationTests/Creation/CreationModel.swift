@@ -100,15 +100,17 @@ extension UndeletionStage: ModelledStage {}
 extension AdoptionStage: ModelledStage {}
 
 extension SearchStage: ModelledStage {
-    static func facts(of cluster: EtcdCluster, in pass: ClusterPass, _ controller: ControllerModel) -> Facts {
-        MemberSearch.question(about: cluster, pass.observed).flatMap {
-            CreationModel.facts(for: $0, about: cluster, in: controller.world)
+    static func facts(of _: EtcdCluster, in _: ClusterPass, _: ControllerModel) -> Facts { .notSearched }
+
+    static func perform(
+        _ effect: Effect, for cluster: EtcdCluster, noting facts: inout Facts, _ controller: ControllerModel
+    ) {
+        switch effect {
+        case .search(let question):
+            facts = .searched(CreationModel.facts(for: question, about: cluster, in: controller.world))
+        case .conclude: controller.clusters.observer(of: cluster).forgetMembers()
         }
     }
 
-    static func perform(
-        _: MemberSearch.Effect, for cluster: EtcdCluster, noting _: inout Facts, _ controller: ControllerModel
-    ) {
-        controller.clusters.observer(of: cluster).forgetMembers()
-    }
+    static func isRoutine(_ effect: Effect) -> Bool { if case .search = effect { true } else { false } }
 }
