@@ -75,7 +75,7 @@ struct BackupChoreTests {
     func verifications() async throws {
         let running = Tally()
         try await ControllerParts.run { parts in
-            let turns = parts.services.makeBackupReconciler().executor.verifications
+            let turns = parts.services.makeBackupReconciler().verifications
             await withTaskGroup(of: Void.self) { group in
                 for number in 0..<5 {
                     group.addTask {
