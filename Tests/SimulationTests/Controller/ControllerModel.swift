@@ -37,6 +37,7 @@ final class ControllerModel {
     private(set) lazy var budget = BudgetModel(self)
     private(set) lazy var autopilot = AutopilotModel(self)
     private(set) lazy var backups = BackupModel(self)
+    private(set) lazy var gateways = GatewayModel(self)
 
     private var loops: [any AnyLoop] = []
     private var boards: [any AnyBoard] = []
@@ -53,6 +54,7 @@ final class ControllerModel {
         _ = clusters
         _ = budget
         _ = backups
+        _ = gateways
     }
 
     // MARK: What features add

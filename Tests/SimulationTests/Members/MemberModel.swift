@@ -216,8 +216,10 @@ struct MemberModel {
             trouble: trouble, isRestarting: home.restartTime != nil && home.failures <= 3)
     }
 
-    func placement(for cluster: EtcdCluster) -> Placement {
-        let hosts = world.hosts.filter { !$0.isRemoved }.map { host in
+    func placement(for cluster: EtcdCluster) -> Placement { Placement(for: cluster, on: hostViews) }
+
+    var hostViews: [HostView] {
+        world.hosts.filter { !$0.isRemoved }.map { host in
             if let record = host.record {
                 var view = HostView(record, isOwn: false, isSilent: host.isUnheard, at: life.now)
                 if host.isUnheard { view.silentSince = host.silentSince ?? life.now }
@@ -231,7 +233,6 @@ struct MemberModel {
             view.labels = host.labels
             return view
         }
-        return Placement(for: cluster, on: hosts)
     }
 
     // MARK: Places for new members

@@ -69,7 +69,7 @@ final class Faults {
     /// Lets something happen to a member or its host, whatever follows from it.
     func strike(_ kind: Kind, _ home: Home) {
         let host = home.host
-        guard !kind.isOfHost || host.trouble == nil else { return }
+        guard !kind.isOfHost, kind != .fullDisk else { return strike(kind, host) }
         life.count(kind.rawValue, "FAULT \(kind.rawValue): \(home.name) on \(host.name)")
         switch kind {
         case .crash: world.exit(home, .crashing(1))
@@ -89,6 +89,17 @@ final class Faults {
         case .corruptData, .panics:
             home.data?.damage = kind == .panics ? .panics : .corrupt
             world.exit(home, .crashing(1))
+        case .fullDatabase: fill(home)
+        case .silentAgent, .cutHost, .hostOff, .lostHost, .fullDisk: break
+        }
+        world.connect()
+    }
+
+    /// Lets something happen to a host; a kind that concerns one member does nothing.
+    func strike(_ kind: Kind, _ host: Host) {
+        guard !kind.isOfHost || host.trouble == nil else { return }
+        life.count(kind.rawValue, "FAULT \(kind.rawValue): \(host.name)")
+        switch kind {
         case .silentAgent: silence(host, .agentSilent)
         case .cutHost: silence(host, .cut)
         case .hostOff: silence(host, .off)
@@ -97,7 +108,7 @@ final class Faults {
             host.isDiskFull = true
             for home in host.homes where life.chance(70) { world.exit(home, .environment) }
             later("\(host.name) has space again") { host.isDiskFull = false }
-        case .fullDatabase: fill(home)
+        case .crash, .hang, .isolation, .lostData, .lostHome, .corruptData, .panics, .fullDatabase: break
         }
         world.connect()
     }
@@ -109,7 +120,8 @@ final class Faults {
             home.forget()
             if trouble == .destroyed { home.data = nil }
         }
-        guard trouble != .destroyed else { return }
+        for instance in host.gateways where trouble == .off { instance.stop() }
+        guard trouble != .destroyed else { return host.gateways = [] }
         later("\(host.name) answers again") { [world] in
             (host.trouble, host.silentSince) = (nil, nil)
             world.hasNews = true

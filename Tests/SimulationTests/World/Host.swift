@@ -27,6 +27,7 @@ final class Host {
     /// Whether it has no record, so that the controller runs nothing on it.
     var isRemoved = false
     var homes: [Home] = []
+    var gateways: [GatewayInstance] = []
     /// The homes in quarantine, the oldest first.
     var quarantine: [(home: Home, time: Timestamp, reason: String, isCopy: Bool)] = []
     /// Whether it is a Pod, whose homes are on its claim.

@@ -11,6 +11,7 @@ final class Simulator {
     let controller: ControllerModel
     /// One for each name that a record has had.
     private(set) var clusters: [SimulatedCluster] = []
+    private(set) lazy var gateways = SimulatedGateways(self)
     /// How many steps ``settle(with:)`` may take.
     var patience = 600
     private var activities: [any Activity] = []
@@ -25,6 +26,7 @@ final class Simulator {
             if old == nil, let new { _ = cluster(new.metadata.name) }
         }
         controller.clusters.loop.didStore = { [unowned self] in cluster($0.metadata.name).check($0, since: $1) }
+        add(gateways)
     }
 
     /// Begins with the record of one cluster.

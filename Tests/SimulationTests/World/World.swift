@@ -53,6 +53,8 @@ final class World {
 
     var homes: [Home] { hosts.flatMap(\.homes) }
 
+    var gateways: [GatewayInstance] { hosts.flatMap(\.gateways) }
+
     func homes(of cluster: String) -> [Home] { homes.filter { $0.cluster == cluster } }
 
     var silentHosts: [String] { hosts.filter { !$0.answers && !$0.isRemoved }.map(\.name) }
