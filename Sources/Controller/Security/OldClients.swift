@@ -50,6 +50,6 @@ final class OldClientBoard: Sendable {
 
     /// What is known about the clients of a cluster.
     func verdict(on cluster: EtcdCluster, at now: Timestamp) -> OldClients {
-        OldClients(of: cluster, by: entries.withLock { $0[cluster.metadata.uid] }, at: now)
+        OldClientCount.verdict(on: cluster, by: entries.withLock { $0[cluster.metadata.uid] }, at: now)
     }
 }

@@ -3,16 +3,16 @@ package import Model
 /// The last count of the clients that connect in the old way, while a cluster changes to TLS or back.
 package struct OldClientCount: Sendable {
     /// The connections to each member that has any.
-    fileprivate let connected: [String: Int]
-    fileprivate let problem: String?
-    fileprivate let quietSince: Timestamp?
-    fileprivate let time: Timestamp
+    private let connected: [String: Int]
+    private let problem: String?
+    private let quietSince: Timestamp?
+    private let time: Timestamp
 
     /// The time between two counts.
     private static let interval: Duration = .seconds(5)
 
     /// How long no client may be connected in the old way before members reject it.
-    fileprivate static let patience: Duration = .seconds(60)
+    private static let patience: Duration = .seconds(60)
 
     /// `counts` has the connections in the old way to each member; nil for a member that does not show them.
     package init(_ counts: [String: Int?], after last: OldClientCount?, at now: Timestamp) {
@@ -27,23 +27,15 @@ package struct OldClientCount: Sendable {
 
     /// Whether the clients must be counted again.
     package func isOld(at now: Timestamp) -> Bool { now - time >= Self.interval || time > now }
-}
 
-extension OldClients {
     /// What the last count, if there is one, says about the clients of a cluster.
-    package init(of cluster: EtcdCluster, by count: OldClientCount?, at now: Timestamp) {
-        let patience: Duration = OldClientCount.patience
-        if cluster.metadata.annotations[EtcdCluster.dropOldClients] == "true" {
-            self = .gone
-        } else if let connected = count?.connected, !connected.isEmpty {
-            self = .connected(connected)
-        } else if let problem = count?.problem {
-            self = .unknown(problem)
-        } else if let count, let since = count.quietSince, now - since >= patience, now - count.time < patience {
-            self = .gone
-        } else {
-            // An old count says nothing about clients that have connected since.
-            self = .quiet
-        }
+    package static func verdict(on cluster: EtcdCluster, by count: OldClientCount?, at now: Timestamp) -> OldClients {
+        if cluster.metadata.annotations[EtcdCluster.dropOldClients] == "true" { return .gone }
+        guard let count else { return .quiet }
+        if !count.connected.isEmpty { return .connected(count.connected) }
+        if let problem = count.problem { return .unknown(problem) }
+        // An old count says nothing about clients that have connected since.
+        guard let since = count.quietSince, now - since >= patience, now - count.time < patience else { return .quiet }
+        return .gone
     }
 }

@@ -14,7 +14,7 @@ final class OldClientModel {
     }
 
     func verdict(on cluster: EtcdCluster) -> OldClients {
-        OldClients(of: cluster, by: counts[cluster.metadata.uid], at: controller.life.now)
+        OldClientCount.verdict(on: cluster, by: counts[cluster.metadata.uid], at: controller.life.now)
     }
 
     fileprivate func count(at cluster: EtcdCluster) {

@@ -4,13 +4,13 @@ import Model
 struct Certificate: Equatable {
     var issuer: String
     var trusted: [String]
-    /// The user as whom etcd logs its holder in; empty for none.
+    /// etcd logs its holder in under this name; empty for none.
     var commonName = ""
 
     static func authorities(in text: String) -> [String] { text.split(separator: ",").map(String.init) }
 }
 
-/// Somebody who connects to members: where it sits, and what it shows.
+/// A program that connects to members: where it sits, and what it shows.
 struct Client: Equatable, CustomStringConvertible {
     /// Whether it is on another machine than the controller's, and so reaches no loopback address.
     var isRemote = false

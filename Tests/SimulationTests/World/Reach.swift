@@ -2,7 +2,7 @@ import Model
 
 @testable import Plans
 
-/// Whom a cluster serves and whom it rejects, which a cluster that takes its place must keep.
+/// The clients that a cluster serves and those that it rejects; its successor must do the same.
 struct Reach {
     fileprivate let source: String
     /// Clients that were given its Secret, on each machine from which they reach it.
