@@ -17,7 +17,9 @@ struct UserBook: Equatable, Sendable {
     var users: [String: String] = [:]
     /// The roles.
     var roles: Set<String> = []
-    /// The passwords that root had before, the newest first; recovered data may require one of them.
+    /// The passwords that root had before, or got from a change that may have been interrupted, the newest first.
+    ///
+    /// Recovered data may require one of them.
     var formerRootPasswords: [String] = []
     /// The users that the controller has deleted; recovered data may still have them.
     var formerUsers: Set<String> = []
@@ -58,17 +60,25 @@ struct UserBook: Equatable, Sendable {
     /// Stands for a password that may have been set, and can be set again.
     static let unconfirmed = "unconfirmed"
 
+    /// The passwords of which etcd requires one from root, unless a person has changed it there.
+    var possibleRootPasswords: [String] {
+        [rootPassword] + (applied.isEmpty || applied == Self.unknown ? formerRootPasswords : [])
+    }
+
     /// The book while steps are taken, which may be interrupted.
     ///
-    /// It also names the users and roles that they create, so that a later record without these removes them.
+    /// It also names the users and roles that they create, so that a later record without these removes them. It has the
+    /// password that root may get, because the Secret can change again before the next attempt.
     func expecting(_ steps: [UserPlan.Step], _ wanted: WantedUsers) -> UserBook {
         guard !steps.isEmpty else { return self }
         var book = self
         if !applied.isEmpty { book.applied = Self.unknown }
         for step in steps {
             switch step {
+            case .addUser("root"), .setPassword("root"):
+                guard !book.possibleRootPasswords.contains(wanted.rootPassword) else { continue }
+                book.formerRootPasswords = [wanted.rootPassword] + formerRootPasswords.prefix(Self.passwordLimit - 1)
             case .addUser(let user), .setPassword(let user):
-                guard user != "root" else { continue }
                 let hasPassword = (wanted.passwords[user] ?? nil) != nil
                 book.users[user] =
                     hasPassword && !steps.contains(.deleteUser(user)) ? Self.unconfirmed : Self.unknown

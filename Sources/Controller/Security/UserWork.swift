@@ -29,7 +29,7 @@ struct UserWork: Job {
     /// Does the work outside a job.
     func perform() async throws -> ChangeResult {
         guard let wanted else {
-            let client = try await login([book.rootPassword])
+            let client = try await login(book.possibleRootPasswords)
             if try await client.hasAuthentication() { try await client.authDisable() }
             try await OwnedSecrets(store: store, cluster: cluster).remove(cluster.usersSecret)
             return ChangeResult(message: "authentication is disabled; users and roles stay in etcd and have no effect")
@@ -43,8 +43,7 @@ struct UserWork: Job {
     ///
     /// - Returns: The book afterwards, and what was done.
     private func apply(_ wanted: WantedUsers) async throws -> (UserBook, String) {
-        let former = book.applied == UserBook.unknown ? book.formerRootPasswords : []
-        let client = try await login([book.rootPassword, wanted.rootPassword] + former)
+        let client = try await login([book.rootPassword, wanted.rootPassword] + book.possibleRootPasswords)
         var (present, granted): ([String: Set<String>], [String: Set<EtcdPermission>]) = ([:], [:])
         for user in try await client.users() { present[user] = Set(try await client.userRoles(user)) }
         for role in try await client.roles() { granted[role] = Set(try await client.rolePermissions(role)) }

@@ -131,6 +131,21 @@ struct UserPlanTests {
         #expect(store.apply(Self.wanted) == [.setPassword("root"), .setPassword("alice")])
     }
 
+    @Test(
+        "After an interruption, the book has the password that root may have got",
+        arguments: [
+            ("", UserPlan.Step.addUser("root"), "new", ["old", "new"]),
+            ("", .setPassword("root"), "old", ["old"]),
+            ("applied", .setPassword("root"), "new", ["old", "new"]),
+            ("applied", .setPassword("alice"), "old", ["old"]),
+        ])
+    func interruptedPassword(applied: String, step: UserPlan.Step, password: String, possible: [String]) {
+        let wanted = WantedUsers(rootPassword: password)
+        let book = UserBook(rootPassword: "old", applied: applied).expecting([step], wanted)
+        #expect(book.possibleRootPasswords == possible)
+        #expect(book.applying(wanted).possibleRootPasswords == [password])
+    }
+
     @Test("Users and roles that a person added are left alone, unless the record names them")
     func strangers() {
         var store = Store()
