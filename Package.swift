@@ -105,7 +105,7 @@ let package = Package(
         library("Fleet/Observers", ["Model", "Transport", "Etcd", "Crypto"]),
         library("Server/Report", ["Model"]),
         library("Fleet/Pods", ["Model", "System", "Manifests", "Transport"]),
-        library("Gateway/Traffic", ["Model", "Etcd", "Telemetry"], hot),
+        library("Gateway/Traffic", ["Model", "Transport", "Etcd", "Telemetry"], hot),
         library("Formats/LogAnalysis", ["Model", "Etcd", "Kubernetes"]),
 
         // Layer 4: machines that run members; reconciling in general, which knows nothing of etcd.
@@ -212,7 +212,7 @@ let package = Package(
         tests(of: "KeyRestore", ["Model", "Etcd", "Kubernetes", "TestSupport"]),
         tests(of: "Pods", ["Model", "Transport", "Crypto", "TestSupport"]),
         tests(of: "Inspectors", ["Model"]),
-        tests(of: "Traffic", ["Model", "Etcd", "Telemetry", "Inspectors", "TestSupport"]),
+        tests(of: "Traffic", ["Model", "Transport", "Etcd", "Telemetry", "Inspectors", "TestSupport"]),
         tests(of: "Gateway", ["Model", "Telemetry", "Crypto", "HTTP2", "Transport", "Etcd", "Traffic", "TestSupport"]),
         tests(of: "LogAnalysis", ["Model", "TestSupport"]),
         tests(of: "Observers", ["TestSupport", "Model", "Inspectors", "Transport", "Etcd", "Crypto"]),

@@ -3,6 +3,7 @@ import Model
 import TestSupport
 import Testing
 import Traffic
+import Transport
 
 @testable import Gateway
 
@@ -11,7 +12,8 @@ import Traffic
 
     /// A member with the ID `id` that names `leader`, and last served `ago` seconds ago.
     static func member(
-        _ id: UInt64, leader: UInt64 = 1, term: UInt64 = 5, _ health: MemberView.Health = .up, isDrained: Bool = false,
+        _ id: UInt64, leader: UInt64 = 1, term: UInt64 = 5, _ health: MemberView.Health = .up,
+        isDrained: Bool = false,
         ago: Int64 = 0
     ) -> MemberView {
         MemberView(
@@ -81,7 +83,7 @@ import Traffic
             #expect((decide(.broken, true) == .again) == kind.isStream)
             #expect(
                 (Repetition(after: .broken, of: kind, hasAnswered: false, hasBroken: true) == .again) == kind.isStream)
-            for status in [changed, .noLeader, CallStatus(2, "raft: stopped")] {
+            for status in [changed, .noLeader, CallStatus(.unknown, "raft: stopped")] {
                 #expect(decide(.answered(status), false) == (kind.isWrite ? .end(status) : .again))
             }
             for status in [
@@ -169,7 +171,7 @@ import Traffic
             var head = CallHead()
             HTTP2Headers([(":path", path)]).each { head.read(name: $0, value: $1) }
             head.end()
-            #expect(head.refusal?.code == code, "\(path)")
+            #expect(head.refusal?.code.rawValue == code, "\(path)")
         }
     }
 

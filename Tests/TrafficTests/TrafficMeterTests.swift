@@ -1,6 +1,7 @@
 import Etcd
 import Model
 import Testing
+import Transport
 
 @testable import Inspectors
 @testable import Traffic
@@ -27,7 +28,8 @@ struct TrafficMeterTests {
         }
 
         func call(
-            _ request: SampleRequest, by client: TrafficClient = alice, answer bytes: [UInt8] = [], code: Int = 0,
+            _ request: SampleRequest, by client: TrafficClient = alice, answer bytes: [UInt8] = [],
+            code: GRPCCode = .ok,
             takes milliseconds: Int64 = 0
         ) {
             var answer = AnswerSummary(request.method)
@@ -67,7 +69,7 @@ struct TrafficMeterTests {
         let desk = Desk()
         desk.pass(4)
         for _ in 0..<400 { desk.call(.update("/registry/pods/default/a")) }
-        desk.call(.range("/registry/pods/default/b"), code: 14, takes: 5)
+        desk.call(.range("/registry/pods/default/b"), code: .unavailable, takes: 5)
         let answer = SampleRequest.rangeAnswer(keys: 20, count: 100_000, valueBytes: 60_000)
         for _ in 0..<4 { desk.call(.list("/registry/events/"), by: Self.bob, answer: answer, takes: 300) }
         let report = desk.report

@@ -1,5 +1,6 @@
 import TestSupport
 import Testing
+import Transport
 
 @testable import Traffic
 
@@ -23,14 +24,14 @@ struct MovingCallTests {
 
     @Test func theEndOfRenewalsDependsOnItsCause() {
         let stream = KeepAliveStream()
-        let expired = StreamEnd(16, "etcdserver: invalid auth token")
-        let formerLeader = StreamEnd(2, "not a primary lessor")
+        let expired = StreamEnd(.unauthenticated, "etcdserver: invalid auth token")
+        let formerLeader = StreamEnd(.unknown, "not a primary lessor")
         stream.attach(at: StreamPlace(), to: outlet)
         #expect(stream.end(after: expired) == expired)
         #expect((0..<4).map { _ in stream.end(after: formerLeader) } == [nil, nil, nil, formerLeader])
         stream.attach(at: StreamPlace(), to: outlet)
         #expect(stream.end(after: expired) == .loginNeeded)
-        #expect(stream.end(after: StreamEnd(0, "")) == StreamEnd(0, ""))
+        #expect(stream.end(after: StreamEnd(.ok, "")) == StreamEnd(.ok, ""))
     }
 
     @Test func randomBytesPassUnchangedOrEndTheStream() {
@@ -59,7 +60,7 @@ struct MovingCallTests {
         stream.endRequests(to: outlet)
         try answer(revision: 5, leader: 5)
         stream.attach(to: outlet)
-        #expect((0..<4).map { _ in stream.end(after: StreamEnd(0, "")) } == [nil, nil, nil, .loginNeeded])
+        #expect((0..<4).map { _ in stream.end(after: StreamEnd(.ok, "")) } == [nil, nil, nil, .loginNeeded])
         try answer(revision: 6, leader: 5)
         stream.attach(to: outlet)
         // The next leader's key can be older than the last proclamation.

@@ -1,6 +1,7 @@
 import Model
 import TestSupport
 import Testing
+import Transport
 
 @testable import Traffic
 
@@ -220,7 +221,7 @@ struct RelayedWatchStreamTests {
         let end = #expect(throws: StreamEnd.self) {
             try large.lend { try script.stream.request($0, now: 0, to: script.outlet) }
         }
-        #expect(end?.code == 8)
+        #expect(end?.code == .resourceExhausted)
     }
 
     @Test func cutAndRandomBytesEndAtMostTheStream() throws {

@@ -1,6 +1,7 @@
 import HTTP2
 import Model
 import Traffic
+import Transport
 
 /// Gives the calls and connections of an instance to the analysis of its traffic.
 final class TrafficRecorder {
@@ -29,7 +30,7 @@ final class TrafficRecorder {
 
     /// A call has ended, even one that never began.
     func finished(_ call: Call) {
-        let (now, code) = (call.loop.now, call.status?.code ?? 1)
+        let (now, code) = (call.loop.now, call.status?.code ?? .cancelled)
         if call.pipe != nil { return meter.closed(&call.record.stream, now: now) }
         let ticket =
             call.record.ticket.take()

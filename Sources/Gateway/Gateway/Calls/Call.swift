@@ -81,7 +81,7 @@ final class Call {
         var requestOffset: Int = 0
         /// The received bytes for which the member's window is not open again.
         var owed: Int = 0
-        var code: Int?
+        var code: GRPCCode?
     }
 
     init(loop: GatewayLoop, peer: Peer, sink: any CallSink, isOwn: Bool = false) {
@@ -192,7 +192,7 @@ final class Call {
     func accepts(_ bytes: UnsafeRawBufferPointer, total: Int) -> Bool {
         let (length, limit) = (max(bytes.messageLength ?? 0, total - 5), loop.bounds.requestBytes)
         if length > limit {
-            finish(CallStatus(8, "grpc: received message larger than max (\(length) vs. \(limit))"))
+            finish(CallStatus(.resourceExhausted, "grpc: received message larger than max (\(length) vs. \(limit))"))
         } else if bytes.first ?? 0 != 0 {
             finish(CallHead.compressed)
         }
@@ -218,7 +218,7 @@ final class Call {
         state = .finished
         endAttempt()
         self.status = status
-        isCut = pipe?.isInsideAnswer ?? (status.code != 0 && hasAnswered && !summary.isComplete)
+        isCut = pipe?.isInsideAnswer ?? (status.code != .ok && hasAnswered && !summary.isComplete)
         if !isOwn { loop.dispatcher.finished(self, from: former) }
         // A relay may still read a message in `request`; the pipe empties it afterwards.
         if pipe == nil { request = ByteQueue() }
@@ -231,7 +231,7 @@ final class Call {
     /// Ends the call and frees its bytes, because the gateway needs the memory.
     func shed() {
         let message = "gateway: the client reads or writes too slowly, and the gateway has no memory left"
-        finish(CallStatus(kind.isStream ? 14 : 8, message))
+        finish(CallStatus(kind.isStream ? .unavailable : .resourceExhausted, message))
         isCut = isCut || !answer.isEmpty
         request = ByteQueue()
         answer = ByteQueue()
@@ -311,8 +311,8 @@ final class Call {
 
     func memberHeader(name: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer) {
         if name.spells("grpc-status") {
-            let code = value.spells("0") ? 0 : Int(String(decoding: value, as: UTF8.self)) ?? 2
-            attempt?.code = (0...16).contains(code) ? code : 2
+            let number: Int? = value.spells("0") ? 0 : Int(String(decoding: value, as: UTF8.self))
+            attempt?.code = number.flatMap(GRPCCode.init(rawValue:)) ?? .unknown
         } else if name.spells("grpc-message"), !value.isEmpty {
             memberMessage = GRPCStatusText.decode(value)
         }
@@ -341,7 +341,7 @@ final class Call {
     /// The member has ended its answer.
     func memberEnded() {
         guard let code = attempt?.code else { return fail(.broken) }
-        guard code == 0 else { return fail(.answered(CallStatus(code, memberMessage))) }
+        guard code == .ok else { return fail(.answered(CallStatus(code, memberMessage))) }
         if let pipe { return pipe.relay.memberEnded(.ok, self) }
         if !isOwn, AnswerRewriter.rewrites(method), staged.bytes.messageLength == staged.count - 5 {
             let message = AnswerRewriter.rewrite(UnsafeRawBufferPointer(rebasing: staged.bytes[5...]), of: self)

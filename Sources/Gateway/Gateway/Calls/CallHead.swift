@@ -1,6 +1,7 @@
 import HTTP2
 import Model
 import Traffic
+import Transport
 
 /// What the headers of a gRPC request say.
 struct CallHead {
@@ -30,7 +31,7 @@ struct CallHead {
             if method == .unknown { path = Array(value) }
         } else if name.spells("grpc-timeout") {
             timeout = CallTimeout.nanoseconds(value)
-            if timeout == nil { refusal = CallStatus(13, "malformed grpc-timeout") }
+            if timeout == nil { refusal = CallStatus(.internal, "malformed grpc-timeout") }
         } else if name.spells("token") {
             if token.isEmpty || isAuthorization { (token, isAuthorization) = (Array(value), false) }
         } else if name.spells("authorization") {
@@ -48,7 +49,7 @@ struct CallHead {
         guard method == .unknown else { return }
         // etcd also accepts a path without its slash, and with TLS a query or escapes. These would hide a known method.
         guard path.first != UInt8(ascii: "/") || path.contains(where: "%?".utf8.contains) else { return }
-        refusal = CallStatus(12, "malformed method name")
+        refusal = CallStatus(.unimplemented, "malformed method name")
     }
 
     /// Appends what follows the pseudo-headers that are the same for all calls.
@@ -66,7 +67,7 @@ struct CallHead {
     }
 
     /// The answer to a compressed request, which no rule could read.
-    static let compressed: CallStatus = CallStatus(12, "gateway: compressed messages are not supported")
+    static let compressed: CallStatus = CallStatus(.unimplemented, "gateway: compressed messages are not supported")
 
     private static let common: HTTP2Headers = HTTP2Headers([("content-type", "application/grpc"), ("te", "trailers")])
 

@@ -2,6 +2,7 @@ import HTTP2
 import Model
 import Telemetry
 import Traffic
+import Transport
 
 /// Takes each call through the limiter and the pauses to a member, and keeps those that must wait.
 final class Dispatcher {
@@ -90,7 +91,7 @@ final class Dispatcher {
     /// Notes the end of a call that was in the state `former`.
     func finished(_ call: Call, from former: Call.State) {
         if former == .waiting { stopWaiting(call) }
-        let isOK = call.status?.code == 0
+        let isOK = call.status?.code == .ok
         if let ticket = call.ticket.take() {
             loop.limiter.finish(ticket, answer: isOK ? call.summary : nil, now: loop.now)
         } else if former == .limited {

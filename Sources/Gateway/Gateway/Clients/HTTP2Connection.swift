@@ -1,4 +1,5 @@
 import HTTP2
+import Transport
 
 /// Turns the streams of a client's HTTP/2 connection into calls, and their answers into frames.
 final class HTTP2Connection: ClientProtocol, HTTP2Delegate, CallSink {
@@ -128,7 +129,7 @@ final class HTTP2Connection: ClientProtocol, HTTP2Delegate, CallSink {
         buffer.copyMemory(from: part)
         if !part.isEmpty { call.answerTaken(part.count) }
         guard bytes.isEmpty, let status = call.status else { return .more(part.count) }
-        guard status.code != 0 else { return .trailers(part.count, Self.success) }
+        guard status.code != .ok else { return .trailers(part.count, Self.success) }
         var trailers = HTTP2Headers()
         status.append(to: &trailers)
         return .trailers(part.count, trailers)

@@ -1,3 +1,5 @@
+import Transport
+
 /// Decides what follows when an attempt at a member has failed.
 ///
 /// Reads are repeated. A write is repeated only if the member provably did not process it.
@@ -40,9 +42,9 @@ enum Repetition: Equatable {
     static func blamesMember(_ status: CallStatus) -> Bool {
         switch status.code {
         // A timeout has used up the client's patience already.
-        case 14: !status.message.hasPrefix("etcdserver: request timed out")
-        case 1: true
-        case 2: ["context canceled", "raft: stopped", "etcdserver: server stopped"].contains(status.message)
+        case .unavailable: !status.message.hasPrefix("etcdserver: request timed out")
+        case .cancelled: true
+        case .unknown: ["context canceled", "raft: stopped", "etcdserver: server stopped"].contains(status.message)
         default: status.message == "etcdserver: rpc not supported for learner"
         }
     }

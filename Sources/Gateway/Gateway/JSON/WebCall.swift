@@ -1,6 +1,7 @@
 import HTTP2
 import Model
 import Traffic
+import Transport
 
 /// One HTTP request that is not gRPC, over either version of HTTP.
 ///
@@ -65,11 +66,11 @@ final class WebCall: CallSink {
             return
         }
         guard let route = JSONRoute(path: path) else {
-            fail(CallStatus(5, "Not Found"))
+            fail(CallStatus(.notFound, "Not Found"))
             return
         }
         guard request.method == "POST" else {
-            fail(CallStatus(12, "Method Not Allowed"))
+            fail(CallStatus(.unimplemented, "Method Not Allowed"))
             return
         }
         (translation, shape) = ((JSONRequestReader(route), JSONAnswerWriter(route)), route.method.shape)
@@ -106,14 +107,14 @@ final class WebCall: CallSink {
                 message.withUnsafeBytes(call.receive)
             }
         } catch {
-            call?.finish(CallStatus(3, error.message))
+            call?.finish(CallStatus(.invalidArgument, error.message))
         }
     }
 
     func requestEnded() {
         guard let call, call.status == nil else { return }
         guard translation?.reader.bufferedBytes == 0 else {
-            return call.finish(CallStatus(3, "the request is not valid JSON: it ends inside an object"))
+            return call.finish(CallStatus(.invalidArgument, "the request is not valid JSON: it ends inside an object"))
         }
         if !hasRequest, shape != .bidirectional { [UInt8](repeating: 0, count: 5).withUnsafeBytes(call.receive) }
         if call.status == nil { call.requestEnded() }
@@ -129,13 +130,13 @@ final class WebCall: CallSink {
             let start = text.count
             let bytes = UnsafeRawBufferPointer(rebasing: call.answer.bytes.prefix(Self.batch / 2))
             guard translation?.writer.write(bytes, to: &text) == true else {
-                return fail(CallStatus(13, "gateway: the answer of etcd cannot be translated to JSON"))
+                return fail(CallStatus(.internal, "gateway: the answer of etcd cannot be translated to JSON"))
             }
             if completes, let last = text[start...].lastIndex(of: 0x0a) { wholeBytes = last + 1 }
             call.answerTaken(bytes.count)
         }
         if let status = call.status, call.answer.isEmpty {
-            guard status.code == 0, !call.isCut else { return fail(status.code == 0 ? .interrupted : status) }
+            guard status.code == .ok, !call.isCut else { return fail(status.code == .ok ? .interrupted : status) }
             head = head ?? Head(status: 200, length: shape == .unary ? text.count : nil)
             end(.complete)
         } else if head == nil, text.count >= (shape == .unary ? Self.batch : 1) {
@@ -198,7 +199,7 @@ final class WebCall: CallSink {
 
     /// Reports an error with the fields of all versions of etcd.
     private func fail(_ status: CallStatus) {
-        let (code, message) = (Value.integer(Int64(status.code)), Value.string(status.message))
+        let (code, message) = (Value.integer(Int64(status.code.rawValue)), Value.string(status.message))
         let http = Self.httpStatus(of: status.code)
         guard shape != .unary else {
             guard head == nil else { return end(.broken) }
@@ -235,18 +236,18 @@ final class WebCall: CallSink {
     }
 
     /// The HTTP status of a gRPC code, as grpc-gateway maps it.
-    private static func httpStatus(of code: Int) -> Int {
+    private static func httpStatus(of code: GRPCCode) -> Int {
         switch code {
-        case 1: 499
-        case 3, 9, 11: 400
-        case 4: 504
-        case 5: 404
-        case 6, 10: 409
-        case 7: 403
-        case 8: 429
-        case 12: 501
-        case 14: 503
-        case 16: 401
+        case .cancelled: 499
+        case .invalidArgument, .failedPrecondition, .outOfRange: 400
+        case .deadlineExceeded: 504
+        case .notFound: 404
+        case .alreadyExists, .aborted: 409
+        case .permissionDenied: 403
+        case .resourceExhausted: 429
+        case .unimplemented: 501
+        case .unavailable: 503
+        case .unauthenticated: 401
         default: 500
         }
     }

@@ -2,6 +2,7 @@ import Etcd
 import HTTP2
 import Model
 import Traffic
+import Transport
 
 /// Asks one member for its status again and again, on a connection of its own.
 ///
@@ -102,11 +103,11 @@ final class StatusProbe: CallSink {
         _ = message.takeFirst(5)
         if call === login {
             login = nil
-            token = result.code == 0 ? Self.token(in: message) : []
+            token = result.code == .ok ? Self.token(in: message) : []
             if !token.isEmpty { hurry() }
         } else if call === status {
             status = nil
-            if result.code == 0 { read(message) } else { refused(result) }
+            if result.code == .ok { read(message) } else { refused(result) }
         }
         call.close()
     }
@@ -136,7 +137,7 @@ final class StatusProbe: CallSink {
         token = []
         // The Maintenance service of etcd 3.4 and 3.5 reports these errors with the code Unknown.
         let texts = ["user name is empty", "permission denied", "invalid auth token", "revision of auth store is old"]
-        guard [7, 16].contains(result.code) || texts.contains(where: result.message.hasSuffix) else {
+        guard [.permissionDenied, .unauthenticated].contains(result.code) || texts.contains(where: result.message.hasSuffix) else {
             if result == .deadlineExceeded || result == .interrupted { return }
             return member.fail("it does not report its status (\(result.message))")
         }

@@ -1,6 +1,7 @@
 import HTTP2
 import Model
 import Traffic
+import Transport
 
 /// Changes the answers that would lead a client past the gateway, and rejects the calls that mean one member.
 enum AnswerRewriter {
@@ -41,7 +42,7 @@ enum AnswerRewriter {
 
     private static func refusal(_ method: String, command: String) -> CallStatus {
         CallStatus(
-            9,
+            .failedPrecondition,
             "gateway: \(method) applies to one member, but this address is a gateway to all of them; "
                 + "run `lodestone \(command) CLUSTER`, or connect to the member")
     }

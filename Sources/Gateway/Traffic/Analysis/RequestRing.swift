@@ -1,4 +1,5 @@
 import Model
+import Transport
 
 /// The latest requests of some sort.
 final class RequestRing {
@@ -8,7 +9,7 @@ final class RequestRing {
         var isRange: Bool
         var counts: TrafficTally.Counts
         var member: String
-        var code: Int
+        var code: GRPCCode
         var end: Int64
     }
 
@@ -17,7 +18,8 @@ final class RequestRing {
     private var next: Int = 0
 
     func add(
-        _ request: RequestSummary, from client: TrafficClient, _ counts: TrafficTally.Counts, code: Int, member: String,
+        _ request: RequestSummary, from client: TrafficClient, _ counts: TrafficTally.Counts, code: GRPCCode,
+        member: String,
         now: Int64
     ) {
         var counts = counts
@@ -40,7 +42,9 @@ final class RequestRing {
             (request.verb, request.key, request.isRange) = (entry.verb, keys.text(at: slot), entry.isRange)
             request.latency = .microseconds(entry.counts.microseconds)
             (request.requestBytes, request.responseBytes) = (entry.counts.requestBytes, entry.counts.responseBytes)
-            (request.scannedKeys, request.member, request.code) = (entry.counts.scannedKeys, entry.member, entry.code)
+            (request.scannedKeys, request.member, request.code) = (
+                entry.counts.scannedKeys, entry.member, entry.code.rawValue
+            )
             return request
         }
     }

@@ -1,4 +1,5 @@
 public import Model
+public import Transport
 
 /// What a meter needs to count the end of a call.
 public struct MeterTicket {
@@ -133,24 +134,24 @@ public final class TrafficMeter {
     public func ended(
         _ ticket: MeterTicket, _ request: @autoclosure () -> RequestSummary,
         from client: @autoclosure () -> TrafficClient,
-        answer: AnswerSummary, code: Int, member: String, now: Int64
+        answer: AnswerSummary, code: GRPCCode, member: String, now: Int64
     ) {
         // A lock waits for its holder, and a snapshot for its reader.
         let isTimed = !ticket.method.waitsWithoutEnd && ticket.method != .snapshot
         let latency = isTimed ? max(0, now - ticket.start) : 0
         var counts = TrafficTally.Counts(
-            answers: isTimed ? 1 : 0, errors: code == 0 ? 0 : 1, responseBytes: Int64(answer.bytes),
+            answers: isTimed ? 1 : 0, errors: code == .ok ? 0 : 1, responseBytes: Int64(answer.bytes),
             scannedKeys: min(max(0, answer.count), 1 << 40), microseconds: latency / 1000)
         add(counts, ticket.verb, ticket.client, ticket.resource)
         if let row = (ticket.isRead ? readKeys : writtenKeys).row(at: ticket.key) {
             row.pointee.tally.present.add(counts)
-            if code == 0 { row.pointee.isKnownSmall = counts.scannedKeys < 5000 && answer.bytes < 1 << 20 }
+            if code == .ok { row.pointee.isKnownSmall = counts.scannedKeys < 5000 && answer.bytes < 1 << 20 }
         }
         if let row = clients.row(at: ticket.client) {
             row.pointee.calls = max(0, row.pointee.calls - 1)
             if ticket.isList { row.pointee.lists = max(0, row.pointee.lists - 1) }
         }
-        if code == 14 { totals[ticket.verb].unavailable += 1 }
+        if code == .unavailable { totals[ticket.verb].unavailable += 1 }
         if isTimed {
             var (bucket, bound) = (0, Int64(1_000_000))
             while bucket < Self.buckets - 1, latency > bound { (bucket, bound) = (bucket + 1, bound * 4) }

@@ -1,4 +1,5 @@
 import Etcd
+import Transport
 
 /// The stream with which one client renews its leases; after a move, the unanswered renewals are sent again.
 ///
@@ -61,7 +62,8 @@ package final class KeepAliveStream {
     package func end(after status: StreamEnd) -> StreamEnd? {
         if mayHaveOldToken, StreamEnd.blamesToken(status.message) { return .loginNeeded }
         // A former leader reports this with the code Unknown, at which clientv3 gives a single renewal up.
-        guard status.code == 14 || status.message.hasSuffix("not a primary lessor"), retries < Self.mostRetries
+        guard status.code == .unavailable || status.message.hasSuffix("not a primary lessor"),
+            retries < Self.mostRetries
         else { return status }
         retries += 1
         return nil

@@ -1,4 +1,5 @@
 import Etcd
+import Transport
 
 /// The stream with which one client observes an election.
 ///
@@ -63,7 +64,7 @@ package final class ObserveStream {
     /// Takes the status with which the member ended the stream, and returns that for the client; nil to move again.
     package func end(after status: StreamEnd) -> StreamEnd? {
         // etcd ends the stream without an error if its first read fails: during an election, or because of the token.
-        guard attachments > 1, isSilent, status.code == 0 else { return status }
+        guard attachments > 1, isSilent, status.code == .ok else { return status }
         failures += 1
         return failures > 3 ? .loginNeeded : nil
     }
