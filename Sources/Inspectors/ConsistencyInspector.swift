@@ -87,7 +87,7 @@ public struct ConsistencyInspector: Inspector {
             .filter { $0.key != nil }
         guard byCluster.count > 1 else { return [] }
         let groups = byCluster.map { id, members in
-            "\(id.map { String($0, radix: 16) } ?? "?") (\(members.map(\.name).listed))"
+            "\(id?.text ?? "?") (\(members.map(\.name).listed))"
         }.sorted()
         return [
             Finding(

@@ -76,7 +76,7 @@ public struct HealthInspector: Inspector {
 
     /// Whether a linearizable read of the member timed out although the member knows a leader.
     private func isLate(_ member: MemberHealth) -> Bool {
-        member.status.answer.map { $0.answer.leader != 0 } ?? false
+        member.status.answer.map { $0.answer.leader != .noMember } ?? false
             && member.linearizableRead.failure?.failureClass == .timeout
     }
 
@@ -182,7 +182,7 @@ public struct HealthInspector: Inspector {
     ///
     /// etcd names the member that it compared with the leader, also if the leader has the wrong data. Only a comparison
     /// of all members shows which one is wrong.
-    private func corruption(_ named: [UInt64], _ members: [MemberHealth], _ remedies: Remedies) -> Finding {
+    private func corruption(_ named: [MemberID], _ members: [MemberHealth], _ remedies: Remedies) -> Finding {
         let names = members.filter { member in named.contains { $0 == member.id } }.map(\.name)
         let suspects = named + members.compactMap { $0.status.answer?.answer.leader }
         func isSuspect(_ member: MemberHealth) -> Bool { suspects.contains { $0 == member.id } }
@@ -208,7 +208,7 @@ public struct HealthInspector: Inspector {
         }
         let revision = own.compactMap { $0.status.answer?.answer.revision }.max() ?? 0
         for alarm in alarms {
-            let name = observation.members.first { $0.id == alarm.memberID }?.name ?? String(alarm.memberID, radix: 16)
+            let name = observation.members.first { $0.id == alarm.memberID }?.name ?? alarm.memberID.text
             switch alarm.kind {
             case .noSpace:
                 findings.append(

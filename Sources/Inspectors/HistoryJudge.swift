@@ -61,7 +61,7 @@ public struct HistoryJudge {
     /// The answers of the voting members of the record's cluster that serve.
     private var samples: [StatusSample] {
         observation.members.filter { !$0.isLearner && $0.isServing }.compactMap { $0.status.answer?.answer }
-            .filter { String($0.clusterID, radix: 16) == cluster.status.clusterID }
+            .filter { $0.clusterID == cluster.status.knownClusterID }
     }
 
     /// How long before the end of the observation the members may have answered, in whole seconds.

@@ -36,12 +36,12 @@ struct IdentityJudge {
         let ids = observation.clusterIDs.union(observation.strangers.map(\.clusterID)).sorted()
         return Finding(
             .differentClusters, .critical,
-            "the endpoints belong to \(ids.count) different clusters: \(ids.map { String($0, radix: 16) }.listed)",
+            "the endpoints belong to \(ids.count) different clusters: \(ids.map(\.text).listed)",
             remedy: "\(remedies.correctEndpoints) \(Remedies.emptyStart)")
     }
 
-    private func replaced(_ expected: UInt64, by found: UInt64) -> Finding {
-        let (own, other) = (String(expected, radix: 16), String(found, radix: 16))
+    private func replaced(_ expected: ClusterID, by found: ClusterID) -> Finding {
+        let (own, other) = (expected.text, found.text)
         return Finding(
             .clusterReplaced, .critical,
             "another cluster answers: the members belong to cluster \(other); this record is for cluster \(own)",
@@ -51,13 +51,13 @@ struct IdentityJudge {
     }
 
     /// The finding for members and endpoints of another cluster: clients that use them read and write elsewhere.
-    private func foreign(to own: UInt64) -> Finding? {
+    private func foreign(to own: ClusterID) -> Finding? {
         let members = observation.members.filter { observation.isForeign($0) }
         let places =
             members.map { ($0.name, $0.status.answer?.answer.clusterID) }
             + observation.strangers.filter { $0.clusterID != own }.map { ($0.endpoint, $0.clusterID) }
         guard !places.isEmpty else { return nil }
-        let found = places.map { "\($0) belongs to cluster \($1.map { String($0, radix: 16) } ?? "?")" }.listed
+        let found = places.map { "\($0) belongs to cluster \($1?.text ?? "?")" }.listed
         // If no member of the record's cluster answers, the cluster may have been created again.
         let isGone = !observation.clusterIDs.contains(own)
         let acceptance =
@@ -67,7 +67,7 @@ struct IdentityJudge {
             : ""
         return Finding(
             .differentClusters, .critical, members: members.map(\.name),
-            "\(found); this record is for cluster \(String(own, radix: 16))",
+            "\(found); this record is for cluster \(own)",
             remedy: "\(remedies.correctEndpoints) \(Remedies.emptyStart)\(acceptance)")
     }
 }

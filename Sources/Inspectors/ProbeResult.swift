@@ -16,7 +16,7 @@ struct ProbeResult {
         case slow(Duration, limit: Duration)
         case serving
         case notProbed
-        case foreign(UInt64)
+        case foreign(ClusterID)
     }
 
     let outcome: Outcome
@@ -169,7 +169,7 @@ struct ProbeResult {
             case .misdirected, .refused, .notProbed, .foreign: .unknown
             }
         var message = finding(for: member, severity: .warning, remedies: remedies)?.message ?? "serves"
-        if case .foreign(let id) = outcome { message = "belongs to cluster \(String(id, radix: 16))" }
+        if case .foreign(let id) = outcome { message = "belongs to cluster \(id)" }
         return MemberEvidence(
             member: member.name, id: member.id, endpoint: member.endpoint, verdict: verdict, figures: figures,
             message: message)

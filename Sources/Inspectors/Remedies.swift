@@ -8,7 +8,7 @@ struct Remedies {
     struct Member {
         var name: String
         var endpoint: String
-        var id: UInt64?
+        var id: MemberID?
         var peerURLs: [String] = []
     }
 
@@ -270,7 +270,7 @@ struct Remedies {
             !member.peerURLs.isEmpty
         else { return "Then replace \(names.listed) with an empty member and keep the old data directory." }
         let (name, peers) = (member.name, member.peerURLs.joined(separator: ","))
-        let removal = etcdctl("member remove \(String(id, radix: 16))", at: urls)
+        let removal = etcdctl("member remove \(id)", at: urls)
         let addition = etcdctl("member add \(name) --peer-urls=\(peers)", at: urls)
         var steps: Remedy = "Then replace \(name). 1. Stop etcd on \(name), and rename its data directory. "
         steps += "2. Run \(removal). 3. Run \(addition); while etcd answers \"unhealthy cluster\", retry. "

@@ -1,4 +1,5 @@
 import Archive
+import Model
 import TestSupport
 
 /// A snapshot of a small etcd 3.4 cluster with some history, created once for all tests of this module.

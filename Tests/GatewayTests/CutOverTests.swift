@@ -78,7 +78,7 @@ import Transport
             let report = await gateway.obey(.prepare) { ($0.cluster, $0.patience) = (next, .milliseconds(100)) }
             return report.refusal.contains("not to 1234")
         }
-        next.clusterID = String(try await second.direct().status().header.clusterID, radix: 16)
+        next.clusterID = try await second.direct().status().header.clusterID.text
         #expect(await gateway.obey(.prepare) { $0.cluster = next }.refusal == "")
         #expect(await gateway.obey(.hold, "e").hold?.phase == .complete)
         #expect(await gateway.obey(.seal, "e").hold?.phase == .sealed)

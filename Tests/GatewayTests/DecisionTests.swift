@@ -12,7 +12,7 @@ import Transport
 
     /// A member with the ID `id` that names `leader`, and last served `ago` seconds ago.
     static func member(
-        _ id: UInt64, leader: UInt64 = 1, term: UInt64 = 5, _ health: MemberView.Health = .up,
+        _ id: MemberID, leader: MemberID = 1, term: UInt64 = 5, _ health: MemberView.Health = .up,
         isDrained: Bool = false,
         ago: Int64 = 0
     ) -> MemberView {
@@ -23,7 +23,7 @@ import Transport
 
     @Test func routes() {
         let m = Self.member
-        func up(_ id: UInt64, leader: UInt64 = 1, term: UInt64 = 5, ago: Int64 = 0) -> MemberView {
+        func up(_ id: MemberID, leader: MemberID = 1, term: UInt64 = 5, ago: Int64 = 0) -> MemberView {
             m(id, leader, term, .up, false, ago)
         }
         let unknown = MemberView(health: .up, hasLeader: true, servedAt: Self.now)

@@ -29,8 +29,8 @@ import Transport
 
     private func routing(_ gateway: TestGateway, _ etcd: RealEtcd) async throws {
         let client = try gateway.client()
-        func members(isSerializable: Bool) async throws -> Set<UInt64> {
-            var found: Set<UInt64> = []
+        func members(isSerializable: Bool) async throws -> Set<MemberID> {
+            var found: Set<MemberID> = []
             for _ in 0..<4 {
                 var request = RangeRequest(.key("a"))
                 request.isSerializable = isSerializable

@@ -11,7 +11,7 @@ struct ClusterIdentityFindingTests {
     }
 
     private static func member(
-        _ index: Int, _ state: HealthInspectorTests.State, cluster: UInt64 = 7, alarms: [RaisedAlarm] = []
+        _ index: Int, _ state: HealthInspectorTests.State, cluster: ClusterID = 7, alarms: [RaisedAlarm] = []
     ) -> MemberHealth {
         HealthInspectorTests.member(index, state, cluster: cluster, alarms: alarms)
     }

@@ -3,7 +3,7 @@ import Model
 import Testing
 
 struct ConsistencyInspectorTests {
-    static func sample(revision: Int64 = 50, applied: UInt64 = 100, committed: UInt64 = 100, cluster: UInt64 = 7)
+    static func sample(revision: Int64 = 50, applied: UInt64 = 100, committed: UInt64 = 100, cluster: ClusterID = 7)
         -> Evidence<StatusSample>
     {
         .answered(
@@ -39,7 +39,7 @@ struct ConsistencyInspectorTests {
                 var member = ConsistencyMember(
                     name: "m\(index)", endpoint: "http://127.0.0.1:\(index)", isLearner: false)
                 member.samples = [sample(), sample()]
-                member.memberIDs = .answered((1...UInt64(count)).map { $0 })
+                member.memberIDs = .answered((1...UInt64(count)).map { MemberID($0) })
                 return member
             },
             brackets: [bracket(50, Array(repeating: 50, count: count), 50)],

@@ -16,13 +16,13 @@ struct HealthInspectorTests {
     static let thresholds = InspectionThresholds()
 
     static func member(
-        _ index: Int, _ state: State, cluster: UInt64 = 7, learner: Bool = false, size: Int64 = 1000,
+        _ index: Int, _ state: State, cluster: ClusterID = 7, learner: Bool = false, size: Int64 = 1000,
         alarms: [RaisedAlarm] = []
     )
         -> MemberHealth
     {
         var member = MemberHealth(
-            name: "m\(index)", id: UInt64(index), endpoint: "http://127.0.0.1:\(index)", isLearner: learner)
+            name: "m\(index)", id: MemberID(UInt64(index)), endpoint: "http://127.0.0.1:\(index)", isLearner: learner)
         if state == .dead {
             member.connection = .failed(EvidenceFailure(.unreachable, "connection refused"))
             return member
@@ -53,7 +53,7 @@ struct HealthInspectorTests {
         member.status = .answered(
             Timed(
                 StatusSample(
-                    clusterID: cluster, memberID: UInt64(index), version: "3.4.23", leader: 1, raftTerm: 2,
+                    clusterID: cluster, memberID: MemberID(UInt64(index)), version: "3.4.23", leader: 1, raftTerm: 2,
                     raftIndex: 10,
                     raftAppliedIndex: 10, revision: 5, dbSize: size, dbSizeInUse: size, isLearner: learner,
                     alarms: alarms),
@@ -220,8 +220,8 @@ struct HealthInspectorTests {
 
     @Test(
         "The alarm CORRUPT is critical and accuses no member, because etcd may name a healthy one",
-        arguments: [([0], "does not know"), ([3], "names m3"), ([2, 3], "names m2 and m3")] as [([UInt64], String)])
-    func corrupt(members: [UInt64], part: String) throws {
+        arguments: [([0], "does not know"), ([3], "names m3"), ([2, 3], "names m2 and m3")] as [([MemberID], String)])
+    func corrupt(members: [MemberID], part: String) throws {
         let alarms = members.map { RaisedAlarm(kind: .corrupt, memberID: $0) }
         let judgement = Self.judge((1...3).map { Self.member($0, .serving, alarms: alarms) })
         #expect(judgement.findings.map(\.code) == [.alarmCorrupt])

@@ -8,7 +8,7 @@ struct HistoryJudgeTests {
 
     /// An observation of members with these revisions, of which the first one leads; nil is a dead member.
     private static func observation(
-        _ revisions: [Int64?], after seconds: Int = 10, pending: UInt64 = 0, cluster: UInt64 = 7
+        _ revisions: [Int64?], after seconds: Int = 10, pending: UInt64 = 0, cluster: ClusterID = 7
     ) -> HealthObservation {
         let members = revisions.enumerated().map { index, revision in
             var member = HealthInspectorTests.member(index + 1, revision == nil ? .dead : .serving, cluster: cluster)

@@ -9,14 +9,16 @@ struct TrendSamplerTests {
 
     /// A probe of three voters; a read of nil is a member that does not answer.
     private func probe(
-        at seconds: Int, revision: Int64, term: UInt64 = 2, clusterID: UInt64 = 7, leader: UInt64 = 1,
+        at seconds: Int, revision: Int64, term: UInt64 = 2, clusterID: ClusterID = 7, leader: MemberID = 1,
         reads: [Int?] = [1, 9, 2]
     ) -> HealthObservation {
         let members = reads.enumerated().map { index, read in
-            var member = MemberHealth(name: "m\(index)", id: UInt64(index + 1), endpoint: "", isLearner: false)
+            var member = MemberHealth(
+                name: "m\(index)", id: MemberID(UInt64(index + 1)), endpoint: "", isLearner: false)
             guard let read else { return member }
             let status = StatusSample(
-                clusterID: clusterID, memberID: UInt64(index + 1), version: "3.5.33", leader: leader, raftTerm: term,
+                clusterID: clusterID, memberID: MemberID(UInt64(index + 1)), version: "3.5.33", leader: leader,
+                raftTerm: term,
                 raftIndex: UInt64(seconds * 100), raftAppliedIndex: 0, revision: revision, dbSize: Int64(100 + index),
                 dbSizeInUse: Int64(50 - index), isLearner: false)
             member.status = .answered(Timed(status, .zero))
@@ -50,7 +52,7 @@ struct TrendSamplerTests {
 
     @Test("A raised revision, a lower one and another cluster are no writes")
     func jumps() {
-        for (revision, clusterID) in [(1_000_000_000, 7), (2, 7), (20, 8)] as [(Int64, UInt64)] {
+        for (revision, clusterID) in [(1_000_000_000, 7), (2, 7), (20, 8)] as [(Int64, ClusterID)] {
             var sampler = TrendSampler()
             _ = sampler.sample(of: probe(at: 0, revision: 5))
             #expect(sampler.sample(of: probe(at: 10, revision: revision, clusterID: clusterID)).values[.writes] == nil)

@@ -7,13 +7,13 @@ import Testing
 struct EarlierComparisonTests {
     private static let gone = EvidenceFailure(.unreachable, "connection refused")
 
-    private static func observation(answering: [Bool], cluster: UInt64 = 7) -> ConsistencyObservation {
+    private static func observation(answering: [Bool], cluster: ClusterID = 7) -> ConsistencyObservation {
         ConsistencyObservation(
             takenAt: .now,
             members: answering.enumerated().map { index, isAnswering in
                 var member = ConsistencyMember(name: "m\(index)", endpoint: "", isLearner: false)
                 let sample = StatusSample(
-                    clusterID: cluster, memberID: UInt64(index), version: "3.4.23", leader: 1, raftTerm: 1,
+                    clusterID: cluster, memberID: MemberID(UInt64(index)), version: "3.4.23", leader: 1, raftTerm: 1,
                     raftIndex: 9, raftAppliedIndex: 9, revision: 5, dbSize: 1, dbSizeInUse: 1, isLearner: false)
                 let evidence: Evidence<StatusSample> = isAnswering ? .answered(sample) : .failed(gone)
                 member.samples = [evidence, evidence]

@@ -49,7 +49,7 @@ struct MemberFinderTests {
             #expect(found.members.map(\.id) == first.members.map(\.id) && found.problem == nil)
             #expect(found.areEndpointsOutdated && !first.areEndpointsOutdated)
 
-            target.expectedClusterID = id ^ 1
+            target.expectedClusterID = ClusterID(id.rawValue ^ 1)
             let other = await finder.members(of: target, named: "test", timeout: .seconds(20))
             #expect(other.clusterID == nil && other.problem != nil && other.members.map(\.name) == ["last"])
         }

@@ -6,12 +6,12 @@ import Testing
 
 /// The combined meaning of several member lists, in any order.
 struct MemberListsTests {
-    private static func member(_ id: UInt64, _ url: String? = nil) -> EtcdMember {
+    private static func member(_ id: MemberID, _ url: String? = nil) -> EtcdMember {
         EtcdMember(id: id, name: "m\(id)", clientURLs: [url ?? "http://h\(id):1"])
     }
 
     private static func answer(
-        _ endpoint: String, cluster: UInt64, term: UInt64 = 1, _ members: EtcdMember...
+        _ endpoint: String, cluster: ClusterID, term: UInt64 = 1, _ members: EtcdMember...
     ) -> MemberLists.Answer {
         MemberLists.Answer(endpoint: endpoint, clusterID: cluster, raftTerm: term, members: members)
     }
@@ -57,8 +57,8 @@ struct MemberListsTests {
 
     @Test(
         "Another cluster replaces the record's only if every endpoint belongs to it",
-        arguments: [([String](), UInt64?(8)), (["a"], nil)])
-    func replaced(silent: [String], expected: UInt64?) {
+        arguments: [([String](), ClusterID?(8)), (["a"], nil)])
+    func replaced(silent: [String], expected: ClusterID?) {
         #expect(MemberLists(answers: [Self.foreign], silent: silent, expected: 7).clusterID == expected)
     }
 
@@ -79,7 +79,7 @@ struct MemberListsTests {
 
     @Test("Members that share a URL are found at the endpoints where they answered")
     func sharedURL() {
-        let members = (1...3).map { Self.member($0, $0 == 3 ? "http://h3:1" : "http://127.0.0.1:2379") }
+        let members = (1...3).map { Self.member(MemberID($0), $0 == 3 ? "http://h3:1" : "http://127.0.0.1:2379") }
         var answer = MemberLists.Answer(endpoint: "http://h2:1", clusterID: 7, raftTerm: 1, members: members)
         answer.memberID = 2
         let lists = MemberLists(answers: [answer], silent: [], expected: nil)

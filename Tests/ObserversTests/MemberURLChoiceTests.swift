@@ -22,8 +22,8 @@ struct MemberURLChoiceTests {
 
     @Test(
         "An answer counts only if it comes from the member itself, or from another cluster, which is reported",
-        arguments: [(7, 2, true), (7, 1, false), (8, 1, true)] as [(UInt64, UInt64, Bool)])
-    func respondent(clusterID: UInt64, memberID: UInt64, counts: Bool) {
+        arguments: [(7, 2, true), (7, 1, false), (8, 1, true)] as [(ClusterID, MemberID, Bool)])
+    func respondent(clusterID: ClusterID, memberID: MemberID, counts: Bool) {
         let member = DialledMember(name: "m2", id: 2, isLearner: false, endpoint: "", peerURLs: [])
         let sample = StatusSample(
             clusterID: clusterID, memberID: memberID, version: "3.4.23", leader: 1, raftTerm: 1, raftIndex: 1,

@@ -37,7 +37,7 @@ struct MetricsReaderTests {
         let page = Array("\(name){To=\"a1\"} 2\n\(name){To=\"b2\"} 30\nother{To=\"b2\"} 5\n".utf8)
         let series = [MetricSeries(name), MetricSeries("other")]
         let reader = MetricsReader(MetricSelection(series))
-        let cases: [([UInt64]?, [Double?])] = [(nil, [32, 5]), ([0xa1, 0xc3], [2, 5]), ([], [nil, 5])]
+        let cases: [([MemberID]?, [Double?])] = [(nil, [32, 5]), ([0xa1, 0xc3], [2, 5]), ([], [nil, 5])]
         for (peers, expected) in cases { #expect(series.map { reader.read(page, peers: peers)[$0] } == expected) }
     }
 

@@ -85,7 +85,7 @@ struct QuorumFindingTests {
             let judgement = await checkup.judge()
             #expect(judgement.outcome(of: "membership") == ["MemberNeverStarted"])
             let finding = judgement.findings.first { $0.check == "membership" }
-            #expect(finding?.members == [String(ghost, radix: 16)])
+            #expect(finding?.members == [ghost.text])
         }
     }
 

@@ -17,7 +17,7 @@ extension Work {
                 clusterID: status.header.clusterID, memberName: "m0", memberID: status.header.memberID, endpoint: url,
                 etcdVersion: status.version)
             let cluster = ClusterIncarnation(
-                namespace: "default", name: "bench", incarnation: String(status.header.clusterID, radix: 16))
+                namespace: "default", name: "bench", incarnation: status.header.clusterID.text)
             let pipeline = BackupPipeline(
                 storage: try DirectoryStorage(path: directory), writer: "lodestone-bench", form: form,
                 scratch: "\(directory)-scratch")

@@ -157,7 +157,7 @@ struct ImportCommand: Command {
         }
         let count = health.members.count
         try session.console.state(
-            "found etcd \(Self.version(health).inert), cluster \(health.clusterID.map { String($0, radix: 16) } ?? "")"
+            "found etcd \(Self.version(health).inert), cluster \(health.clusterID?.text ?? "")"
                 + ": \(health.servingMembers.count) of \(count) members serve",
             besides: isDryRun ? .yaml : output)
         return health
@@ -179,7 +179,7 @@ struct ImportCommand: Command {
             members.metricsURLs(of: found.isEmpty ? given.endpoints : found, isOnNode: isOnNode))
         return ImportPlan(
             metadata: ObjectMeta(name: cluster, namespace: namespace), target: target,
-            clusterID: health?.clusterID.map { String($0, radix: 16) } ?? "")
+            clusterID: health?.clusterID?.text ?? "")
     }
 
     private func fill(_ record: inout EtcdCluster, by plan: ImportPlan, in session: Session) {
@@ -237,7 +237,7 @@ struct ImportCommand: Command {
         }
         let all: [EtcdCluster] = try await connection.client.records(
             RecordQuery(EtcdCluster.kind, namespace: connection.namespace))
-        let id = health.clusterID.map { String($0, radix: 16) }
+        let id = health.clusterID?.text
         for other in all where other.metadata.name != cluster && other.status.clusterID == id {
             guard other.status.members.contains(where: { stored.spec.endpoints.contains($0.endpoint) }) else {
                 continue

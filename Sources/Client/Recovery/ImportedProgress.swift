@@ -4,11 +4,11 @@ import Model
 /// Judges from its record how far the recovery of an Imported cluster has come.
 struct ImportedProgress: Sendable {
     /// The IDs of the clusters whose data belongs to the record.
-    private let sources: Set<UInt64>
+    private let sources: Set<ClusterID>
 
     init(of record: EtcdCluster, backups: [EtcdBackup]) {
         sources = Set(
-            ([record.status.clusterID] + backups.map(\.status.clusterID)).compactMap { UInt64($0, radix: 16) })
+            ([record.status.clusterID] + backups.map(\.status.clusterID)).compactMap { ClusterID(text: $0) })
     }
 
     /// The ID of a cluster that was restored from the record's data, if most members answer for it, or all that answer.
@@ -66,6 +66,6 @@ struct ImportedProgress: Sendable {
     }
 
     private func isRestored(_ text: String) -> Bool {
-        UInt64(text, radix: 16).map { id in sources.contains { RestoredCluster.isRestored(id, from: $0) } } ?? false
+        ClusterID(text: text).map { id in sources.contains { RestoredCluster.isRestored(id, from: $0) } } ?? false
     }
 }

@@ -78,13 +78,14 @@ enum MemberChoice {
     ///
     /// Their revisions are the highest known ones by now, so the usual rule would raise this member once more.
     static func bump(
-        joining record: EtcdCluster, as member: String, from revision: Int64, upTo limit: Int64, id: (Int64) -> UInt64
+        joining record: EtcdCluster, as member: String, from revision: Int64, upTo limit: Int64,
+        id: (Int64) -> ClusterID
     ) -> Int64? {
         let members = record.status.members
         guard let own = members.first(where: { $0.name == member }) else { return nil }
         return stride(from: RevisionRaise.usual, through: limit, by: Int64.Stride(RevisionRaise.usual)).first { bump in
             // A member that has run in that cluster is restored again, with a higher revision.
-            own.revision ?? 0 < revision + bump && record.status.incarnation == String(id(bump), radix: 16)
+            own.revision ?? 0 < revision + bump && record.status.incarnation == id(bump).text
                 && members.contains { $0.phase != .unreachable && $0.revision ?? 0 >= revision + bump }
         }
     }

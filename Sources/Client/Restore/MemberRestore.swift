@@ -9,7 +9,7 @@ struct MemberRestore: Sendable {
     /// The figures of the database.
     let summary: DatabaseSummary
     /// The ID of the cluster from which the data came; 0 if it is unknown.
-    let source: UInt64
+    let source: ClusterID
     let members: [EtcdMember]
     /// The name of this machine's member.
     let name: String

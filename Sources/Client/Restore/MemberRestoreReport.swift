@@ -18,7 +18,7 @@ struct MemberRestoreReport {
     let hadTombstone: Bool
 
     func show(directory: String, kept: String?, _ session: Session) throws {
-        let (console, id) = (session.console, String(outcome.cluster.id, radix: 16))
+        let (console, id) = (session.console, outcome.cluster.id.text)
         let raised = outcome.bump > 0 ? ", raised to \(plan.revision + outcome.bump) and compacted" : ""
         session.result?.add([
             "member": .string(restore.name), "clusterID": .string(id), "backup": .string(plan.backup.name),

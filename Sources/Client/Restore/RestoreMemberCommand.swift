@@ -162,7 +162,7 @@ struct RestoreMemberCommand: Command {
                     + "\(peerURLs.joined(separator: ",")); name all members with --initial-cluster")
         }
         let restore = MemberRestore(
-            summary: summary, source: UInt64(plan.backup.cluster.id, radix: 16) ?? 0, members: members,
+            summary: summary, source: ClusterID(text: plan.backup.cluster.id) ?? 0, members: members,
             name: name,
             joined: revisionBump == nil ? record : nil)
         let outcome = try await restore.write(into: directory.draft, bump: bump(for: plan))

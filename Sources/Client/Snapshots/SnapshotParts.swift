@@ -12,7 +12,7 @@ struct SnapshotMember: Structure {
     init() {}
 
     init(_ member: EtcdMember) {
-        id = member.idText
+        id = member.id.text
         name = member.name
         peerURLs = member.peerURLs
         clientURLs = member.clientURLs

@@ -140,7 +140,7 @@ struct SnapshotReport: Structure {
                 case .corrupt: "CORRUPT"
                 case .other(let number): "alarm \(number)"
                 }
-            return "\(kind) of member \(String(alarm.memberID, radix: 16))"
+            return "\(kind) of member \(alarm.memberID)"
         }
         members = summary.members.map { SnapshotMember($0) }
     }

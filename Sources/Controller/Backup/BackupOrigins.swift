@@ -48,7 +48,7 @@ struct BackupOrigins: Sendable {
             throw EvidenceFailure(
                 .other,
                 "EtcdCluster \(cluster.displayName): its endpoints now belong to cluster "
-                    + "\(String(foreign.clusterID, radix: 16)); run "
+                    + "\(foreign.clusterID); run "
                     + "\(cluster.metadata.command("describe ec \(cluster.metadata.name)")) and follow the remedy "
                     + "of ClusterReplaced")
         }
@@ -97,7 +97,7 @@ struct BackupOrigins: Sendable {
     ///
     /// A member that holds other data than the majority is excluded, because its changes belong to a different history.
     func members(of cluster: EtcdCluster, incarnation: String) async throws -> (
-        endpoints: EtcdEndpoints, clusterID: UInt64
+        endpoints: EtcdEndpoints, clusterID: ClusterID
     ) {
         let best = try await find(for: cluster, incarnation: incarnation)
         let suspicion = try await suspicion(of: cluster)

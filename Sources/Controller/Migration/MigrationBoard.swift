@@ -30,9 +30,9 @@ final class MigrationBoard: Sendable {
 
     private struct Freezes {
         /// The migrations, by the tags of their freezes.
-        var owners: [UInt64: RecordID] = [:]
+        var owners: [MemberID: RecordID] = [:]
         /// The tags of the freezes that were observed.
-        var seen: Set<UInt64> = []
+        var seen: Set<MemberID> = []
     }
 
     /// Notes the source and the freeze tag of a migration.
@@ -46,7 +46,7 @@ final class MigrationBoard: Sendable {
     }
 
     /// Notes that a cluster is frozen under a tag; returns the migration that made the freeze, if it is known.
-    func noteFreeze(_ tag: UInt64) -> RecordID? {
+    func noteFreeze(_ tag: MemberID) -> RecordID? {
         freezes.withLock { freezes in
             guard let owner = freezes.owners[tag] else { return nil }
             freezes.seen.insert(tag)
@@ -55,10 +55,10 @@ final class MigrationBoard: Sendable {
     }
 
     /// Whether a freeze with this tag was observed and not yet removed by `forgetFreeze`.
-    func seesFreeze(_ tag: UInt64) -> Bool { freezes.withLock { $0.seen.contains(tag) } }
+    func seesFreeze(_ tag: MemberID) -> Bool { freezes.withLock { $0.seen.contains(tag) } }
 
     /// Removes an observed freeze; the next observation adds it again if it is still active.
-    func forgetFreeze(_ tag: UInt64) {
+    func forgetFreeze(_ tag: MemberID) {
         freezes.withLock { _ = $0.seen.remove(tag) }
     }
 

@@ -44,7 +44,7 @@ struct MigrationEnd: Sendable {
     /// The Status of the members.
     var samples: [StatusSample] { health.members.compactMap { $0.status.answer?.answer } }
     /// The cluster ID that etcd assigned, in hexadecimal.
-    var clusterID: String { samples.first.map { String($0.clusterID, radix: 16) } ?? "" }
+    var clusterID: String { samples.first?.clusterID.text ?? "" }
 
     /// Whether the members belong to the expected cluster; any cluster is right if none is expected.
     ///

@@ -21,7 +21,7 @@ struct ClusterObserver: Sendable {
     let store: RecordStore
     let wakeups: Wakeups
     /// Notes that a freeze was seen; returns the migration that made it, if it is known.
-    let noteFreeze: @Sendable (UInt64) -> RecordID?
+    let noteFreeze: @Sendable (MemberID) -> RecordID?
 
     /// Observes the health of a cluster's members; callers that come meanwhile join the running observation.
     ///
@@ -61,7 +61,7 @@ struct ClusterObserver: Sendable {
     }
 
     /// The freeze tags of all migrations that have a record; nil if they cannot be read.
-    private func knownFreezes() async -> Set<UInt64>? {
+    private func knownFreezes() async -> Set<MemberID>? {
         guard let migrations = try? await store.list(EtcdMigration.self, in: nil) else { return nil }
         var tags = Set(migrations.map(\.freezeTag))
         // Older freezes share one tag, which shows only that some migration made them.

@@ -186,7 +186,7 @@ struct RestoreFetch {
         let source = try await store.get(
             EtcdCluster.self, named: migration.spec.sourceRef.name, in: cluster.metadata.namespace)
         let origin = try await origins.find(for: source, incarnation: source.status.incarnation)
-        let id = String(origin.description.clusterID, radix: 16)
+        let id = origin.description.clusterID.text
         guard id == migration.status.sourceClusterID else {
             throw RestoreFailure(
                 "SourceReplaced",

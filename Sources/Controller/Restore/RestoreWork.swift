@@ -84,7 +84,7 @@ struct RestoreWork: Job {
 
     /// Transfers the leadership, because a new leader gives all leases their full time again.
     private func renewLeases(_ health: HealthObservation, _ target: ClusterTarget) async throws {
-        let leader = health.members.lazy.compactMap { $0.status.answer?.answer.leader }.first { $0 != 0 }
+        let leader = health.members.lazy.compactMap { $0.status.answer?.answer.leader }.first { $0 != .noMember }
         guard let own = health.members.first(where: { $0.id == leader }),
             let next = health.members.first(where: { $0.id != leader })?.id
         else { return }
@@ -167,7 +167,7 @@ struct RestoreWork: Job {
     ///
     /// - Returns: The cluster ID; nil if the members answer a Status only to a user that the record does not name. Then
     ///   the files prove the content after the members have stopped.
-    private func judge(_ health: HealthObservation, _ target: ClusterTarget) async throws -> UInt64? {
+    private func judge(_ health: HealthObservation, _ target: ClusterTarget) async throws -> ClusterID? {
         // All members, or a quorum in a failover.
         let members = health.members.filter(serves)
         let samples = members.compactMap { $0.status.answer?.answer }

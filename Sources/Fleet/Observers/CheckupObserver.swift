@@ -47,7 +47,7 @@ public struct CheckupObserver: Sendable {
     }
 
     private func observe(
-        _ dialled: DialledMember, of target: ClusterTarget, in clusterID: UInt64?, with peers: [UInt64]?,
+        _ dialled: DialledMember, of target: ClusterTarget, in clusterID: ClusterID?, with peers: [MemberID]?,
         until deadline: ContinuousClock.Instant
     ) async -> CheckupMember {
         var member = CheckupMember(
@@ -99,10 +99,10 @@ public struct CheckupObserver: Sendable {
         guard let vars = try? Value(json: page), let arguments = vars["cmdline"]?.array else {
             return .failed(EvidenceFailure(.other, "/debug/vars does not show the command line"))
         }
-        var progress: [UInt64: UInt64] = [:]
+        var progress: [MemberID: UInt64] = [:]
         if case .object(let members)? = vars["raft.status"]?["progress"] {
             for (id, state) in members {
-                guard let id = UInt64(id, radix: 16), let match = state["match"]?.integer else { continue }
+                guard let id = MemberID(text: id), let match = state["match"]?.integer else { continue }
                 progress[id] = UInt64(clamping: match)
             }
         }

@@ -46,7 +46,7 @@ extension ClusterTarget {
         metricsURLs = cluster.spec.metricsURLs
         lagLimit = cluster.spec.inspections.consistency.thresholds.lag
         let accepted = cluster.metadata.annotations[EtcdCluster.acceptedClusterID]
-        expectedClusterID = UInt64(accepted ?? cluster.status.clusterID, radix: 16)
+        expectedClusterID = ClusterID(text: accepted ?? cluster.status.clusterID)
     }
 
     /// The certificates in the Secret that the controller makes for clients; nil without TLS.

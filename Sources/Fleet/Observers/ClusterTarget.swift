@@ -44,7 +44,7 @@ public struct ClusterTarget: Sendable, Equatable {
     /// The largest lag of a member in raft entries that the consistency inspection accepts.
     public var lagLimit: Int64 = InspectionThresholds().lag
     /// The ID of the cluster that the record is for; nil while it is unknown.
-    public var expectedClusterID: UInt64?
+    public var expectedClusterID: ClusterID?
     /// The URLs that belong to clusters which the record may not reach.
     public var barred: BarredAddresses = BarredAddresses()
 
@@ -72,7 +72,7 @@ public struct DialledMember: Sendable {
     /// The name; the URL if the name is unknown.
     public var name: String
     /// The member ID, if a member list contains it.
-    public var id: UInt64?
+    public var id: MemberID?
     /// Whether the member is a learner, which does not vote.
     public var isLearner: Bool
     /// The client URL.

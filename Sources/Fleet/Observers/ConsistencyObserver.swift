@@ -110,8 +110,8 @@ public struct ConsistencyObserver: Sendable {
         }
     }
 
-    private static func identity(of member: ConsistencyMember) -> [UInt64]? {
-        member.samples.compactMap(\.answer).last.map { [$0.clusterID, $0.memberID] }
+    private static func identity(of member: ConsistencyMember) -> MemberKey? {
+        member.samples.compactMap(\.answer).last.map { MemberKey(clusterID: $0.clusterID, memberID: $0.memberID) }
     }
 
     /// Why a member does not answer; nil if it does.
@@ -142,7 +142,7 @@ public struct ConsistencyObserver: Sendable {
             }
         }
         let asked = answering(observation)
-        let lists = await probe.everyone(where: asked.contains) { client, timeout -> Evidence<[UInt64]> in
+        let lists = await probe.everyone(where: asked.contains) { client, timeout -> Evidence<[MemberID]> in
             await .asking { () async throws(EtcdError) in
                 try await client.memberList(linearizable: false, timeout: timeout).members.map(\.id)
             }
@@ -307,13 +307,13 @@ public struct ConsistencyObserver: Sendable {
 
     /// The indices of the members with the leader last, because stopping its writes stops those of the whole cluster.
     static func leaderLast(_ observation: ConsistencyObservation, includingLearners: Bool = false) -> [Int] {
-        let leader = observation.members.lazy.compactMap { $0.samples.last?.answer?.leader }.first { $0 != 0 }
+        let leader = observation.members.lazy.compactMap { $0.samples.last?.answer?.leader }.first { $0 != .noMember }
         let places = observation.members.indices.filter { includingLearners || !observation.members[$0].isLearner }
         return places.filter { !leads(observation.members[$0], leader) }
             + places.filter { leads(observation.members[$0], leader) }
     }
 
-    private static func leads(_ member: ConsistencyMember, _ leader: UInt64?) -> Bool {
+    private static func leads(_ member: ConsistencyMember, _ leader: MemberID?) -> Bool {
         guard let leader, let own = member.samples.last?.answer?.memberID else { return false }
         return own == leader
     }

@@ -106,7 +106,7 @@ public struct HealthObserver: Sendable {
         return zip(first, await climbAll(own, until: deadline)).map { $1.status.answer == nil ? $0 : $1 }
     }
 
-    private func climb(_ member: DialledMember, in clusterID: UInt64?, rung: Duration) async -> MemberHealth {
+    private func climb(_ member: DialledMember, in clusterID: ClusterID?, rung: Duration) async -> MemberHealth {
         var health = MemberHealth(
             name: member.name, id: member.id, endpoint: member.endpoint, isLearner: member.isLearner)
         health.peerURLs = member.peerURLs

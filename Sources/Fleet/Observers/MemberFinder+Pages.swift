@@ -27,7 +27,7 @@ extension MemberFinder {
     static func isPage(_ page: [UInt8], of member: DialledMember) -> Bool? {
         guard let id = member.id else { return nil }
         let any = MetricSeries("etcd_server_id")
-        let own = MetricSeries(any.name, ["server_id": [String(id, radix: 16)]])
+        let own = MetricSeries(any.name, ["server_id": [id.text]])
         let reading = MetricsReader(MetricSelection([any, own])).read(page)
         return reading[any].map { _ in reading[own] != nil }
     }

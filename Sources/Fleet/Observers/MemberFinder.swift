@@ -20,7 +20,7 @@ public final class MemberFinder: Sendable {
         /// Whether no endpoint answers for the cluster or belongs to a member, so that only the last members led to it.
         public var areEndpointsOutdated: Bool = false
         /// The cluster whose member list this is; nil without a list.
-        var clusterID: UInt64?
+        var clusterID: ClusterID?
     }
 
     private struct ClientKey: Hashable {
@@ -28,7 +28,7 @@ public final class MemberFinder: Sendable {
         let tls: TLSOptions?
         let credentials: EtcdCredentials?
         /// Another cluster at the same address does not know the token of the former one.
-        let clusterID: UInt64?
+        let clusterID: ClusterID?
         /// A member of `spec.learners` gets its tokens from the others, and outlives their moves.
         let issuers: [String]
 
@@ -41,7 +41,7 @@ public final class MemberFinder: Sendable {
     private struct KnownList {
         let target: ClusterTarget
         let list: [EtcdMember]
-        let clusterID: UInt64?
+        let clusterID: ClusterID?
         var foundAt: ContinuousClock.Instant
         /// Whether an endpoint gave the list, and not only one of the last members.
         let isFromEndpoint: Bool
@@ -269,7 +269,7 @@ public final class MemberFinder: Sendable {
     private func locate(_ lists: MemberLists, of target: ClusterTarget, timeout: Duration) async -> [EtcdMember] {
         let known = Set(target.knownMembers.map(\.name))
         let ambiguous = lists.ambiguous.filter { !known.contains($0.name) }
-        return await withTaskGroup(of: (UInt64, String?).self) { group in
+        return await withTaskGroup(of: (MemberID, String?).self) { group in
             for member in ambiguous {
                 group.addTask { (member.id, await self.address(of: member, lists, target, timeout: timeout)) }
             }
@@ -343,7 +343,7 @@ public final class MemberFinder: Sendable {
                     $0.name == member.name || $0.endpoint == preferred || member.peerURLs.contains($0.peerURL)
                 } ?? target.learners.first { member.peerURLs.contains($0.peerURL) }
             let url = known?.endpoint ?? preferred ?? ""
-            let name = member.name.isEmpty ? (known?.name ?? (url.isEmpty ? member.idText : url)) : member.name
+            let name = member.name.isEmpty ? (known?.name ?? (url.isEmpty ? member.id.text : url)) : member.name
             return DialledMember(
                 name: name, id: member.id, isLearner: member.isLearner, endpoint: url, peerURLs: member.peerURLs)
         }

@@ -7,9 +7,9 @@ struct MemberLists {
     /// The answer of one endpoint.
     struct Answer: Sendable {
         var endpoint: String
-        var clusterID: UInt64
+        var clusterID: ClusterID
         /// The member that answered.
-        var memberID: UInt64 = 0
+        var memberID: MemberID = 0
         var raftTerm: UInt64
         var members: [EtcdMember]
     }
@@ -19,13 +19,13 @@ struct MemberLists {
     /// The endpoints that did not answer.
     let silent: [String]
     /// The ID of the cluster that the record is for; nil while it is unknown.
-    let expected: UInt64?
+    let expected: ClusterID?
 
     /// The ID of the cluster to observe; nil if the answers do not decide it.
     ///
     /// It is the record's own cluster if any endpoint belongs to it. Another cluster is accepted only if every endpoint
     /// belongs to that one: an endpoint that does not answer may belong to the record's own cluster.
-    var clusterID: UInt64? {
+    var clusterID: ClusterID? {
         let found = Set(answers.map(\.clusterID))
         if let expected, found.contains(expected) { return expected }
         guard let only = found.first, found.count == 1, expected == nil || silent.isEmpty else { return nil }
@@ -59,7 +59,7 @@ struct MemberLists {
             guard !member.name.isEmpty, members.contains(where: { $0.id != member.id && $0.name == member.name })
             else { return member }
             var member = member
-            member.name += "-\(member.idText)"
+            member.name += "-\(member.id)"
             return member
         }
     }
@@ -98,7 +98,7 @@ struct MemberLists {
         let groups = Dictionary(grouping: own) { Set($0.members.map(\.id)) }
         guard groups.count > 1 else { return nil }
         let said = groups.values.map { group in
-            let names = (group.first?.members ?? []).map { $0.name.isEmpty ? $0.idText : $0.name }.sorted()
+            let names = (group.first?.members ?? []).map { $0.name.isEmpty ? $0.id.text : $0.name }.sorted()
             return "\(group.map(\.endpoint).sorted().joined(separator: ", ")): \(names.joined(separator: ", "))"
         }
         return EvidenceFailure(.other, "the members' lists differ (\(said.sorted().joined(separator: "; ")))")

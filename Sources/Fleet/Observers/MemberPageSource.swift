@@ -20,7 +20,7 @@ package struct MemberPageSource: Sendable {
     package init(_ status: MemberStatus, of target: ClusterTarget, finder: MemberFinder) {
         (self.finder, self.target) = (finder, target)
         member = DialledMember(
-            name: status.name, id: UInt64(status.id, radix: 16), isLearner: status.role == .learner,
+            name: status.name, id: status.knownID, isLearner: status.role == .learner,
             endpoint: target.knownMembers.first { $0.name == status.name }?.endpoint ?? status.endpoint, peerURLs: [])
     }
 

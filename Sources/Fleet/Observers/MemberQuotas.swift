@@ -5,7 +5,7 @@ import Synchronization
 final class MemberQuotas: Sendable {
     private struct Key: Hashable {
         let cluster: String
-        let member: UInt64
+        let member: MemberID
     }
 
     /// What shows that a quota must be read again: a member gets another one only by a restart, which ends a connection.

@@ -11,7 +11,7 @@ extension DialledMember {
     ///   - status: The answer.
     ///   - clusterID: The cluster whose member list contains this member.
     /// - Returns: the answer; a failure if another member of the same cluster sent it.
-    func own(_ status: Evidence<StatusSample>, in clusterID: UInt64?) -> Evidence<StatusSample> {
+    func own(_ status: Evidence<StatusSample>, in clusterID: ClusterID?) -> Evidence<StatusSample> {
         guard let id, let sample = status.answer, sample.clusterID == clusterID, sample.memberID != id else {
             return status
         }
@@ -21,8 +21,8 @@ extension DialledMember {
 
 extension EvidenceFailure {
     /// The failure if another member answers at the URL.
-    static func otherMember(_ id: UInt64) -> EvidenceFailure {
-        EvidenceFailure(.otherMember, "another member, \(String(id, radix: 16)), answers at this URL")
+    static func otherMember(_ id: MemberID) -> EvidenceFailure {
+        EvidenceFailure(.otherMember, "another member, \(id), answers at this URL")
     }
 }
 
@@ -31,7 +31,7 @@ enum MemberURLChoice {
     /// Who answers at a URL.
     enum Respondent: Sendable, Equatable {
         /// The member with this ID.
-        case member(UInt64)
+        case member(MemberID)
         /// No member answers, or it does not give its ID.
         case unknown
     }
@@ -39,7 +39,7 @@ enum MemberURLChoice {
     /// The first URL at which the member itself answers.
     ///
     /// If there is none, the first at which no other member answers.
-    static func choose(for id: UInt64, from urls: [(url: String, respondent: Respondent)]) -> String? {
+    static func choose(for id: MemberID, from urls: [(url: String, respondent: Respondent)]) -> String? {
         (urls.first { $0.respondent == .member(id) } ?? urls.first { $0.respondent == .unknown } ?? urls.first)?.url
     }
 

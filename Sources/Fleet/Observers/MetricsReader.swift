@@ -41,8 +41,8 @@ struct MetricsReader: Sendable {
     }
 
     /// The selected numbers of a page; with `peers`, only the round trips to the members with these IDs count.
-    func read(_ page: [UInt8], peers: [UInt64]? = nil) -> MetricReading {
-        let peers = peers?.map { Array(String($0, radix: 16).utf8) }
+    func read(_ page: [UInt8], peers: [MemberID]? = nil) -> MetricReading {
+        let peers = peers?.map { Array($0.text.utf8) }
         var reading = MetricReading(selection)
         page.withUnsafeBufferPointer { page in
             guard var start = page.baseAddress else { return }

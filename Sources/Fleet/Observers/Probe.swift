@@ -6,7 +6,7 @@ struct Probe: Sendable {
     let target: ClusterTarget
     let members: [DialledMember]
     /// The cluster whose member list contains the members; nil without a list.
-    let clusterID: UInt64?
+    let clusterID: ClusterID?
     let deadline: ContinuousClock.Instant
     /// etcd itself gives up after 7 s; a small answer is not worth a longer wait.
     static let patience = Duration.seconds(5)

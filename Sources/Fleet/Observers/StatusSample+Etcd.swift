@@ -23,12 +23,12 @@ extension RaisedAlarm {
     /// etcd prints its message as text: `memberID:10276657743932975437 alarm:NOSPACE` (`maintenanceServer.Status`). The
     /// text has no `memberID` if etcd does not know which member is corrupt.
     init?(statusError text: String) {
-        var member: UInt64 = 0
+        var member: MemberID = .noMember
         var kind: Kind?
         for word in text.split(separator: " ") {
             if word.hasPrefix("memberID:") {
                 guard let id = UInt64(word.dropFirst(9)) else { return nil }
-                member = id
+                member = MemberID(id)
             }
             if word.hasPrefix("alarm:") { kind = Kind(rawValue: String(word.dropFirst(6))) }
         }

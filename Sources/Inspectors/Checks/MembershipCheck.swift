@@ -27,7 +27,7 @@ struct MembershipCheck: Check {
         }
         let voters = list.count { !$0.isLearner }
         if !ghosts.isEmpty {
-            let names = ghosts.map { String($0.id, radix: 16) }
+            let names = ghosts.map(\.id.text)
             let counts = ghosts.contains { !$0.isLearner } ? " but counts for the quorum" : ""
             findings.append(
                 Finding(

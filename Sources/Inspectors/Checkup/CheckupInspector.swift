@@ -200,7 +200,9 @@ extension CheckupEvidence {
             return "not judged: members were changed since the last round"
         }
         let samples = samples.map(\.status)
-        if !samples.isEmpty, samples.allSatisfy({ $0.leader == 0 }) { return "not judged: the cluster has no leader" }
+        if !samples.isEmpty, samples.allSatisfy({ $0.leader == .noMember }) {
+            return "not judged: the cluster has no leader"
+        }
         if let alarm = samples.flatMap(\.alarms).first {
             return "not judged: the alarm \(alarm.kind.rawValue) is raised"
         }

@@ -5,7 +5,7 @@ package struct TrendSampler: Sendable {
     /// The counters of a cluster at a health probe.
     private struct Counters: Sendable {
         let time: Timestamp
-        let clusterID: UInt64
+        let clusterID: ClusterID
         let revision: Int64
         let index: UInt64
         let term: UInt64
@@ -38,7 +38,7 @@ package struct TrendSampler: Sendable {
         let statuses = own.compactMap { $0.status.answer?.answer }
         let earlier = counters
         // A member without a leader may raise its term again and again, and wins no election by that.
-        let led = statuses.filter { $0.leader != 0 }
+        let led = statuses.filter { $0.leader != .noMember }
         if let first = led.first {
             counters = Counters(
                 time: health.takenAt, clusterID: first.clusterID, revision: led.map(\.revision).max() ?? 0,

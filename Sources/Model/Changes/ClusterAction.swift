@@ -65,6 +65,8 @@ public struct ClusterAction: Structure {
     public var member = ""
     /// The ID of the member in hexadecimal; empty if it has none yet.
     public var memberID = ""
+    /// `memberID` with its type; nil if the member has none yet.
+    public var knownMemberID: MemberID? { MemberID(text: memberID) }
     /// The revision up to which old ones are removed.
     public var revision: Int64?
     /// Why the change is made.

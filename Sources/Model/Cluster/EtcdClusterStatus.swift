@@ -35,6 +35,8 @@ public struct EtcdClusterStatus: Structure {
     public var observedGeneration: Int64?
     /// The cluster ID that etcd assigned, in hexadecimal.
     public var clusterID = ""
+    /// `clusterID` with its type; nil until the cluster has formed.
+    public var knownClusterID: ClusterID? { ClusterID(text: clusterID) }
     /// The unique ID of this incarnation of the cluster; its data directories and backups contain it.
     public var incarnation = ""
     /// The etcd version; the lowest where members differ.

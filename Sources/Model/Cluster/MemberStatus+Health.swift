@@ -13,7 +13,7 @@ extension MemberStatus {
     public mutating func update(from member: MemberHealth) {
         name = member.name
         endpoint = member.endpoint
-        if let id = member.id { self.id = String(id, radix: 16) }
+        if let id = member.id { self.id = id.text }
         let isServing = member.isServing
         guard let sample = member.status.answer?.answer else {
             role = member.isLearner ? .learner : .unknown

@@ -36,6 +36,8 @@ public struct MemberStatus: Structure {
     public var name = ""
     /// The member ID that etcd assigned, in hexadecimal.
     public var id = ""
+    /// `id` with its type; nil until etcd has assigned one.
+    public var knownID: MemberID? { MemberID(text: id) }
     /// Its role in the cluster.
     public var role = MemberRole.unknown
     /// Its phase.

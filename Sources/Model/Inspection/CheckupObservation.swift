@@ -22,7 +22,7 @@ public struct CheckupMember: Sendable, Equatable {
     /// The name, or the address if the name is unknown.
     public var name: String
     /// The member ID; nil if it is unknown.
-    public var id: UInt64?
+    public var id: MemberID?
     /// The URL that the controller connects to.
     public var endpoint: String
     /// Whether the member is a learner, which does not vote.
@@ -41,7 +41,7 @@ public struct CheckupMember: Sendable, Equatable {
     public var peerCertificate: Evidence<ServedCertificate> = .notAsked
 
     /// Creates a member without answers.
-    public init(name: String, id: UInt64?, endpoint: String, isLearner: Bool) {
+    public init(name: String, id: MemberID?, endpoint: String, isLearner: Bool) {
         self.name = name
         self.id = id
         self.endpoint = endpoint
@@ -52,7 +52,7 @@ public struct CheckupMember: Sendable, Equatable {
 /// An entry of a member list.
 public struct ListedMember: Sendable, Hashable {
     /// The member ID.
-    public var id: UInt64
+    public var id: MemberID
     /// The name; empty if the member has never started.
     public var name: String
     /// The URLs for other members.
@@ -63,7 +63,7 @@ public struct ListedMember: Sendable, Hashable {
     public var isLearner: Bool
 
     /// Creates an entry.
-    public init(id: UInt64, name: String, peerURLs: [String], clientURLs: [String], isLearner: Bool) {
+    public init(id: MemberID, name: String, peerURLs: [String], clientURLs: [String], isLearner: Bool) {
         self.id = id
         self.name = name
         self.peerURLs = peerURLs
@@ -77,10 +77,10 @@ public struct ProcessReport: Sendable, Equatable {
     /// The command line; settings from the environment or from a file are in force but not visible here.
     public var arguments: [String]
     /// The index up to which each member holds the log, by member ID; only the leader knows it.
-    public var progress: [UInt64: UInt64]
+    public var progress: [MemberID: UInt64]
 
     /// Creates a report.
-    public init(arguments: [String], progress: [UInt64: UInt64] = [:]) {
+    public init(arguments: [String], progress: [MemberID: UInt64] = [:]) {
         self.arguments = arguments
         self.progress = progress
     }

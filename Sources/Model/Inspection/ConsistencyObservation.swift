@@ -41,7 +41,7 @@ public struct ConsistencyMember: Sendable, Equatable {
     /// The name, or the address if the name is unknown.
     public var name: String
     /// The member ID; nil if it is unknown.
-    public var id: UInt64?
+    public var id: MemberID?
     /// The URL that the controller connects to.
     public var endpoint: String
     /// The URLs at which the other members reach it; none if they are unknown.
@@ -51,10 +51,10 @@ public struct ConsistencyMember: Sendable, Equatable {
     /// Two Status answers, about a second apart, because etcd does not read all fields of one answer at the same time.
     public var samples: [Evidence<StatusSample>]
     /// The member IDs in the member's own list, which is not confirmed by a quorum.
-    public var memberIDs: Evidence<[UInt64]>
+    public var memberIDs: Evidence<[MemberID]>
 
     /// Creates a member without answers.
-    public init(name: String, id: UInt64? = nil, endpoint: String, isLearner: Bool) {
+    public init(name: String, id: MemberID? = nil, endpoint: String, isLearner: Bool) {
         self.name = name
         self.id = id
         self.endpoint = endpoint

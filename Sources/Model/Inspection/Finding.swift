@@ -150,11 +150,11 @@ public struct MemberEvidence: Structure {
 
     /// Creates evidence.
     public init(
-        member: String, id: UInt64? = nil, endpoint: String, verdict: Verdict, figures: [String: String],
+        member: String, id: MemberID? = nil, endpoint: String, verdict: Verdict, figures: [String: String],
         message: String
     ) {
         self.member = member
-        self.id = id.map { String($0, radix: 16) } ?? ""
+        self.id = id?.text ?? ""
         self.endpoint = endpoint
         self.verdict = verdict
         self.figures = figures

@@ -15,7 +15,7 @@ public struct HealthObservation: Sendable, Equatable {
     /// The largest lag of a member in raft entries that the consistency inspection accepts.
     public var lagLimit: Int64 = InspectionThresholds().lag
     /// The ID of the cluster that the record represents; nil while it is unknown.
-    public var expectedClusterID: UInt64?
+    public var expectedClusterID: ClusterID?
     /// The endpoints that belong to another cluster, which are not probed.
     ///
     /// If endpoints belong to several clusters and it is unknown which one the record represents, all that answered.
@@ -25,12 +25,12 @@ public struct HealthObservation: Sendable, Equatable {
     /// Whether the members were found although no endpoint of the record answers or belongs to one of them.
     public var areEndpointsOutdated: Bool = false
     /// The member IDs of freezes by migrations that have a record here; nil if they were not read.
-    public var knownFreezes: Set<UInt64>?
+    public var knownFreezes: Set<MemberID>?
 
     /// Creates an observation.
     public init(
         takenAt: Timestamp, members: [MemberHealth], membershipProblem: EvidenceFailure? = nil,
-        quota: ByteCount? = nil, expectedClusterID: UInt64? = nil, strangers: [ForeignEndpoint] = []
+        quota: ByteCount? = nil, expectedClusterID: ClusterID? = nil, strangers: [ForeignEndpoint] = []
     ) {
         self.takenAt = takenAt
         self.members = members
@@ -45,7 +45,7 @@ public struct HealthObservation: Sendable, Equatable {
     ///
     /// It is the ID that the record expects if a member belongs to that cluster, or may belong to it because it does
     /// not answer. It is another ID only if every voting member belongs to that other cluster.
-    public var clusterID: UInt64? {
+    public var clusterID: ClusterID? {
         let found = clusterIDs
         if let expectedClusterID, found.contains(expectedClusterID) { return expectedClusterID }
         let allAnswer = members.allSatisfy { $0.isLearner || $0.status.answer != nil }
@@ -54,7 +54,7 @@ public struct HealthObservation: Sendable, Equatable {
     }
 
     /// The member IDs of all freezes that members of this cluster report.
-    public var freezes: Set<UInt64> {
+    public var freezes: Set<MemberID> {
         let alarms = members.filter { !isForeign($0) }.compactMap { $0.status.answer?.answer.alarms }.joined()
         return Set(alarms.filter(\.isFreeze).map(\.memberID))
     }
@@ -65,7 +65,7 @@ public struct HealthObservation: Sendable, Equatable {
     }
 
     /// The cluster IDs that the members report.
-    public var clusterIDs: Set<UInt64> { Set(members.compactMap { $0.status.answer?.answer.clusterID }) }
+    public var clusterIDs: Set<ClusterID> { Set(members.compactMap { $0.status.answer?.answer.clusterID }) }
 
     /// Whether a member reports another cluster ID than `clusterID`.
     ///
@@ -81,10 +81,10 @@ public struct ForeignEndpoint: Sendable, Equatable {
     /// The URL.
     public var endpoint: String
     /// The cluster that answers there.
-    public var clusterID: UInt64
+    public var clusterID: ClusterID
 
     /// Creates an endpoint.
-    public init(endpoint: String, clusterID: UInt64) {
+    public init(endpoint: String, clusterID: ClusterID) {
         self.endpoint = endpoint
         self.clusterID = clusterID
     }
@@ -95,7 +95,7 @@ public struct MemberHealth: Sendable, Equatable {
     /// The name, or the address if the name is unknown.
     public var name: String
     /// The member ID; nil if it is unknown.
-    public var id: UInt64?
+    public var id: MemberID?
     /// The URL that the controller connects to.
     public var endpoint: String
     /// Whether the member is a learner, which does not vote.
@@ -117,14 +117,14 @@ public struct MemberHealth: Sendable, Equatable {
     ///
     /// Unless it serves, the ID decides: an old member list can have a former member with the same name.
     public func isPromotion(of joining: MemberStatus) -> Bool {
-        name == joining.name && !isLearner && (isServing || id.map { String($0, radix: 16) } == joining.id)
+        name == joining.name && !isLearner && (isServing || id?.text == joining.id)
     }
 
     /// Whether a linearizable read succeeded; for a learner, a read of its own store.
     public var isServing: Bool { (isLearner ? serializableRead : linearizableRead).answer != nil }
 
     /// Creates a member without results of probes.
-    public init(name: String, id: UInt64?, endpoint: String, isLearner: Bool) {
+    public init(name: String, id: MemberID?, endpoint: String, isLearner: Bool) {
         self.name = name
         self.id = id
         self.endpoint = endpoint
@@ -139,13 +139,13 @@ public struct MemberHealth: Sendable, Equatable {
 /// A member's answer to a Status request (etcd's Maintenance.Status).
 public struct StatusSample: Sendable, Equatable {
     /// The cluster ID.
-    public var clusterID: UInt64
+    public var clusterID: ClusterID
     /// The member ID.
-    public var memberID: UInt64
+    public var memberID: MemberID
     /// The etcd version.
     public var version: String
     /// The member ID of the leader; 0 if the member knows none.
-    public var leader: UInt64
+    public var leader: MemberID
     /// Its raft term.
     public var raftTerm: UInt64
     /// Its committed raft index.
@@ -173,7 +173,8 @@ public struct StatusSample: Sendable, Equatable {
 
     /// Creates a sample.
     public init(
-        clusterID: UInt64, memberID: UInt64, version: String, leader: UInt64, raftTerm: UInt64, raftIndex: UInt64,
+        clusterID: ClusterID, memberID: MemberID, version: String, leader: MemberID, raftTerm: UInt64,
+        raftIndex: UInt64,
         raftAppliedIndex: UInt64, revision: Int64, dbSize: Int64, dbSizeInUse: Int64, isLearner: Bool,
         alarms: [RaisedAlarm] = [], errors: [String] = []
     ) {
@@ -196,7 +197,7 @@ public struct StatusSample: Sendable, Equatable {
 /// An alarm raised in a cluster.
 public struct RaisedAlarm: Sendable, Equatable {
     /// The member ID that all migrations of earlier versions used for a freeze: the letters `lodest` and two bytes.
-    public static let commonFreezeTag: UInt64 = 0x6c6f_6465_7374_0001
+    public static let commonFreezeTag: MemberID = 0x6c6f_6465_7374_0001
 
     /// The member ID of the alarm by which a migration freezes its source: the letters `lode` and four bytes of a hash
     /// of its uid.
@@ -207,14 +208,17 @@ public struct RaisedAlarm: Sendable, Equatable {
     ///
     /// - Parameter uid: the uid of the EtcdMigration.
     /// - Returns: the member ID.
-    public static func freezeTag(of uid: String) -> UInt64 {
+    public static func freezeTag(of uid: String) -> MemberID {
         // FNV-1a with 64 bits, folded to 32. Swift's own hashes differ between processes.
         let hash = uid.utf8.reduce(0xcbf2_9ce4_8422_2325 as UInt64) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
-        return 0x6c6f_6465 << 32 | UInt64(UInt32(truncatingIfNeeded: hash ^ hash >> 32))
+        return MemberID(0x6c6f_6465 << 32 | UInt64(UInt32(truncatingIfNeeded: hash ^ hash >> 32)))
     }
 
+    /// Whether an ID is the tag of any freeze.
+    public static func isFreezeTag(_ id: MemberID) -> Bool { id.rawValue >> 32 == 0x6c6f_6465 }
+
     /// Whether the alarm is the freeze of any migration, not the alarm of a member.
-    public var isFreeze: Bool { kind == .corrupt && memberID >> 32 == 0x6c6f_6465 }
+    public var isFreeze: Bool { kind == .corrupt && Self.isFreezeTag(memberID) }
 
     /// The types of alarms.
     public enum Kind: String, Sendable {
@@ -227,10 +231,10 @@ public struct RaisedAlarm: Sendable, Equatable {
     /// The type.
     public let kind: Kind
     /// The ID of the member that the alarm is about.
-    public let memberID: UInt64
+    public let memberID: MemberID
 
     /// Creates an alarm.
-    public init(kind: Kind, memberID: UInt64) {
+    public init(kind: Kind, memberID: MemberID) {
         self.kind = kind
         self.memberID = memberID
     }
@@ -244,7 +248,7 @@ extension HealthObservation {
         for one in raised {
             var alarm = ClusterAlarm()
             alarm.type = one.kind.rawValue
-            alarm.member = members.first { $0.id == one.memberID }?.name ?? String(one.memberID, radix: 16)
+            alarm.member = members.first { $0.id == one.memberID }?.name ?? one.memberID.text
             // Every member reports the alarms of the whole cluster.
             if !alarms.contains(alarm) { alarms.append(alarm) }
         }

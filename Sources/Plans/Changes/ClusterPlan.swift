@@ -126,7 +126,7 @@ package struct ClusterPlan {
         }
         return .act(
             ClusterAction(
-                .disarm, id: String(left, radix: 16), for: .operation,
+                .disarm, id: left.text, for: .operation,
                 because: "a user requested the end of a freeze whose migration has no record here"))
     }
 }

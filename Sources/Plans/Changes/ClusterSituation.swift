@@ -55,7 +55,7 @@ package struct ClusterSituation {
 
     /// The name of the leader; empty if it is unknown.
     package var leader: String {
-        let leader = voters.lazy.compactMap { $0.status.answer?.answer.leader }.first { $0 != 0 }
+        let leader = voters.lazy.compactMap { $0.status.answer?.answer.leader }.first { $0 != .noMember }
         return voters.first { $0.id == leader }?.name ?? ""
     }
 

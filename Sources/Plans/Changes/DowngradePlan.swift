@@ -82,6 +82,6 @@ struct DowngradePlan {
 
     private func action(_ type: ClusterAction.Kind, because reason: String) -> Decision? {
         guard let id = situation.voters.first(where: \.isServing)?.id else { return nil }
-        return .act(ClusterAction(type, id: String(id, radix: 16), for: .version, because: reason))
+        return .act(ClusterAction(type, id: id.text, for: .version, because: reason))
     }
 }

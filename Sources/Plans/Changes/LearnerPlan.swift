@@ -128,7 +128,7 @@ struct LearnerPlan {
         guard let other = unrecorded.first, let id = other.id else { return nil }
         return .act(
             ClusterAction(
-                .remove, other.name, id: String(id, radix: 16), for: .repair,
+                .remove, other.name, id: id.text, for: .repair,
                 because: "the record does not have the learner \(other.name)"))
     }
 
@@ -244,7 +244,7 @@ struct LearnerPlan {
     private func removal(of learner: MemberStatus, for cause: ClusterAction.Cause, because reason: String) -> Decision?
     {
         situation.probes(of: learner)?.id.map {
-            .act(ClusterAction(.remove, learner.name, id: String($0, radix: 16), for: cause, because: reason))
+            .act(ClusterAction(.remove, learner.name, id: $0.text, for: cause, because: reason))
         }
     }
 }

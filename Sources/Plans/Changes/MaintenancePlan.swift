@@ -86,7 +86,7 @@ struct MaintenancePlan {
 
     /// The defragmentation of the next member whose database has much free space; nil if there is none.
     private func hollowMember(by rule: DefragmentationRule) -> ClusterAction? {
-        let hollow = situation.voters.compactMap { member -> (name: String, id: UInt64, free: Int64)? in
+        let hollow = situation.voters.compactMap { member -> (name: String, id: MemberID, free: Int64)? in
             guard let sample = member.status.answer?.answer else { return nil }
             let free = sample.dbSize - sample.dbSizeInUse
             let last = situation.status.members.first { $0.name == member.name }?.defragmentationTime
@@ -98,7 +98,7 @@ struct MaintenancePlan {
         let name = situation.leaderLast(hollow.map(\.name)).first
         return hollow.first { $0.name == name }.map { member in
             ClusterAction(
-                .defragment, member.name, id: String(member.id, radix: 16), for: .maintenance,
+                .defragment, member.name, id: member.id.text, for: .maintenance,
                 because: "\(ByteCount(member.free).rounded) in the database of \(member.name) are free")
         }
     }

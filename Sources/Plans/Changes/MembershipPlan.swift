@@ -201,7 +201,7 @@ struct MembershipPlan {
     var intrusion: Decision? {
         let others = situation.voters.filter { voter in !situation.planned.contains { $0.name == voter.name } }
         guard !others.isEmpty else { return nil }
-        let names = others.map { "\($0.name.inert) (ID \(String($0.id ?? 0, radix: 16)))" }.joined(separator: ", ")
+        let names = others.map { "\($0.name.inert) (ID \($0.id ?? .noMember))" }.joined(separator: ", ")
         let removals = others.map { situation.metadata.command("remove-member \(situation.metadata.name) \($0.name)") }
         return .stop(
             reason: "UnplannedMembers",

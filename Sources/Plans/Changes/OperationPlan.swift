@@ -48,7 +48,7 @@ struct OperationPlan {
         guard let id = situation.listed.first(where: { $0.name == name })?.id else {
             return .complete(.succeeded, "\(name) is no longer a member of the cluster")
         }
-        let (hex, why) = (String(id, radix: 16), "a user requested the removal of \(name)")
+        let (hex, why) = (id.text, "a user requested the removal of \(name)")
         // A change of the leader for an operation would make the named member lead.
         guard name != situation.leader else {
             return .act(ClusterAction(.moveLeader, name, id: hex, for: .size, because: why))
@@ -92,7 +92,7 @@ struct OperationPlan {
         }
         return .act(
             ClusterAction(
-                isRestart ? .restart : .defragment, name, id: String(id, radix: 16), for: .operation,
+                isRestart ? .restart : .defragment, name, id: id.text, for: .operation,
                 because: "a user requested the \(isRestart ? "restart" : "defragmentation") of \(name)"))
     }
 
@@ -134,7 +134,7 @@ struct OperationPlan {
         }
         return .act(
             ClusterAction(
-                .moveLeader, leader, id: String(id, radix: 16), for: .operation,
+                .moveLeader, leader, id: id.text, for: .operation,
                 because: "a user requested that \(operation.members.first ?? "another member") leads"))
     }
 
@@ -166,7 +166,7 @@ struct OperationPlan {
         }
         return .act(
             ClusterAction(
-                .disarm, member.name, id: String(member.id, radix: 16), for: .operation,
+                .disarm, member.name, id: member.id.text, for: .operation,
                 because: "a user requested it"))
     }
 
@@ -195,7 +195,7 @@ struct OperationPlan {
 
 extension ClusterSituation {
     /// The members with an alarm, by ID; the name is empty if no member has the ID.
-    func members(with alarm: RaisedAlarm.Kind) -> [(id: UInt64, name: String)] {
+    func members(with alarm: RaisedAlarm.Kind) -> [(id: MemberID, name: String)] {
         let samples = (health?.members ?? []).compactMap { $0.status.answer?.answer }
         let ids = Set(samples.flatMap(\.alarms).filter { $0.kind == alarm && !$0.isFreeze }.map(\.memberID))
         return ids.sorted().map { id in (id, health?.members.first { $0.id == id }?.name ?? "") }

@@ -63,7 +63,7 @@ struct SpacePlan {
         guard !full.isEmpty else {
             return .act(
                 ClusterAction(
-                    .disarm, alarm.name, id: String(alarm.id, radix: 16), for: .space,
+                    .disarm, alarm.name, id: alarm.id.text, for: .space,
                     because: "every database has room again\(situation.missing)"))
         }
         let amount = situation.quota == nil ? "" : " of \(ByteCount(quota).rounded)"
@@ -77,7 +77,7 @@ struct SpacePlan {
             guard let one = full.first(where: { $0.name == name }) else { return nil }
             return .act(
                 ClusterAction(
-                    .defragment, one.name, id: String(one.sample.memberID, radix: 16), for: .space, because: why))
+                    .defragment, one.name, id: one.sample.memberID.text, for: .space, because: why))
         }
         // The other members free their space after the one that has answered.
         if age < (crowded.count < samples.count ? .seconds(60) : .seconds(2)) {

@@ -61,10 +61,10 @@ package struct Adoption: Equatable, Sendable {
                 clusters.isEmpty
                     ? "no write-ahead log can be read in \(own.map(\.path).joined(separator: ", "))"
                     : "the members of \(incarnation) belong to different etcd clusters: "
-                        + clusters.map { String($0, radix: 16) }.sorted().joined(separator: ", "))
+                        + clusters.map(\.text).sorted().joined(separator: ", "))
         }
         self.incarnation = incarnation
-        self.clusterID = String(clusterID, radix: 16)
+        self.clusterID = clusterID.text
         let all = Self.members(own, of: metadata.name)
         members = all.filter { !ClusterLearners.isName($0.name, of: metadata.name) }
         learners = all.filter { ClusterLearners.isName($0.name, of: metadata.name) && !$0.endpoint.isEmpty }

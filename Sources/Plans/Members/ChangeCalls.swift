@@ -11,12 +11,12 @@ package struct ChangeCalls: Equatable, Sendable {
         /// Gives a learner a vote after it has applied a new entry of the log.
         ///
         /// A follower forwards the call without the token, so only the leader is asked.
-        case promote(UInt64)
-        case remove(UInt64)
-        case update(UInt64, peerURL: String)
-        case moveLeader(from: UInt64, to: UInt64)
+        case promote(MemberID)
+        case remove(MemberID)
+        case update(MemberID, peerURL: String)
+        case moveLeader(from: MemberID, to: MemberID)
         /// Enables a downgrade to a minor version, or cancels it for nil, at a member that serves.
-        case downgrade(to: String?, at: UInt64)
+        case downgrade(to: String?, at: MemberID)
         /// The outcome of a retirement is the message of the result.
         case member(MemberEffect)
     }
@@ -50,7 +50,7 @@ package struct ChangeCalls: Equatable, Sendable {
     package init(
         for action: ClusterAction, in cluster: EtcdCluster, among confirmed: ConfirmedMembers?, culprits: [String] = []
     ) throws(ChangeRefusal) {
-        let id = UInt64(action.memberID, radix: 16)
+        let id = action.knownMemberID
         if action.type == .restart, !Self.needsList(for: action, in: cluster) {
             guard !Self.isRestartRepeated(action, in: cluster) else {
                 result.message = "restarted \(action.member)"
@@ -83,7 +83,7 @@ package struct ChangeCalls: Equatable, Sendable {
             result.message =
                 next.map { "\($0) leads instead of \(action.member)" } ?? "\(action.member) is not the leader"
         case .remove:
-            if let member = list.members.first(where: { $0.idText == action.memberID }) {
+            if let member = list.members.first(where: { $0.id == action.knownMemberID }) {
                 if !member.isLearner { try QuorumGuard.checkRemoval(of: member.id, among: list.voters) }
                 // A log that contains the member's own removal is of no use for a recovery.
                 let own = cluster.status.learners.filter { member.isLearner && member.peerURLs.contains($0.peerURL) }
@@ -169,11 +169,11 @@ package struct ChangeCalls: Equatable, Sendable {
         _ member: MemberStatus, _ cluster: EtcdCluster, _ list: ConfirmedMembers, culprits: [String]
     ) throws(ChangeRefusal) {
         if let known = list.members.first(where: { $0.peerURLs.contains(member.peerURL) }) {
-            result = ChangeResult(memberID: known.idText, message: "\(member.name) was added already")
+            result = ChangeResult(memberID: known.id.text, message: "\(member.name) was added already")
             return
         }
         try makeRoomForLearner(in: cluster, list)
-        if list.voters.count > 1, list.leader != 0, culprits.contains(String(list.leader, radix: 16)),
+        if list.voters.count > 1, list.leader != .noMember, culprits.contains(list.leader.text),
             handOver(to: list.successor(of: list.leader, except: culprits), in: list) == nil
         {
             throw ChangeRefusal(
@@ -200,7 +200,7 @@ package struct ChangeCalls: Equatable, Sendable {
         // etcd 3.6 can allow more.
         let stray = others.first { other in !cluster.hostedMembers.contains { other.peerURLs.contains($0.peerURL) } }
         guard let stray, others.count >= ClusterLearners.limit(with: cluster.spec.args) else { return }
-        let name = stray.name.isEmpty ? stray.idText : stray.name
+        let name = stray.name.isEmpty ? stray.id.text : stray.name
         let removal = cluster.metadata.command("remove-member \(cluster.metadata.name) \(name)")
         throw ChangeRefusal(
             reason: "UnplannedMembers",
@@ -216,7 +216,7 @@ package struct ChangeCalls: Equatable, Sendable {
             if let added = list.members.first(where: { $0.peerURLs.contains(member.peerURL) }) {
                 calls = [.remove(added.id)]
             }
-        } else if list.members.contains(where: { $0.idText == member.id }) {
+        } else if list.members.contains(where: { $0.id == member.knownID }) {
             // A member that loses its data must not return under its ID: it would have forgotten its votes.
             throw ChangeRefusal(
                 reason: "StillMember", description: "\(member.name) is still in the member list, so its data stays")
@@ -256,7 +256,7 @@ package struct ChangeCalls: Equatable, Sendable {
     private static func listed(
         _ action: ClusterAction, in list: ConfirmedMembers
     ) throws(ChangeRefusal) -> ConfirmedMembers.Entry {
-        guard let member = list.members.first(where: { $0.idText == action.memberID }) else {
+        guard let member = list.members.first(where: { $0.id == action.knownMemberID }) else {
             throw ChangeRefusal(reason: "MemberMissing", description: "\(action.member) is not in the member list")
         }
         return member

@@ -1,8 +1,10 @@
+package import Model
+
 /// The member list of a cluster, which a quorum has just confirmed, and which members serve.
 package struct ConfirmedMembers: Sendable {
     /// A member in the list.
     package struct Entry: Sendable {
-        package var id: UInt64
+        package var id: MemberID
         package var name: String
         package var peerURLs: [String]
         package var isLearner: Bool
@@ -13,23 +15,21 @@ package struct ConfirmedMembers: Sendable {
         package var applied: UInt64
 
         package init(
-            id: UInt64, name: String, peerURLs: [String], isLearner: Bool, answers: Bool, isServing: Bool,
+            id: MemberID, name: String, peerURLs: [String], isLearner: Bool, answers: Bool, isServing: Bool,
             applied: UInt64
         ) {
             (self.id, self.name, self.peerURLs, self.isLearner) = (id, name, peerURLs, isLearner)
             (self.answers, self.isServing, self.applied) = (answers, isServing, applied)
         }
-
-        var idText: String { String(id, radix: 16) }
     }
 
     package var members: [Entry]
-    /// The ID of the leader; 0 if it is unknown.
-    package var leader: UInt64
+    /// The ID of the leader; `noMember` if it is unknown.
+    package var leader: MemberID
     /// Whether the cluster rejects all writes because a database is full.
     package var isFull: Bool
 
-    package init(members: [Entry], leader: UInt64, isFull: Bool = false) {
+    package init(members: [Entry], leader: MemberID, isFull: Bool = false) {
         (self.members, self.leader, self.isFull) = (members, leader, isFull)
     }
 
@@ -41,9 +41,9 @@ package struct ConfirmedMembers: Sendable {
     var leaderAnswers: Bool { members.contains { $0.id == leader && $0.answers } }
 
     /// The member with the newest data, which leads instead of `member`; nil if that does not lead or no other one can.
-    package func successor(of member: UInt64?, except wrong: [String] = []) -> Entry? {
+    package func successor(of member: MemberID?, except wrong: [String] = []) -> Entry? {
         guard member == leader, leaderAnswers else { return nil }
-        return members.filter { $0.id != leader && !$0.isLearner && $0.isServing && !wrong.contains($0.idText) }
+        return members.filter { $0.id != leader && !$0.isLearner && $0.isServing && !wrong.contains($0.id.text) }
             .max { $0.applied < $1.applied }
     }
 }

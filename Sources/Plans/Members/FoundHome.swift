@@ -18,22 +18,22 @@ package struct FoundHome: Equatable, Sendable {
 
     /// The IDs in a write-ahead log.
     package struct Identity: Equatable, Sendable {
-        package var member: UInt64
-        package var cluster: UInt64
+        package var member: MemberID
+        package var cluster: ClusterID
 
-        package init(member: UInt64, cluster: UInt64) { (self.member, self.cluster) = (member, cluster) }
+        package init(member: MemberID, cluster: ClusterID) { (self.member, self.cluster) = (member, cluster) }
     }
 
     /// A member in the list of a database.
     package struct Entry: Equatable, Sendable {
-        package var id: UInt64
+        package var id: MemberID
         package var name: String
         /// Nil in etcd 3.5.1 and some other releases, which do not store it.
         package var clientURL: String?
         package var peerURL: String?
         package var isLearner: Bool
 
-        package init(id: UInt64, name: String, clientURL: String?, peerURL: String?, isLearner: Bool) {
+        package init(id: MemberID, name: String, clientURL: String?, peerURL: String?, isLearner: Bool) {
             (self.id, self.name, self.isLearner) = (id, name, isLearner)
             (self.clientURL, self.peerURL) = (clientURL, peerURL)
         }

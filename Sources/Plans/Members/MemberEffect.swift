@@ -100,7 +100,7 @@ package struct FormerMember: Equatable, Sendable {
     package init?(_ home: FoundHome, of cluster: EtcdCluster, among list: ConfirmedMembers, ports: [Int] = []) {
         guard let owner = home.owner, Self.isUnrecorded(owner, in: cluster, on: home.host), let identity = home.identity
         else { return nil }
-        let isOwn = String(identity.cluster, radix: 16) == cluster.status.clusterID
+        let isOwn = identity.cluster == cluster.status.knownClusterID
         let isListed = list.members.contains { $0.id == identity.member }
         guard isOwn ? !isListed : owner.incarnation != cluster.status.incarnation else { return nil }
         (name, incarnation, host, self.ports) = (owner.member, owner.incarnation, home.host, ports)

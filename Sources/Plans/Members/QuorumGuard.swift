@@ -1,12 +1,14 @@
+package import Model
+
 /// Proves that a quorum survives a change: a pure function of a member list that was just confirmed.
 package enum QuorumGuard {
     /// A voting member.
     package struct Voter: Equatable, Sendable {
-        package var id: UInt64
+        package var id: MemberID
         package var name: String
         package var isServing: Bool
 
-        package init(id: UInt64, name: String, isServing: Bool) {
+        package init(id: MemberID, name: String, isServing: Bool) {
             (self.id, self.name, self.isServing) = (id, name, isServing)
         }
     }
@@ -14,7 +16,7 @@ package enum QuorumGuard {
     /// Checks that the others can serve while a member is stopped.
     ///
     /// The only member of a cluster may be stopped, because there is no other way to change it.
-    package static func checkStop(of member: UInt64, among voters: [Voter]) throws(ChangeRefusal) {
+    package static func checkStop(of member: MemberID, among voters: [Voter]) throws(ChangeRefusal) {
         guard voters.count > 1, let stopped = voters.first(where: { $0.id == member }) else { return }
         let serving = voters.count { $0.id != member && $0.isServing }
         let quorum = voters.count / 2 + 1
@@ -29,7 +31,7 @@ package enum QuorumGuard {
     ///
     /// While the cluster rejects all writes because a database is full, the quorum may pause: without the
     /// defragmentation the writes would never be accepted again.
-    package static func checkDefragmentation(of member: UInt64, among voters: [Voter], isFull: Bool)
+    package static func checkDefragmentation(of member: MemberID, among voters: [Voter], isFull: Bool)
         throws(ChangeRefusal)
     {
         guard !isFull else { return }
@@ -37,7 +39,7 @@ package enum QuorumGuard {
     }
 
     /// Checks that the others have a quorum of their own after a member is removed.
-    package static func checkRemoval(of member: UInt64, among voters: [Voter]) throws(ChangeRefusal) {
+    package static func checkRemoval(of member: MemberID, among voters: [Voter]) throws(ChangeRefusal) {
         guard let removed = voters.first(where: { $0.id == member }) else { return }
         let rest = voters.filter { $0.id != member }
         let (serving, quorum) = (rest.count(where: \.isServing), rest.count / 2 + 1)

@@ -56,9 +56,9 @@ extension EtcdCluster {
     /// etcd rejects a new member that knows more or fewer members than there are, and others may have added or removed
     /// some. Their names do not matter to etcd, and a member that has never started has none, so they are named by their
     /// ID.
-    package func peers(in list: [(id: UInt64?, peerURLs: [String])]) -> [MemberPeer] {
+    package func peers(in list: [(id: MemberID?, peerURLs: [String])]) -> [MemberPeer] {
         let list = list.compactMap { entry in
-            entry.id.map { (id: String($0, radix: 16), peerURLs: entry.peerURLs) }
+            entry.id.map { (id: $0.text, peerURLs: entry.peerURLs) }
         }
         guard !list.isEmpty else { return [] }
         // The list may be older than the member that joins.

@@ -340,7 +340,7 @@ package struct MigrationStep {
         (status.lagRevisions, status.lag) = (0, .zero)
         if spec.cutover.freeze == .alarm {
             // The freeze now has this migration's own tag, also if it replaced a shared one.
-            status.freezeTag = step.record.freezeTagText
+            status.freezeTag = step.record.freezeTag.text
         } else {
             step.record.noteThaw()
         }
@@ -378,7 +378,7 @@ package struct MigrationStep {
         if !step.record.isSourceFrozen {
             step.record.noteThaw()
             // The source of a failover by an earlier version may have been in use for long.
-            status.freezeTag = step.record.freezeTagText
+            status.freezeTag = step.record.freezeTag.text
         }
         let loss = FailoverLoss(status, keeping: status.applied ?? 0)
         return end(

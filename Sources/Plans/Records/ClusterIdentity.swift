@@ -13,7 +13,7 @@ package struct ClusterIdentity {
         // either.
         guard let id = health.clusterID, health.clusterIDs.contains(id) else { return false }
         if health.expectedClusterID == nil, !health.strangers.isEmpty { return false }
-        let text = String(id, radix: 16)
+        let text = id.text
         let isAccepted = cluster.metadata.annotations[EtcdCluster.acceptedClusterID] == text
         if cluster.status.clusterID.isEmpty || isAccepted { cluster.status.clusterID = text }
         // The incarnation of a Local cluster names its data directories, so the controller assigns it.
@@ -67,6 +67,6 @@ package struct ClusterIdentity {
     /// Whether a member belongs to the cluster whose backup has this `incarnation`.
     package static func isMember(_ sample: StatusSample, of cluster: EtcdCluster, incarnation: String) -> Bool {
         let wanted = cluster.spec.provider == .imported ? incarnation : cluster.status.clusterID
-        return String(sample.clusterID, radix: 16) == wanted
+        return sample.clusterID.text == wanted
     }
 }

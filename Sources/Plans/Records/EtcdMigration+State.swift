@@ -27,10 +27,7 @@ extension EtcdMigration {
     }
 
     /// The member ID of the alarm by which this migration freezes its source.
-    package var freezeTag: UInt64 { RaisedAlarm.freezeTag(of: metadata.uid) }
-
-    /// The freeze tag as the record stores it.
-    package var freezeTagText: String { String(freezeTag, radix: 16) }
+    package var freezeTag: MemberID { RaisedAlarm.freezeTag(of: metadata.uid) }
 
     /// Whether the source may be frozen by an alarm of this migration, according to the record.
     ///
@@ -73,7 +70,7 @@ extension EtcdMigration {
     /// Stores that the source is frozen by this migration's alarm, or is about to be.
     package mutating func noteFreeze(at time: Timestamp) {
         status.freezeTime = time
-        status.freezeTag = freezeTagText
+        status.freezeTag = freezeTag.text
     }
 
     /// Stores that this migration does not freeze the source.

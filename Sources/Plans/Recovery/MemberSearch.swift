@@ -5,9 +5,9 @@ package enum MemberSearch {
     /// Why the hosts are asked.
     package struct Question: Equatable, Sendable {
         /// The member IDs that a serving quorum lists; nil if none serves.
-        package var listed: Set<UInt64>?
+        package var listed: Set<MemberID>?
 
-        package init(listed: Set<UInt64>?) { self.listed = listed }
+        package init(listed: Set<MemberID>?) { self.listed = listed }
     }
 
     /// What the hosts have answered.

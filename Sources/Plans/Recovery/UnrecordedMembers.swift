@@ -21,10 +21,10 @@ package struct UnrecordedMembers {
     ///
     /// - Parameter listed: The member IDs that a serving quorum lists; nil if none serves.
     /// - Returns: The members that belong to the cluster now.
-    package func missing(listed: Set<UInt64>?) -> [FoundHome] {
+    package func missing(listed: Set<MemberID>?) -> [FoundHome] {
         let own = found.filter { member in
             member.owner?.clusterUID == cluster.metadata.uid && member.incarnation == cluster.status.incarnation
-                && member.identity.map { String($0.cluster, radix: 16) } == cluster.status.clusterID
+                && member.identity?.cluster.text == cluster.status.clusterID
         }
         let recorded = cluster.status.members.compactMap(\.raftAppliedIndex).max() ?? 0
         let newest = Self.newestList(own).flatMap { list in
@@ -46,7 +46,7 @@ package struct UnrecordedMembers {
     ///   - adopted: The members by the newest member list in the files.
     ///   - listed: The member IDs that a serving quorum lists; nil if none serves.
     /// - Returns: The members, by name.
-    package func members(taking adopted: [MemberStatus], listed: Set<UInt64>?) -> [MemberStatus] {
+    package func members(taking adopted: [MemberStatus], listed: Set<MemberID>?) -> [MemberStatus] {
         let (missing, planned) = (missing(listed: listed), cluster.plannedMembers)
         let new = adopted.compactMap { member -> MemberStatus? in
             let home = missing.first { $0.name == member.name && $0.host == member.hostName }
@@ -55,7 +55,7 @@ package struct UnrecordedMembers {
                 return nil
             }
             var member = member
-            member.id = home?.identity.map { String($0.member, radix: 16) } ?? ""
+            member.id = home?.identity?.member.text ?? ""
             member.settings = planned.first?.settings
             if !member.version.isEmpty { member.settings?.version = member.version }
             let isLearner = home?.stored?.members.contains { $0.id == home?.identity?.member && $0.isLearner } ?? false

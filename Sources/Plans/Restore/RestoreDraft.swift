@@ -47,7 +47,7 @@ struct RestoreDraft {
         if phase == .restoring, cluster.isRaised(restore) {
             (restore.replacesData, cluster.status.clusterID) = (true, "")
         }
-        if let id = result.clusterID { cluster.status.clusterID = String(id, radix: 16) }
+        if let id = result.clusterID { cluster.status.clusterID = id.text }
         if phase == .opening {
             try facts.after(.members(.releaseFence(restore.fence)))
             (restore.fence, restore.isOpen) = ([:], true)

@@ -37,7 +37,7 @@ package struct RestoreResult: Sendable {
     /// By how much the revision was raised, if the record does not say it.
     package var revisionBump: Int64?
     /// The new cluster's ID, after its members have reported it.
-    package var clusterID: UInt64?
+    package var clusterID: ClusterID?
     /// Whether the members have keys of Kubernetes, after they were asked.
     package var isKubernetes: Bool?
     /// The data that is left of a cluster without quorum, after it was compared.
@@ -47,7 +47,7 @@ package struct RestoreResult: Sendable {
 
     package init(
         backup: DataFigures? = nil, seed: DataFigures? = nil, replayed: DataFigures? = nil, revisionBump: Int64? = nil,
-        clusterID: UInt64? = nil, isKubernetes: Bool? = nil, choices: [RecoveryChoice] = [],
+        clusterID: ClusterID? = nil, isKubernetes: Bool? = nil, choices: [RecoveryChoice] = [],
         damagedMembers: [String] = []
     ) {
         (self.backup, self.seed, self.replayed, self.revisionBump) = (backup, seed, replayed, revisionBump)

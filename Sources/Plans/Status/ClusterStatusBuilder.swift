@@ -81,7 +81,7 @@ package struct ClusterStatusBuilder {
             if health.isForeign(member), let id = member.status.answer?.answer.clusterID {
                 entry.phase = .unhealthy
                 entry.role = .unknown
-                entry.foreignClusterID = String(id, radix: 16)
+                entry.foreignClusterID = id.text
             }
             apply(processes[entry.name], to: &entry)
             seen.append(entry)

@@ -1,4 +1,5 @@
 import Etcd
+import Model
 public import Store
 
 extension EtcdCommitLog {
@@ -18,6 +19,6 @@ extension EtcdCommitLog {
         let answer = try await asking { (client) throws(EtcdError) in
             try await client.range(RangeRequest(.key(keys.head)), timeout: Self.callLimit)
         }
-        return String(answer.header.clusterID, radix: 16)
+        return answer.header.clusterID.text
     }
 }

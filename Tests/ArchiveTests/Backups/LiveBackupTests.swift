@@ -55,7 +55,7 @@ struct LiveBackupTests {
                 }
             }
             let plan = try await archive.prune(
-                orders, of: String(status.header.clusterID, radix: 16), keeping: RetentionPolicy(keepLast: 2))
+                orders, of: status.header.clusterID.text, keeping: RetentionPolicy(keepLast: 2))
             #expect(plan.removed.map(\.name) == ["b0", "b1", "b2"])
             #expect(try await archive.backups(of: orders).backups.map(\.name) == ["b4", "b3"])
         }

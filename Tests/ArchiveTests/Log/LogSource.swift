@@ -11,7 +11,7 @@ import Transport
 struct LogSource: Sendable {
     let etcd: RealEtcd
     let client: EtcdClient
-    let clusterID: UInt64
+    let clusterID: ClusterID
     let directory: String
     let backups: String
     let snapshot: String

@@ -110,17 +110,18 @@ struct CheckupSituations {
         let list = (1...trouble.voters).map { number in
             let isGhost = trouble.hasGhost && number == 1
             return ListedMember(
-                id: UInt64(number), name: isGhost ? "" : "orders-\(number)", peerURLs: ["http://127.0.0.1:\(number)"],
+                id: MemberID(UInt64(number)), name: isGhost ? "" : "orders-\(number)",
+                peerURLs: ["http://127.0.0.1:\(number)"],
                 clientURLs: isGhost ? [] : ["http://127.0.0.1:9\(number)"], isLearner: false)
         }
         let members = (1...3).map { number in
             var member = CheckupMember(
-                name: "orders-\(number - 1)", id: UInt64(number), endpoint: "http://127.0.0.1:9\(number)",
+                name: "orders-\(number - 1)", id: MemberID(UInt64(number)), endpoint: "http://127.0.0.1:9\(number)",
                 isLearner: false)
             let used = (8 << 20) + trouble.growth * round
             member.status = .answered(
                 StatusSample(
-                    clusterID: 7, memberID: UInt64(number), version: number == 1 ? trouble.version : "3.5.33",
+                    clusterID: 7, memberID: MemberID(UInt64(number)), version: number == 1 ? trouble.version : "3.5.33",
                     leader: 1,
                     raftTerm: 2, raftIndex: 10, raftAppliedIndex: 10, revision: trouble.revision,
                     dbSize: max(trouble.size, used),

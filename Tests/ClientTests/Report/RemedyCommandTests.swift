@@ -153,8 +153,8 @@ struct RemedyCommandTests {
     private static func sample(_ number: Int, _ random: inout SeededRandom) -> StatusSample {
         let isUsual = Int.random(in: 0..<8, using: &random) > 0
         var sample = StatusSample(
-            clusterID: isUsual ? 7 : 8, memberID: UInt64(number), version: "3.4.23",
-            leader: UInt64.random(in: 0...1, using: &random), raftTerm: 2, raftIndex: 10, raftAppliedIndex: 10,
+            clusterID: isUsual ? 7 : 8, memberID: MemberID(UInt64(number)), version: "3.4.23",
+            leader: MemberID(.random(in: 0...1, using: &random)), raftTerm: 2, raftIndex: 10, raftAppliedIndex: 10,
             revision: isUsual ? 5 : 6, dbSize: isUsual ? 1000 : 1 << 30, dbSizeInUse: 1000, isLearner: false)
         let alarms = [
             RaisedAlarm(kind: .noSpace, memberID: 1), RaisedAlarm(kind: .corrupt, memberID: 0),
@@ -173,7 +173,7 @@ struct RemedyCommandTests {
         let isDown = Int.random(in: 0..<6, using: &random) == 0
         let members = (1...3).map { number in
             var member = MemberHealth(
-                name: "orders-\(number - 1)", id: UInt64(number), endpoint: "http://127.0.0.1:\(number)",
+                name: "orders-\(number - 1)", id: MemberID(UInt64(number)), endpoint: "http://127.0.0.1:\(number)",
                 isLearner: false)
             guard !isDown else {
                 member.connection = .failed(EvidenceFailure(.unreachable, "connection refused"))

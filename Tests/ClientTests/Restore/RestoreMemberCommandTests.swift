@@ -10,9 +10,8 @@ struct RestoreMemberCommandTests {
         EtcdMember(id: 1, name: name, peerURLs: urls, clientURLs: [], isLearner: isLearner)
     }
 
-    private static func restoredID(from source: UInt64) -> String {
-        String(
-            RestoredCluster(members: [member("a", "http://a:1")], source: source, revision: 9, data: []).id, radix: 16)
+    private static func restoredID(from source: ClusterID) -> String {
+        RestoredCluster(members: [member("a", "http://a:1")], source: source, revision: 9, data: []).id.text
     }
 
     @Test(
@@ -81,9 +80,13 @@ struct RestoreMemberCommandTests {
             (member.name, member.revision) = (name, revision)
             return member
         }
-        #expect(MemberChoice.bump(joining: record, as: "own", from: 5, upTo: 2_000_000_000) { UInt64($0) } == bump)
+        #expect(
+            MemberChoice.bump(joining: record, as: "own", from: 5, upTo: 2_000_000_000) { ClusterID(UInt64($0)) }
+                == bump)
         #expect(MemberChoice.bump(joining: record, as: "own", from: 5, upTo: 2_000_000_000) { _ in 1 } == nil)
-        #expect(MemberChoice.bump(joining: record, as: "unlisted", from: 5, upTo: 2_000_000_000) { UInt64($0) } == nil)
+        #expect(
+            MemberChoice.bump(joining: record, as: "unlisted", from: 5, upTo: 2_000_000_000) { ClusterID(UInt64($0)) }
+                == nil)
     }
 
     @Test("A recovery accepts only a cluster that answers and was restored from the record's data")

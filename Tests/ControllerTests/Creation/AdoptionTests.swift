@@ -13,7 +13,7 @@ struct AdoptionTests {
     /// A home of the cluster `default/orders`; by default of a stopped member that knows itself.
     private static func candidate(
         _ index: Int, of incarnation: String = "a", pid: Int32? = nil, data: Bool = true, owner: String? = nil,
-        cluster: UInt64 = 0xc1, addresses: Bool = true, list: [EtcdMember]? = nil, at raft: UInt64 = 1
+        cluster: ClusterID = 0xc1, addresses: Bool = true, list: [EtcdMember]? = nil, at raft: UInt64 = 1
     ) throws -> FoundHome {
         let name = "orders-\(index)"
         let own = MemberAddresses(client: "http://127.0.0.1:\(10 + index)", peer: "http://127.0.0.1:\(20 + index)")
@@ -26,14 +26,14 @@ struct AdoptionTests {
                 owner: MemberIdentity(
                     cluster: owner ?? "default/orders", clusterUID: "old", incarnation: incarnation, member: name),
                 pid: pid, clientURL: pid == nil ? "" : own.client, peerURL: pid == nil ? "" : own.peer, holdsData: data),
-            identity: data ? RaftIdentity(member: UInt64(index + 1), cluster: cluster) : nil,
+            identity: data ? RaftIdentity(member: MemberID(UInt64(index + 1)), cluster: cluster) : nil,
             addresses: addresses ? own : nil, stored: data ? stored : nil
         ).facts(on: "")
     }
 
     private static func member(_ index: Int, client: Bool = true) -> EtcdMember {
         EtcdMember(
-            id: UInt64(index + 1), name: "orders-\(index)", peerURLs: ["http://127.0.0.1:\(20 + index)"],
+            id: MemberID(UInt64(index + 1)), name: "orders-\(index)", peerURLs: ["http://127.0.0.1:\(20 + index)"],
             clientURLs: client ? ["http://127.0.0.1:\(10 + index)"] : [])
     }
 

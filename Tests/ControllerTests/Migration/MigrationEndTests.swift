@@ -9,14 +9,15 @@ import Testing
 struct MigrationEndTests {
     private func end(_ voters: Int, serving: Int, versions: [String] = []) -> MigrationEnd {
         var members = (0..<voters).map { index in
-            var member = MemberHealth(name: "\(index)", id: UInt64(index + 1), endpoint: "", isLearner: false)
+            var member = MemberHealth(name: "\(index)", id: MemberID(UInt64(index + 1)), endpoint: "", isLearner: false)
             if index < serving { member.linearizableRead = .answered(.milliseconds(1)) }
             return member
         }
         members.append(MemberHealth(name: "learner", id: 99, endpoint: "", isLearner: true))
         for (index, version) in versions.enumerated() {
             let sample = StatusSample(
-                clusterID: 1, memberID: UInt64(index + 1), version: version, leader: 1, raftTerm: 1, raftIndex: 1,
+                clusterID: 1, memberID: MemberID(UInt64(index + 1)), version: version, leader: 1, raftTerm: 1,
+                raftIndex: 1,
                 raftAppliedIndex: 1, revision: 1, dbSize: 1, dbSizeInUse: 1, isLearner: false)
             members[index].status = .answered(Timed(sample, .milliseconds(1)))
         }

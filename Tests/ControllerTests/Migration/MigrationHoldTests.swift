@@ -109,7 +109,7 @@ struct MigrationHoldTests {
                 ($0.seesFreeze, $0.freezeLook) = (true, .done(.freeze(isActive: true)))
             }
             #expect(migration.status.freezeTime == Self.now)
-            #expect(migration.status.freezeTag == String(RaisedAlarm.freezeTag(of: migration.metadata.uid), radix: 16))
+            #expect(migration.status.freezeTag == RaisedAlarm.freezeTag(of: migration.metadata.uid).text)
             #expect(try await finalizers(parts) == ["lodestone.dev/test"])
         }
     }

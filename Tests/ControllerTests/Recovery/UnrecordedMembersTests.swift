@@ -29,7 +29,8 @@ struct UnrecordedMembersTests {
         var stored = StoredMembers()
         stored.index = index
         stored.members = list.map {
-            EtcdMember(id: UInt64($0 + 1), name: "orders-\($0)", peerURLs: ["http://h\($0):2"], clientURLs: [])
+            EtcdMember(
+                id: MemberID(UInt64($0 + 1)), name: "orders-\($0)", peerURLs: ["http://h\($0):2"], clientURLs: [])
         }
         let identity = MemberIdentity(
             cluster: "default/orders", clusterUID: owner, incarnation: incarnation, member: name)
@@ -37,7 +38,7 @@ struct UnrecordedMembersTests {
             home: MemberHome(
                 place: ["default", "orders", incarnation, name], below: "/data", owner: identity, pid: runs ? 9 : nil,
                 clientURL: "", holdsData: true),
-            identity: RaftIdentity(member: UInt64(number + 1), cluster: 0xc1),
+            identity: RaftIdentity(member: MemberID(UInt64(number + 1)), cluster: 0xc1),
             addresses: MemberAddresses(client: "http://h\(number):1", peer: "http://h\(number):2"), stored: stored)
         return found.facts(on: "h\(number)")
     }
@@ -57,8 +58,8 @@ struct UnrecordedMembersTests {
             ([home(0, list: [0], at: 5, of: "b")], nil, [], true),
             ([home(1, list: [1], at: 90, owner: "other")], nil, [], true),
             ([home(0, list: [0], at: 90)], nil, [], false),
-        ] as [([FoundHome], Set<UInt64>?, [String], Bool)])
-    func decision(found: [FoundHome], listed: Set<UInt64>?, missing: [String], isRefused: Bool) {
+        ] as [([FoundHome], Set<MemberID>?, [String], Bool)])
+    func decision(found: [FoundHome], listed: Set<MemberID>?, missing: [String], isRefused: Bool) {
         let unrecorded = UnrecordedMembers(of: Self.cluster, among: found)
         #expect(unrecorded.missing(listed: listed).map(\.name) == missing)
         #expect(((try? unrecorded.requireNoneServes()) == nil) == isRefused)

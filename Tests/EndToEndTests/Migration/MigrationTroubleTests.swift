@@ -147,7 +147,7 @@ struct MigrationTroubleTests {
             }
             let frozen = try #require(try await fixture.record(EtcdMigration.self, "orders-to-orders2"))
             let own = RaisedAlarm.freezeTag(of: frozen.metadata.uid)
-            #expect(frozen.status.freezeTag == String(own, radix: 16))
+            #expect(frozen.status.freezeTag == own.text)
             #expect(try await source.alarms() == [EtcdAlarm(memberID: own, kind: .corrupt)])
             let copy = try await fixture.waitForCluster("orders2").status.members[0].endpoint
             #expect(try await Etcdctl.attempt(copy, ["put", "a", "b"]).status == 0)

@@ -78,7 +78,7 @@ struct MemberRestoreTests {
                 #expect(try await late.get("after")?.modRevision == Self.raise + 4)
                 #expect(try await etcd.etcdctl("lease", "list").contains(lease))
                 let record = try #require(try await fixture.record(EtcdCluster.self, "prod"))
-                #expect(record.status.clusterID == String(try await late.status().header.clusterID, radix: 16))
+                #expect(try await late.status().header.clusterID.text == record.status.clusterID)
             }
         }
     }

@@ -1,5 +1,6 @@
 import Etcd
 import Glibc
+import Model
 import TestSupport
 import Testing
 import Transport

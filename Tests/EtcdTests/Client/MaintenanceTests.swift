@@ -1,5 +1,6 @@
 import Crypto
 import Etcd
+import Model
 import TestSupport
 import Testing
 

@@ -1,3 +1,4 @@
+import Model
 import TestSupport
 import Testing
 import Transport
@@ -14,7 +15,7 @@ struct MemberConnectionTests {
             defer { engine.shutdown() }
             var client = EtcdClient(engine: engine, endpoint: try Endpoint(url: etcd.endpoints[0]))
             let own = MemberKey(try await client.status().header)
-            let other = MemberKey(clusterID: own.clusterID, memberID: own.memberID ^ 1)
+            let other = MemberKey(clusterID: own.clusterID, memberID: MemberID(own.memberID.rawValue ^ 1))
             let refusal = await #expect(throws: EtcdError.self) {
                 _ = try await MemberConnection.open(to: other, through: client)
             }

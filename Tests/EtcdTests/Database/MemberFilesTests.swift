@@ -1,3 +1,4 @@
+import Model
 import TestSupport
 import Testing
 
@@ -22,8 +23,8 @@ struct MemberFilesTests {
             }
             let identities = try (0..<3).map(identity)
             #expect(Set(identities.map(\.member)).count == 3)
-            #expect(Set(identities.map(\.cluster)) == [try number("ClusterID")])
-            #expect(identities[0].member == (try number("MemberID")))
+            #expect(Set(identities.map(\.cluster)) == [ClusterID(try number("ClusterID"))])
+            #expect(identities[0].member == MemberID(try number("MemberID")))
 
             func database(_ index: Int) -> String { "\(etcd.members[index].dataDirectory)/member/snap/db" }
             // etcd 3.4 stores the index only together with a key.

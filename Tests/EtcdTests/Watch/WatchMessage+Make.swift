@@ -1,3 +1,4 @@
+import Model
 import Transport
 
 @testable import Etcd
@@ -7,12 +8,12 @@ extension WatchMessage {
     ///
     /// `events` are pairs of key and revision.
     static func make(
-        _ watchID: Int64, revision: Int64 = 100, cluster: UInt64 = 7, created: Bool = false, canceled: Bool = false,
+        _ watchID: Int64, revision: Int64 = 100, cluster: ClusterID = 7, created: Bool = false, canceled: Bool = false,
         compacted: Int64 = 0, reason: String = "", fragment: Bool = false, events: [(String, Int64)] = []
     ) throws -> WatchMessage {
         var writer = ProtobufWriter()
         writer.message(1) { header in
-            header.uint64(1, cluster)
+            header.uint64(1, cluster.rawValue)
             header.int64(3, revision)
         }
         writer.int64(2, watchID)

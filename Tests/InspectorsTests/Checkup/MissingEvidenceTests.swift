@@ -16,7 +16,7 @@ struct MissingEvidenceTests {
     private static func evidence(_ days: [Int64?]) -> CheckupEvidence {
         let members = days.enumerated().map { index, days in
             var member = CheckupMember(
-                name: "m\(index + 1)", id: UInt64(index + 1), endpoint: "https://10.0.0.\(index + 1):2379",
+                name: "m\(index + 1)", id: MemberID(UInt64(index + 1)), endpoint: "https://10.0.0.\(index + 1):2379",
                 isLearner: false)
             guard let days else {
                 member.status = .failed(EvidenceFailure(.unreachable, "connection refused"))

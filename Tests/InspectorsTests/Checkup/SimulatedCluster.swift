@@ -29,7 +29,8 @@ struct SimulatedCluster {
         members = (1...count).map { number in
             var member = Member(
                 status: StatusSample(
-                    clusterID: 7, memberID: UInt64(number), version: version, leader: 1, raftTerm: 2, raftIndex: 10,
+                    clusterID: 7, memberID: MemberID(UInt64(number)), version: version, leader: 1, raftTerm: 2,
+                    raftIndex: 10,
                     raftAppliedIndex: 10, revision: 5, dbSize: 10 << 20, dbSizeInUse: 8 << 20, isLearner: false))
             member.values = [
                 .processStart: 1000, QuotaCheck.quota: 2_147_483_648, SkewCheck.files: 30,
@@ -41,7 +42,7 @@ struct SimulatedCluster {
         }
         list = (1...count).map { number in
             ListedMember(
-                id: UInt64(number), name: "m\(number)", peerURLs: ["http://10.0.0.\(number):2380"],
+                id: MemberID(UInt64(number)), name: "m\(number)", peerURLs: ["http://10.0.0.\(number):2380"],
                 clientURLs: ["http://10.0.0.\(number):2379"], isLearner: false)
         }
     }

@@ -246,7 +246,7 @@ struct BackupSourceTests {
     private func member(_ name: String, leads: Bool = false, applied: UInt64 = 5000, serves: Bool = true)
         -> MemberHealth
     {
-        let id = UInt64(name.utf8.last ?? 0)
+        let id = MemberID(UInt64(name.utf8.last ?? 0))
         var member = MemberHealth(name: name, id: id, endpoint: "http://127.0.0.1:1", isLearner: false)
         member.status = .answered(
             Timed(

@@ -240,7 +240,7 @@ struct AbsencePlanTests {
     func pause() {
         func allows(isFull: Bool, _ serving: Bool...) -> Bool {
             let voters = serving.enumerated().map {
-                QuorumGuard.Voter(id: UInt64($0.offset), name: "m-\($0.offset)", isServing: $0.element)
+                QuorumGuard.Voter(id: MemberID(UInt64($0.offset)), name: "m-\($0.offset)", isServing: $0.element)
             }
             do throws(ChangeRefusal) {
                 try QuorumGuard.checkDefragmentation(of: 0, among: voters, isFull: isFull)

@@ -22,7 +22,8 @@ struct ChangeCallsTests {
     private static func list(_ states: String) -> ConfirmedMembers {
         let members = zip(UInt64(1)..., states).map { id, state in
             ConfirmedMembers.Entry(
-                id: id, name: state == "n" ? "" : "m-\(id)", peerURLs: ["peer-\(id)"], isLearner: "ln".contains(state),
+                id: MemberID(id), name: state == "n" ? "" : "m-\(id)", peerURLs: ["peer-\(id)"],
+                isLearner: "ln".contains(state),
                 answers: "sl".contains(state), isServing: "sl".contains(state), applied: id)
         }
         return ConfirmedMembers(members: members, leader: 1)
@@ -109,7 +110,7 @@ struct ChangeCallsTests {
     @Test("A home on a host that returns is retired only if its member has left this cluster")
     func formerMembers() {
         func isRetired(
-            on host: String = "b", uid: String = "u", in incarnation: String = "one", _ ids: (UInt64, UInt64)?
+            on host: String = "b", uid: String = "u", in incarnation: String = "one", _ ids: (MemberID, ClusterID)?
         )
             -> Bool
         {

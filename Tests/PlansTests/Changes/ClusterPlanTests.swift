@@ -37,8 +37,9 @@ struct ClusterPlanTests {
         _ name: String, in situation: inout ClusterSituation, serving: Bool = true, learner: Bool = false,
         revision: Int64 = 100, size: Int64 = 10, used: Int64? = nil, alarms: [RaisedAlarm] = []
     ) {
-        let id = UInt64(name.split(separator: "-").last.flatMap { Int($0) } ?? 0) + 1
-        var member = MemberHealth(name: name, id: id, endpoint: "http://127.0.0.1:\(id - 1)", isLearner: learner)
+        let id = MemberID((name.split(separator: "-").last.flatMap { UInt64($0) } ?? 0) + 1)
+        var member = MemberHealth(
+            name: name, id: id, endpoint: "http://127.0.0.1:\(id.rawValue - 1)", isLearner: learner)
         if serving {
             if learner {
                 member.serializableRead = .answered(.milliseconds(1))
@@ -176,7 +177,7 @@ struct ClusterPlanTests {
             } == "Retire m-2 Size")
     }
 
-    private static func led(by leader: UInt64, _ sample: StatusSample) -> StatusSample {
+    private static func led(by leader: MemberID, _ sample: StatusSample) -> StatusSample {
         var sample = sample
         sample.leader = leader
         return sample
@@ -311,7 +312,7 @@ struct ClusterPlanTests {
     func quorum() {
         func voters(_ serving: Bool...) -> [QuorumGuard.Voter] {
             serving.enumerated().map {
-                QuorumGuard.Voter(id: UInt64($0.offset), name: "m-\($0.offset)", isServing: $0.element)
+                QuorumGuard.Voter(id: MemberID(UInt64($0.offset)), name: "m-\($0.offset)", isServing: $0.element)
             }
         }
         func allows(_ check: () throws(ChangeRefusal) -> Void) -> Bool {

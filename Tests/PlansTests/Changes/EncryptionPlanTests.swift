@@ -31,7 +31,7 @@ struct EncryptionPlanTests {
                 member.settings?.trust = encrypted ? "t1" : ""
                 situation.status.members.append(member)
                 situation.processes[member.name] = ProcessView(pid: 1, newRestarts: 0, message: "")
-                let id = UInt64(number + 1)
+                let id = MemberID(UInt64(number + 1))
                 var seen = MemberHealth(name: member.name, id: id, endpoint: member.endpoint, isLearner: false)
                 seen.linearizableRead = .answered(.milliseconds(1))
                 let sample = StatusSample(

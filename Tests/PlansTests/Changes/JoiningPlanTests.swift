@@ -140,7 +140,7 @@ struct JoiningPlanTests {
     func others() {
         var cluster = EtcdCluster()
         cluster.status = ClusterPlanTests.situation().status
-        var list: [(id: UInt64?, peerURLs: [String])] = [
+        var list: [(id: MemberID?, peerURLs: [String])] = [
             (1, ["http://127.0.0.1:10"]), (2, ["http://127.0.0.1:99"]), (255, ["http://127.0.0.2:1"]),
             (9, ["http://127.0.0.1:12"]),
         ]

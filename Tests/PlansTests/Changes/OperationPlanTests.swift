@@ -102,7 +102,7 @@ struct OperationPlanTests {
     @Test("A freeze ends on request only if no migration here has made it")
     func freeze() {
         let tag = RaisedAlarm.freezeTag(of: "a")
-        func next(known: Set<UInt64>?) -> ClusterPlan.Decision {
+        func next(known: Set<MemberID>?) -> ClusterPlan.Decision {
             Self.decision(.disarm) { situation, _ in
                 ClusterPlanTests.observe(
                     "m-0", in: &situation, alarms: [RaisedAlarm(kind: .corrupt, memberID: tag)])
@@ -110,7 +110,7 @@ struct OperationPlanTests {
             }
         }
         #expect(Self.text(next(known: [])) == "Disarm  Operation")
-        for known in [nil, [tag]] as [Set<UInt64>?] {
+        for known in [nil, [tag]] as [Set<MemberID>?] {
             #expect(next(known: known) == .wait(reason: "Frozen", "a migration has frozen the cluster"))
         }
         let unasked = ClusterPlanTests.situation { situation in

@@ -58,7 +58,7 @@ struct SuspicionTests {
         var inspection = Self.inspection(.diverged, ["a": .consistent, "b": .consistent, "c": .diverged])
         inspection.status.evidence[2].id = "ff"
         var member = Self.member("c")
-        for (id, isAccused) in [(nil, true), (0xff, true), (0xfe, false)] as [(UInt64?, Bool)] {
+        for (id, isAccused) in [(nil, true), (0xff, true), (0xfe, false)] as [(MemberID?, Bool)] {
             member.id = id
             #expect(Suspicion(of: [inspection]).accuses(member) == isAccused)
         }

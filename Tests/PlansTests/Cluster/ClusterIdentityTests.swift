@@ -12,7 +12,7 @@ struct ClusterIdentityTests {
         return cluster
     }
 
-    private func seen(_ ids: UInt64...) -> HealthObservation {
+    private func seen(_ ids: ClusterID...) -> HealthObservation {
         HealthObservation(
             takenAt: .now,
             members: ids.enumerated().map { index, id in

@@ -70,8 +70,8 @@ struct ClusterStatusBuilderTests {
             (true, 3, ClusterPhase.running), (false, 3, .degraded),
             // The member list is unknown, or still has a former member with this name.
             (false, nil, .running), (false, 8, .running),
-        ] as [(Bool, UInt64?, ClusterPhase)])
-    func joiningMember(isLearner: Bool, listedID: UInt64?, phase: ClusterPhase) throws {
+        ] as [(Bool, MemberID?, ClusterPhase)])
+    func joiningMember(isLearner: Bool, listedID: MemberID?, phase: ClusterPhase) throws {
         let situation = ClusterPlanTests.situation {
             ClusterPlanTests.observe("m-2", in: &$0, serving: false)
             $0.status.members[2].joiningFor = .repair
@@ -108,7 +108,7 @@ struct ClusterStatusBuilderTests {
 
     @Test("A member of another cluster is shown as such and does not count")
     func foreignMember() {
-        func member(_ name: String, cluster: UInt64, revision: Int64) -> MemberHealth {
+        func member(_ name: String, cluster: ClusterID, revision: Int64) -> MemberHealth {
             var member = MemberHealth(name: name, id: 1, endpoint: "http://127.0.0.1:1", isLearner: false)
             let sample = StatusSample(
                 clusterID: cluster, memberID: 1, version: "3.4.23", leader: 1, raftTerm: 1, raftIndex: 1,

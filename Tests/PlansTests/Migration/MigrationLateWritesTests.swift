@@ -83,7 +83,7 @@ struct MigrationLateWritesTests {
     func inUse() {
         func mayFreeze(_ change: (inout EtcdMigration) -> Void) -> Bool {
             migration {
-                $0.status.freezeTag = $0.freezeTagText
+                $0.status.freezeTag = $0.freezeTag.text
                 change(&$0)
             }.mayFreezeReturned
         }

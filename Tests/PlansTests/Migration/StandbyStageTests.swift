@@ -109,7 +109,8 @@ struct StandbyStageTests {
         var cluster = Self.standby()
         let members = cluster.status.members.enumerated().map { index, member in
             var health = MemberHealth(
-                name: member.name, id: UInt64(index + 1), endpoint: cluster.status.address(of: member), isLearner: false
+                name: member.name, id: MemberID(UInt64(index + 1)), endpoint: cluster.status.address(of: member),
+                isLearner: false
             )
             if index < serving { health.linearizableRead = .answered(.milliseconds(1)) }
             return health

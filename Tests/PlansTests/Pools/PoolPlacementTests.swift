@@ -131,7 +131,7 @@ struct PoolPlacementTests {
         func calls(serving: UInt64) throws -> [ChangeCalls.Call] {
             let members = (UInt64(1)...3).map { id in
                 ConfirmedMembers.Entry(
-                    id: id, name: "orders-\(id - 1)", peerURLs: [], isLearner: false, answers: id <= serving,
+                    id: MemberID(id), name: "orders-\(id - 1)", peerURLs: [], isLearner: false, answers: id <= serving,
                     isServing: id <= serving, applied: 100 - id)
             }
             let list = ConfirmedMembers(members: members, leader: 1, isFull: false)

@@ -11,7 +11,7 @@ struct MemberSearchTests {
         var (cluster, builder) = (EtcdCluster(), ClusterStatusBuilder(now: situation.now))
         (cluster.spec, cluster.status) = (situation.spec, situation.status)
         (cluster.status.clusterID, builder.health, builder.processes) = ("9", situation.health, situation.processes)
-        let rows: [(MemberTrouble?, Set<UInt64>?)] = [
+        let rows: [(MemberTrouble?, Set<MemberID>?)] = [
             (nil, nil), (.environment, nil), (.dataLost, [1, 2, 3]), (.removed, [1, 2, 3]),
         ]
         for (trouble, listed) in rows {

@@ -1,4 +1,5 @@
 import Etcd
+import Model
 import Replication
 import TestSupport
 import Testing

@@ -1,4 +1,5 @@
 import Etcd
+import Model
 import TestSupport
 import Testing
 import Transport
@@ -89,7 +90,7 @@ struct ExactProofTests {
             }
             #expect(try await ClusterHead.read(pair).revision == revision)
             #expect(try await SourceFreeze(pair).isActive(), "also for a new process after a crash")
-            let other = SourceFreeze(pair, tag: SourceFreeze.commonTag + 1)
+            let other = SourceFreeze(pair, tag: MemberID(SourceFreeze.commonTag.rawValue + 1))
             #expect(try await !other.isActive())
             // A freeze cannot be lifted by another migration, and a frozen source cannot be frozen by a second one.
             try await other.deactivate()
@@ -100,7 +101,7 @@ struct ExactProofTests {
             try await other.activate(insteadOf: SourceFreeze.commonTag)
             #expect(try await other.isActive())
             #expect(try await !freeze.isActive())
-            try await freeze.activate(insteadOf: SourceFreeze.commonTag + 1)
+            try await freeze.activate(insteadOf: MemberID(SourceFreeze.commonTag.rawValue + 1))
             #expect(try await client.alarms().count == 1)
             try await freeze.deactivate()
             #expect(try await !freeze.isActive())

@@ -111,9 +111,9 @@ struct ChangeModel {
         do {
             switch call {
             case .add(let url):
-                let id = world.newID()
+                let id = MemberID(world.newID())
                 try raft.addLearner(id, at: url, now: life.now)
-                result.memberID = String(id, radix: 16)
+                result.memberID = id.text
             case .promote(let id):
                 life.require(
                     raft[id]?.name.contains("learner") != true, .learnersStay, "\(raft[id]?.name ?? "") is promoted")
@@ -147,7 +147,7 @@ struct ChangeModel {
 
     /// The work on databases and the change of the leader that a user requested.
     private func maintain(_ raft: Raft, _ list: ConfirmedMembers, _ action: ClusterAction) throws {
-        let id = UInt64(action.memberID, radix: 16) ?? 0
+        let id = action.knownMemberID ?? 0
         switch action.type {
         case .compact:
             raft.commit { state in

@@ -93,7 +93,7 @@ final class Observer {
                         || $0.peerURL == member.peerURL
                 } ?? cluster.status.learners.first { $0.peerURL == member.peerURL }
             member.clientURL = own?.endpoint ?? member.clientURL
-            if member.name.isEmpty { member.name = own?.name ?? String(member.id, radix: 16) }
+            if member.name.isEmpty { member.name = own?.name ?? member.id.text }
             return member
         }
         let learners = members.filter { $0.isLearner && cluster.status.learners.map(\.peerURL).contains($0.peerURL) }
@@ -116,7 +116,7 @@ final class Observer {
         var observation = HealthObservation(
             takenAt: world.life.now, members: members, membershipProblem: listing.problem,
             quota: cluster.spec.storage.quota ?? .gibibytes(2),
-            expectedClusterID: UInt64(cluster.status.clusterID, radix: 16))
+            expectedClusterID: cluster.status.knownClusterID)
         observation.removedMembers = cluster.status.members.filter { old in
             old.mayRun && !members.contains { $0.name == old.name || $0.endpoint == old.endpoint }
         }.map(\.name)

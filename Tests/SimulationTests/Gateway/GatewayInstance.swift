@@ -53,7 +53,7 @@ final class GatewayInstance {
     private func servingMember(of cluster: GatewayCluster) -> Home? {
         guard host.isOnline else { return nil }
         return cluster.members.lazy.compactMap { self.world.listener(at: $0.endpoint) }
-            .first { $0.serves && $0.data?.raft.idText == cluster.clusterID }
+            .first { $0.serves && $0.data?.raft.id.text == cluster.clusterID }
     }
 
     // MARK: The process

@@ -82,7 +82,7 @@ enum SinglePodEventScenario: Scenario {
         let (simulator, pools) = PodScenario.start(life) { $0.size = size }
         let events = PodEvents(simulator, pools)
         simulator.settle()
-        func members() -> [UInt64] { simulator.main.raft?.voters.map(\.id) ?? [] }
+        func members() -> [MemberID] { simulator.main.raft?.voters.map(\.id) ?? [] }
         func pods() -> [String] { pools.kubernetes.pods.map(\.uid) }
         let before = (members: members(), pods: pods())
         events.saveRecords()

@@ -110,7 +110,9 @@ struct Remains {
         guard remains.hasData, let data = data(of: remains.name, in: cluster) else { return .loss(of: remains) }
         // Every other damage spares the database, or does not stop an etcd without peers.
         let isLogDamaged = data.damage == .corrupt
-        guard data.damage == nil || data.id.isMultiple(of: 2) else { return .loss(of: remains, "its data is damaged") }
+        guard data.damage == nil || data.id.rawValue.isMultiple(of: 2) else {
+            return .loss(of: remains, "its data is damaged")
+        }
         let keys = data.state.keys
         var figures = SurvivingData(
             term: isLogDamaged ? 0 : 1, index: isLogDamaged ? 0 : data.state.index, revision: keys.revision,

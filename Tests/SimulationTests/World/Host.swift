@@ -82,7 +82,7 @@ final class Home {
         enum Damage { case corrupt, panics }
 
         unowned let raft: Raft
-        let id: UInt64
+        let id: MemberID
         var state: Raft.State
         var fileSize: Int64 = 1 << 20
         var damage: Damage?

@@ -43,7 +43,7 @@ struct Keyspace: Equatable {
 final class Raft {
     /// An entry of the member list.
     struct Member: Equatable {
-        let id: UInt64
+        let id: MemberID
         /// Empty until the member has started for the first time.
         var name: String
         var peerURL: String
@@ -66,18 +66,18 @@ final class Raft {
     /// Why etcd rejects a change of the member list for a moment.
     struct NotYet: Error, CustomStringConvertible { let description: String }
 
-    let id: UInt64
+    let id: ClusterID
     /// What decides the cluster ID: members with the same token and the same peers belong together.
     let origin: [String]
     /// The name of the record for which it was formed.
     let cluster: String
     var state: State
     /// The members that have had data, which must never take part again without it.
-    var started: Set<UInt64> = []
+    var started: Set<MemberID> = []
     /// How much of the log the leader has sent to each member.
-    var copied: [UInt64: UInt64] = [:]
+    var copied: [MemberID: UInt64] = [:]
     /// 0 without a quorum.
-    var leader: UInt64 = 0
+    var leader: MemberID = 0
     var term: UInt64 = 1
     /// The release line of the cluster, which follows the oldest member once all of them run.
     var line = EtcdVersion(0, 0, 0)
@@ -88,21 +88,20 @@ final class Raft {
     /// The homes whose processes take part now.
     var connected: [Home] = []
 
-    init(id: UInt64, origin: [String], cluster: String, members: [Member]) {
+    init(id: ClusterID, origin: [String], cluster: String, members: [Member]) {
         (self.id, self.origin, self.cluster, state) = (id, origin, cluster, State(members: members))
     }
 
-    var idText: String { String(id, radix: 16) }
     var voters: [Member] { state.members.filter { !$0.isLearner } }
     var hasQuorum: Bool { leader != 0 }
 
-    subscript(id: UInt64) -> Member? { state.members.first { $0.id == id } }
+    subscript(id: MemberID) -> Member? { state.members.first { $0.id == id } }
 
     /// The home of a member that takes part now.
-    func home(of id: UInt64) -> Home? { connected.first { $0.data?.id == id } }
+    func home(of id: MemberID) -> Home? { connected.first { $0.data?.id == id } }
 
     /// Whether more than half of these members take part.
-    func isQuorum(among voters: [Member], without absent: UInt64 = 0) -> Bool {
+    func isQuorum(among voters: [Member], without absent: MemberID = 0) -> Bool {
         voters.count { $0.id != absent && home(of: $0.id) != nil } * 2 > voters.count
     }
 
@@ -116,7 +115,7 @@ final class Raft {
         }
     }
 
-    func update(_ id: UInt64, _ change: (inout Member) -> Void) {
+    func update(_ id: MemberID, _ change: (inout Member) -> Void) {
         guard let index = state.members.firstIndex(where: { $0.id == id }) else { return }
         commit { change(&$0.members[index]) }
     }
@@ -138,7 +137,7 @@ final class Raft {
         return member.id == leader || now - since >= Self.healthInterval
     }
 
-    func addLearner(_ id: UInt64, at peerURL: String, now: Timestamp) throws {
+    func addLearner(_ id: MemberID, at peerURL: String, now: Timestamp) throws {
         guard voters.allSatisfy({ isSteady($0, at: now) }) else { throw NotYet(description: "unhealthy cluster") }
         if state.members.contains(where: \.isLearner) { throw ModelError("too many learner members in cluster") }
         if state.members.contains(where: { $0.peerURL == peerURL }) { throw ModelError("Peer URLs already exists") }
@@ -146,14 +145,14 @@ final class Raft {
     }
 
     /// The leader knows only how much of the log a learner has, not whether it still runs.
-    func promote(_ id: UInt64, hasIndex index: UInt64) throws {
+    func promote(_ id: MemberID, hasIndex index: UInt64) throws {
         guard self[id]?.isLearner ?? false else { throw ModelError("can only promote a learner member") }
         guard index * 10 >= state.index * 9 else { throw NotYet(description: "the learner is not in sync with leader") }
         update(id) { $0.isLearner = false }
     }
 
     /// A member that is away can always be removed.
-    func remove(_ id: UInt64, now: Timestamp) throws {
+    func remove(_ id: MemberID, now: Timestamp) throws {
         guard let member = self[id] else { throw ModelError("member not found") }
         if !member.isLearner, home(of: id) != nil {
             let steady = voters.count { isSteady($0, at: now) }

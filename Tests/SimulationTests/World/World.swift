@@ -62,7 +62,7 @@ final class World {
     func host(_ name: String) -> Host? { hosts.first { $0.name == name && !$0.isRemoved } }
 
     func raft(of cluster: EtcdCluster) -> Raft? {
-        guard let id = UInt64(cluster.status.clusterID, radix: 16) else { return nil }
+        guard let id = cluster.status.knownClusterID else { return nil }
         return rafts.first { $0.id == id }
     }
 
@@ -90,8 +90,8 @@ final class World {
     func raft(for home: Home, peers: [MemberPeer]) -> Raft {
         let origin = [home.incarnation] + peers.map(\.url).sorted()
         if let raft = rafts.first(where: { $0.origin == origin }) { return raft }
-        let members = peers.map { Raft.Member(id: newID(), name: $0.name, peerURL: $0.url) }
-        let raft = Raft(id: newID(), origin: origin, cluster: home.cluster, members: members)
+        let members = peers.map { Raft.Member(id: MemberID(newID()), name: $0.name, peerURL: $0.url) }
+        let raft = Raft(id: ClusterID(newID()), origin: origin, cluster: home.cluster, members: members)
         rafts.append(raft)
         return raft
     }
@@ -293,7 +293,7 @@ final class World {
             convert(raft)
             let voters = raft.voters
             guard raft.isQuorum(among: voters) else {
-                if raft.hasQuorum { life.note("cluster \(raft.idText) has no quorum") }
+                if raft.hasQuorum { life.note("cluster \(raft.id) has no quorum") }
                 raft.leader = 0
                 continue
             }

@@ -70,7 +70,7 @@ private struct CutOverCaller {
             return await votes(on: order, of: gateways)
         case .readAlarm: return .alarm(isActive: try await work.freeze(of: try await source()).isActive())
         case .raiseAlarm(let replacesSharedTag):
-            let former: UInt64? = replacesSharedTag ? SourceFreeze.commonTag : nil
+            let former: MemberID? = replacesSharedTag ? SourceFreeze.commonTag : nil
             return .raised(at: try await work.freeze(of: try await source()).activate(insteadOf: former) - start)
         case .liftAlarm: try await work.freeze(of: try await source()).deactivate()
         case .liftCopiedAlarm: try await work.freeze(of: try await destination()).deactivate()

@@ -76,7 +76,7 @@ struct KeyRemovalJob: MigrationJob {
 
     func run() async throws -> MigrationResult {
         guard migration.status.frozenRevision != nil, migration.status.proof?.verdict == .equal,
-            let id = UInt64(migration.status.sourceClusterID, radix: 16)
+            let id = ClusterID(text: migration.status.sourceClusterID)
         else {
             throw MigrationFailure(
                 "NotProven",

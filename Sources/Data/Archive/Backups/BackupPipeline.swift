@@ -14,11 +14,11 @@ public struct BackupPipeline: Sendable {
     /// The source of a snapshot, for the manifest.
     public struct Origin: Sendable {
         /// The etcd cluster ID.
-        public var clusterID: UInt64
+        public var clusterID: ClusterID
         /// The name of the member.
         public var memberName: String
         /// The ID of the member.
-        public var memberID: UInt64
+        public var memberID: MemberID
         /// The client URL of the member.
         public var endpoint: String
         /// The etcd version of the member.
@@ -34,7 +34,7 @@ public struct BackupPipeline: Sendable {
 
         /// Creates the description of a source.
         public init(
-            clusterID: UInt64, memberName: String, memberID: UInt64, endpoint: String, etcdVersion: String,
+            clusterID: ClusterID, memberName: String, memberID: MemberID, endpoint: String, etcdVersion: String,
             doubt: String = ""
         ) {
             self.clusterID = clusterID
@@ -109,7 +109,7 @@ public struct BackupPipeline: Sendable {
     ) async throws -> BackupManifest where Pieces.Element: SnapshotPiece {
         var manifest = BackupManifest()
         manifest.started = .nowAsStored
-        try await BackupClaim.require(String(origin.clusterID, radix: 16), of: id.cluster, in: storage)
+        try await BackupClaim.require(origin.clusterID.text, of: id.cluster, in: storage)
         try await makeRoom(for: id)
         let object = try id.key(of: form.objectName)
         let staged = try await storage.stage(object)
@@ -184,9 +184,9 @@ public struct BackupPipeline: Sendable {
         manifest.cluster.namespace = id.cluster.namespace
         manifest.cluster.name = id.cluster.name
         manifest.cluster.incarnation = id.cluster.incarnation
-        manifest.cluster.id = String(origin.clusterID, radix: 16)
+        manifest.cluster.id = origin.clusterID.text
         manifest.member.name = origin.memberName
-        manifest.member.id = String(origin.memberID, radix: 16)
+        manifest.member.id = origin.memberID.text
         manifest.member.endpoint = origin.endpoint
         manifest.etcdVersion = origin.etcdVersion
         manifest.doubt = origin.doubt

@@ -40,7 +40,7 @@ public struct ChangeLogRecorder: Sendable {
 
     private let log: ChangeLog
     private let members: EtcdEndpoints
-    private let clusterID: UInt64
+    private let clusterID: ClusterID
     private let options: Options
     private let reopen: (@Sendable () async throws -> ChangeLog)?
 
@@ -48,7 +48,7 @@ public struct ChangeLogRecorder: Sendable {
     ///
     /// `reopen` opens the log with the present credentials, for a storage that refuses the former ones.
     public init(
-        _ log: ChangeLog, of members: EtcdEndpoints, clusterID: UInt64, options: Options = Options(),
+        _ log: ChangeLog, of members: EtcdEndpoints, clusterID: ClusterID, options: Options = Options(),
         reopen: (@Sendable () async throws -> ChangeLog)? = nil
     ) {
         self.log = log
@@ -155,10 +155,10 @@ public struct ChangeLogRecorder: Sendable {
             remedy: "the log continues after the next backup")
     }
 
-    private func foreign(_ id: UInt64) -> ArchiveError {
+    private func foreign(_ id: ClusterID) -> ArchiveError {
         ArchiveError(
             .contradiction, "the change log of \(log.cluster)",
-            "etcd cluster \(String(id, radix: 16)) answers, but the log is of \(String(clusterID, radix: 16))")
+            "etcd cluster \(id) answers, but the log is of \(clusterID)")
     }
 
     /// The latest revision of the first member that answers; nil if no member answers.

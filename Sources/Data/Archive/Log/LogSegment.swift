@@ -50,7 +50,7 @@ public struct LogSegment: Sendable, Equatable {
     /// The revisions in the segment.
     public private(set) var name = LogSegmentName(after: 0, through: 0)
     /// The etcd cluster ID.
-    public private(set) var clusterID: UInt64 = 0
+    public private(set) var clusterID: ClusterID = 0
     /// The token of the cluster's incarnation.
     public private(set) var incarnation = ""
     /// The revisions, in order and without a gap.
@@ -114,7 +114,7 @@ public struct LogSegment: Sendable, Equatable {
                 var header = ProtobufReader(try reader.bytes(field))
                 while let field = try header.next() {
                     switch field.number {
-                    case 1: clusterID = try header.uint64(field)
+                    case 1: clusterID = ClusterID(try header.uint64(field))
                     case 2: incarnation = try header.string(field)
                     case 3: after = try header.int64(field)
                     default: try header.skip(field)

@@ -25,11 +25,11 @@ public struct LogSegmentWriter: Sendable {
     private var open: (revision: Int64, time: Timestamp)?
 
     /// Starts a segment of one incarnation of a cluster after a revision.
-    public init(of cluster: ClusterIncarnation, clusterID: UInt64, after: Int64) {
+    public init(of cluster: ClusterIncarnation, clusterID: ClusterID, after: Int64) {
         self.after = after
         through = after
         writer.message(1) { header in
-            header.uint64(1, clusterID)
+            header.uint64(1, clusterID.rawValue)
             header.string(2, cluster.incarnation)
             header.int64(3, after)
         }

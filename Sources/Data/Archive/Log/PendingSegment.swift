@@ -28,13 +28,13 @@ final class PendingSegment: Sendable {
     }
 
     private let cluster: ClusterIncarnation
-    private let clusterID: UInt64
+    private let clusterID: ClusterID
     private let limit: Int
     private let state: Mutex<State>
     private let grown = Wakeup()
     private let taken = Wakeup()
 
-    init(of cluster: ClusterIncarnation, clusterID: UInt64, after: Int64, limit: Int) {
+    init(of cluster: ClusterIncarnation, clusterID: ClusterID, after: Int64, limit: Int) {
         self.cluster = cluster
         self.clusterID = clusterID
         self.limit = limit

@@ -1,9 +1,11 @@
+public import Model
+
 /// Proves that the destination contains the selected keys of a source at one revision.
 ///
 /// A comparison without differences creates the proof. It can also be created again from stored values.
 public struct ComparisonProof: Sendable, Hashable {
     /// The source's cluster ID.
-    public let sourceID: UInt64
+    public let sourceID: ClusterID
     /// The compared revision of the source.
     public let sourceRevision: Int64
     /// The compared keys.
@@ -13,7 +15,7 @@ public struct ComparisonProof: Sendable, Hashable {
     ///
     /// The comparison must have found no difference and compared all selected keys of the source. A copy with the
     /// conflict policy Keep that met existing keys proves nothing about the source's values of these keys.
-    public init(sourceID: UInt64, sourceRevision: Int64, selection: KeySelection) {
+    public init(sourceID: ClusterID, sourceRevision: Int64, selection: KeySelection) {
         self.sourceID = sourceID
         self.sourceRevision = sourceRevision
         self.selection = selection

@@ -1,10 +1,12 @@
+import Model
+
 internal import Etcd
 
 /// Reads the selected keys of two clusters at fixed revisions, for several kinds of comparisons.
 struct ComparisonWalk: Sendable {
     /// The compared revisions, and the state of the copy at that revision of the destination.
     struct Pin: Sendable {
-        var sourceID: UInt64
+        var sourceID: ClusterID
         var sourceRevision: Int64
         var targetRevision: Int64
         /// The checkpoint of the copy that created the destination; nil without a copy.

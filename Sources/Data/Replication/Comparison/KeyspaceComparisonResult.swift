@@ -1,7 +1,9 @@
+public import Model
+
 /// The result of a comparison of two keyspaces.
 public struct KeyspaceComparisonResult: Sendable, Hashable {
     /// The source's cluster ID.
-    public var sourceID: UInt64
+    public var sourceID: ClusterID
     /// The compared revision of the source.
     public var sourceRevision: Int64
     /// The compared revision of the destination.

@@ -1,3 +1,5 @@
+public import Model
+
 /// The result of a comparison of two Kubernetes registries.
 public struct KubernetesComparisonResult: Sendable, Hashable {
     /// The number of objects of one resource in one namespace.
@@ -11,7 +13,7 @@ public struct KubernetesComparisonResult: Sendable, Hashable {
     }
 
     /// The source's cluster ID.
-    public var sourceID: UInt64
+    public var sourceID: ClusterID
     /// The compared revision of the source.
     public var sourceRevision: Int64
     /// The compared revision of the destination.

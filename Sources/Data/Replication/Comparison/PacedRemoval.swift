@@ -1,4 +1,5 @@
 public import Etcd
+import Model
 import Threads
 
 /// Deletes keys from a source after a comparison proved that the destination has them, in small batches with pauses.

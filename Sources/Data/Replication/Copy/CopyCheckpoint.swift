@@ -1,3 +1,5 @@
+import Model
+
 internal import Crypto
 internal import Model
 
@@ -18,7 +20,7 @@ struct CopyCheckpoint: Sendable, Hashable {
     /// The phase of the copy.
     var phase: Phase
     /// The source's cluster ID.
-    var sourceID: UInt64
+    var sourceID: ClusterID
     /// The revision of the source up to which all changes are written, while the copy follows the source.
     var revision: Int64 = 0
     /// Whether the revision after `revision` is partly written because it is too large for one transaction.
@@ -41,7 +43,7 @@ struct CopyCheckpoint: Sendable, Hashable {
     var encoded: [UInt8] {
         Array(
             """
-            {"phase":"\(phase.rawValue)","source":"\(String(sourceID, radix: 16))","revision":\(revision),\
+            {"phase":"\(phase.rawValue)","source":"\(sourceID)","revision":\(revision),\
             "partial":\(isPartial),"base":\(base),"policy":"\(policy.rawValue)","selection":"\(selection)",\
             "session":"\(session)"}
             """.utf8)
@@ -52,7 +54,7 @@ extension CopyCheckpoint {
     /// Reads the value of the key; nil if it is not a checkpoint.
     init?(decoding bytes: [UInt8]) {
         guard let value = try? Value(json: bytes), let phase = value["phase"]?.string.flatMap(Phase.init),
-            let sourceID = value["source"]?.string.flatMap({ UInt64($0, radix: 16) }),
+            let sourceID = value["source"]?.string.flatMap({ ClusterID(text: $0) }),
             let revision = value["revision"]?.integer, let isPartial = value["partial"]?.bool,
             let base = value["base"]?.integer, let policy = value["policy"]?.string.flatMap(ConflictPolicy.init),
             let selection = value["selection"]?.string, let session = value["session"]?.string

@@ -1,3 +1,5 @@
+import Model
+
 internal import Etcd
 
 extension CopyReplication {

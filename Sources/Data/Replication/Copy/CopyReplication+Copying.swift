@@ -1,4 +1,5 @@
 internal import Etcd
+import Model
 import Threads
 
 extension CopyReplication {

@@ -128,7 +128,7 @@ public struct CopyReplication: Sendable {
     }
 
     /// Requests the latest revision of the source every half second, to measure the lag.
-    private func sample(_ meter: CopyMeter, of clusterID: UInt64, _ history: SourceHistory) async throws {
+    private func sample(_ meter: CopyMeter, of clusterID: ClusterID, _ history: SourceHistory) async throws {
         while true {
             try await Task.sleep(for: .milliseconds(500))
             do {
@@ -144,10 +144,10 @@ public struct CopyReplication: Sendable {
     }
 
     /// The error for a source that is not the cluster with which the copy started.
-    static func otherSource(_ found: UInt64, expected: UInt64) -> ReplicationError {
+    static func otherSource(_ found: ClusterID, expected: ClusterID) -> ReplicationError {
         ReplicationError(
             .diverged, ReadOnlySource.subject,
-            "it is cluster \(String(found, radix: 16)), but the copy started from \(String(expected, radix: 16))",
+            "it is cluster \(found), but the copy started from \(expected)",
             remedy: "use the endpoints of the original source, or create another migration")
     }
 }

@@ -1,3 +1,5 @@
+import Model
+
 internal import Crypto
 internal import Etcd
 internal import Model
@@ -8,7 +10,7 @@ internal import Model
 /// is therefore never applied, and two processes cannot write at the same time.
 struct EtcdV2Checkpoint: Sendable, Hashable {
     /// The cluster ID of the source.
-    var sourceID: UInt64
+    var sourceID: ClusterID
     /// The index of the source up to which all changes are written; 0 before the first walk is complete.
     var index: UInt64 = 0
     /// The revision of the destination before the replication.
@@ -28,7 +30,7 @@ struct EtcdV2Checkpoint: Sendable, Hashable {
     /// The value of the key, as readable JSON.
     var encoded: [UInt8] {
         Value.object([
-            "source": .string(String(sourceID, radix: 16)), "index": .integer(Int64(clamping: index)),
+            "source": .string(sourceID.text), "index": .integer(Int64(clamping: index)),
             "base": .integer(base), "policy": .string(policy.rawValue), "mapping": .string(mapping),
             "session": .string(session),
         ]).jsonBytes
@@ -39,7 +41,7 @@ extension EtcdV2Checkpoint {
     /// Reads the value of the key; nil if it is not a checkpoint.
     init?(decoding bytes: [UInt8]) {
         guard let value = try? Value(json: bytes), let source = value["source"]?.string,
-            let sourceID = UInt64(source, radix: 16), let index = value["index"]?.integer,
+            let sourceID = ClusterID(text: source), let index = value["index"]?.integer,
             let base = value["base"]?.integer, let session = value["session"]?.string,
             let policy = value["policy"]?.string.flatMap(ConflictPolicy.init), let mapping = value["mapping"]?.string
         else { return nil }

@@ -1,3 +1,5 @@
+import Model
+
 internal import Etcd
 internal import Model
 
@@ -7,7 +9,7 @@ internal import Model
 final class EtcdV2Session {
     let replication: EtcdV2Replication
     let destination: EtcdV2Destination
-    let sourceID: UInt64
+    let sourceID: ClusterID
     var progress = EtcdV2Progress()
     var leases: EtcdV2Leases
     /// The hidden nodes that must be read by name.
@@ -57,7 +59,7 @@ final class EtcdV2Session {
     ///
     /// After that no other process can write to the destination.
     private static func takeOver(
-        _ replication: EtcdV2Replication, _ destination: EtcdV2Destination, _ sourceID: UInt64
+        _ replication: EtcdV2Replication, _ destination: EtcdV2Destination, _ sourceID: ClusterID
     ) async throws(ReplicationError) -> (checkpoint: EtcdV2Checkpoint, revision: Int64) {
         var attempt = 0
         while true {
@@ -76,7 +78,7 @@ final class EtcdV2Session {
 
     /// The checkpoint to write, and the revision of the existing one; 0 if there is none.
     private static func beginning(
-        _ replication: EtcdV2Replication, _ destination: EtcdV2Destination, _ sourceID: UInt64
+        _ replication: EtcdV2Replication, _ destination: EtcdV2Destination, _ sourceID: ClusterID
     ) async throws(ReplicationError) -> (checkpoint: EtcdV2Checkpoint, last: Int64) {
         if let (found, revision) = try await destination.checkpoint() {
             try check(found, sourceID, replication)
@@ -93,13 +95,13 @@ final class EtcdV2Session {
     }
 
     private static func check(
-        _ found: EtcdV2Checkpoint, _ sourceID: UInt64, _ replication: EtcdV2Replication
+        _ found: EtcdV2Checkpoint, _ sourceID: ClusterID, _ replication: EtcdV2Replication
     ) throws(ReplicationError) {
         guard found.sourceID == sourceID else {
             throw ReplicationError(
                 .diverged, EtcdV2Destination.subject,
                 "the migration named \(replication.name) was started with the cluster "
-                    + "\(String(found.sourceID, radix: 16)), but the source is \(String(sourceID, radix: 16))",
+                    + "\(found.sourceID), but the source is \(sourceID)",
                 remedy: "use another name, or the original source")
         }
         guard found.mapping == replication.mapping.digest else {

@@ -1,3 +1,5 @@
+import Model
+
 internal import Etcd
 
 /// Follows the changes of a v2 store from an index on, including those of hidden nodes.
@@ -25,7 +27,7 @@ struct EtcdV2Tail: Sendable {
     }
 
     let client: EtcdV2Client
-    let sourceID: UInt64
+    let sourceID: ClusterID
     let options: EtcdV2Replication.Options
     let mailbox: EtcdV2Mailbox<Item>
 

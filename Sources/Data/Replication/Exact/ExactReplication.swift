@@ -142,7 +142,7 @@ public struct ExactReplication: Sendable {
     /// Another controller has then filled the destination, with changes that it recorded on its own disk. The source
     /// usually still has those that are missing; if it has compacted them, the recorder reports that.
     private func resume() async throws {
-        let start: (clusterID: UInt64, base: Int64)?
+        let start: (clusterID: ClusterID, base: Int64)?
         do throws(EtcdError) {
             start = try await newStart()
         } catch {
@@ -165,7 +165,7 @@ public struct ExactReplication: Sendable {
     }
 
     /// Where the spool must begin; nil if its changes continue the destination, or if a new begin would not help.
-    private func newStart() async throws(EtcdError) -> (clusterID: UInt64, base: Int64)? {
+    private func newStart() async throws(EtcdError) -> (clusterID: ClusterID, base: Int64)? {
         let position = try await ClusterHead.read(destination).revision
         let isEmpty = spool.clusterID == 0
         if !isEmpty, position >= spool.base, position <= spool.last { return nil }

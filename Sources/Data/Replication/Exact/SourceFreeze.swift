@@ -1,4 +1,5 @@
 public import Etcd
+public import Model
 
 /// Freezes a source, so that it takes no writes, and unfreezes it.
 ///
@@ -13,7 +14,7 @@ public import Etcd
 /// freeze without a migration record stays, because another Lodestone may need it.
 public struct SourceFreeze: Sendable {
     /// The default tag, for a freeze without a specific owner: the letters `lodest` and two bytes.
-    public static let commonTag: UInt64 = 0x6c6f_6465_7374_0001
+    public static let commonTag: MemberID = RaisedAlarm.commonFreezeTag
 
     private let source: EtcdEndpoints
     private let alarm: EtcdAlarm
@@ -23,7 +24,7 @@ public struct SourceFreeze: Sendable {
     /// - Parameters:
     ///   - source: the members of the source.
     ///   - tag: the member ID of the alarm, which identifies the owner of the freeze. No member may have this ID.
-    public init(_ source: EtcdEndpoints, tag: UInt64 = commonTag) {
+    public init(_ source: EtcdEndpoints, tag: MemberID = commonTag) {
         self.source = source
         alarm = EtcdAlarm(memberID: tag, kind: .corrupt)
     }
@@ -46,7 +47,7 @@ public struct SourceFreeze: Sendable {
     /// - Throws: `ReplicationError` with `unsupported` if authentication is enabled, or if another alarm is active,
     ///   because the source then has another problem.
     @discardableResult
-    public func activate(insteadOf former: UInt64? = nil) async throws -> ContinuousClock.Instant {
+    public func activate(insteadOf former: MemberID? = nil) async throws -> ContinuousClock.Instant {
         guard try await !hasAuthentication() else {
             throw ReplicationError(
                 .unsupported, ClusterHead.name(source),
@@ -57,7 +58,7 @@ public struct SourceFreeze: Sendable {
         let replaced = raised.filter { $0.kind == .corrupt && $0.memberID == former && $0 != alarm }
         let others = raised.filter { $0 != alarm && !replaced.contains($0) }
         // All tags of Lodestone start with the letters `lode`.
-        guard !others.contains(where: { $0.kind == .corrupt && $0.memberID >> 32 == Self.commonTag >> 32 }) else {
+        guard !others.contains(where: { $0.kind == .corrupt && RaisedAlarm.isFreezeTag($0.memberID) }) else {
             throw ReplicationError(
                 .unsupported, ClusterHead.name(source), "another migration has frozen it",
                 remedy: "roll back or delete the other migration first")

@@ -187,11 +187,11 @@ public struct SourceRecorder: Sendable {
         }
     }
 
-    private func check(_ clusterID: UInt64) throws(ReplicationError) {
+    private func check(_ clusterID: ClusterID) throws(ReplicationError) {
         guard clusterID != spool.clusterID else { return }
         throw ReplicationError(
             .replaced, ClusterHead.name(source),
-            "cluster \(String(clusterID, radix: 16)) answers, but \(String(spool.clusterID, radix: 16)) was recorded",
+            "cluster \(clusterID) answers, but \(spool.clusterID) was recorded",
             remedy: "correct the endpoints, or start again with an empty directory")
     }
 

@@ -83,7 +83,8 @@ package struct ClusterActuator: Job {
         -> String?
     {
         switch call {
-        case .add(let url): return try await membership.client.memberAdd(peerURLs: [url], isLearner: true).member.idText
+        case .add(let url):
+            return try await membership.client.memberAdd(peerURLs: [url], isLearner: true).member.id.text
         case .promote(let id):
             try await requireFollowing(id, in: membership, clock)
             try await membership.leader.memberPromote(id)
@@ -103,7 +104,7 @@ package struct ClusterActuator: Job {
     }
 
     /// Adds an entry to the log, and gives a learner some time to apply it.
-    private func requireFollowing(_ id: UInt64, in membership: Membership, _ clock: any JobClock) async throws {
+    private func requireFollowing(_ id: MemberID, in membership: Membership, _ clock: any JobClock) async throws {
         let leader = try membership.leader
         let before = try await leader.status().raftIndex
         // A cluster with a full database rejects the proposal, but its log grows nevertheless.
@@ -121,7 +122,7 @@ package struct ClusterActuator: Job {
     // MARK: Databases
 
     private func disarm() async throws -> ChangeResult {
-        guard let id = UInt64(action.memberID, radix: 16) else { return ChangeResult() }
+        guard let id = action.knownMemberID else { return ChangeResult() }
         // A freeze is an alarm of no member.
         let isFreeze = action.member.isEmpty && RaisedAlarm(kind: .corrupt, memberID: id).isFreeze
         try await membership().client.deactivateAlarm(EtcdAlarm(memberID: id, kind: isFreeze ? .corrupt : .noSpace))
@@ -132,7 +133,7 @@ package struct ClusterActuator: Job {
     /// Rewrites a member's database without its free pages, and proves that the member serves again.
     private func defragment(_ drain: GatewayDrain, _ clock: any JobClock) async throws -> ChangeResult {
         let (membership, client) = try await connect()
-        guard let id = UInt64(action.memberID, radix: 16) else { return ChangeResult() }
+        guard let id = action.knownMemberID else { return ChangeResult() }
         try ChangeCalls.checkDefragmentation(by: action, among: membership.list)
         let before = try await withMember(id, at: client) { try await $0.status() }
         // The disk of a member that others run is unknown.
@@ -180,21 +181,21 @@ package struct ClusterActuator: Job {
     private func moveLeaderOnRequest(_ drain: GatewayDrain) async throws -> ChangeResult {
         let (membership, leader) = try await connect()
         guard let name = cluster.status.operation?.members.first else {
-            let next = try await handOver(from: UInt64(action.memberID, radix: 16), in: membership, drain)
+            let next = try await handOver(from: action.knownMemberID, in: membership, drain)
             return ChangeResult(
                 message: next.map { "\($0) leads instead of \(action.member)" } ?? "the leader changed already")
         }
         guard let target = membership.list.voters.first(where: { $0.name == name }), target.isServing else {
             throw ChangeRefusal(reason: "MemberMissing", description: "\(name) does not serve, so it cannot lead")
         }
-        try await moveLeader(from: UInt64(action.memberID, radix: 16) ?? 0, at: leader, to: target.id, drain)
+        try await moveLeader(from: action.knownMemberID ?? .noMember, at: leader, to: target.id, drain)
         return ChangeResult(message: "\(name) leads instead of \(action.member)")
     }
 
     /// The confirmed members, and a connection to the one that a change is about.
     private func connect() async throws -> (Membership, EtcdClient) {
         let membership = try await membership()
-        guard let id = UInt64(action.memberID, radix: 16), let client = membership.clients[id],
+        guard let id = action.knownMemberID, let client = membership.clients[id],
             membership.list.members.contains(where: { $0.id == id })
         else {
             throw ChangeRefusal(
@@ -206,8 +207,8 @@ package struct ClusterActuator: Job {
 
     /// Checks that a member belongs to the cluster of the record: another one may answer at an Imported address.
     private func requireOwn(_ client: EtcdClient) async throws {
-        let found = String(try await client.status().header.clusterID, radix: 16)
-        guard found == cluster.status.clusterID else {
+        let found = try await client.status().header.clusterID
+        guard found == cluster.status.knownClusterID else {
             throw ChangeRefusal(
                 reason: "ForeignCluster",
                 description: "the members belong to cluster \(found), not to \(cluster.status.clusterID)")
@@ -245,7 +246,7 @@ package struct ClusterActuator: Job {
             guard answers.contains(false) else { return }
             // A member that does not serve at all has another problem, which the plan handles.
             guard answers.contains(true) else { return }
-            if let id = UInt64(member.id, radix: 16) {
+            if let id = member.knownID {
                 try QuorumGuard.checkStop(of: id, among: try await membership().list.voters)
             }
             try await executor.perform(.restart(member), for: cluster)
@@ -273,7 +274,7 @@ package struct ClusterActuator: Job {
     /// Transfers the leadership from a member to the one with the newest data.
     ///
     /// - Returns: The name of the new leader; nil if the member does not lead or no other member can.
-    private func handOver(from member: UInt64?, in membership: Membership, _ drain: GatewayDrain) async throws
+    private func handOver(from member: MemberID?, in membership: Membership, _ drain: GatewayDrain) async throws
         -> String?
     {
         guard let next = membership.list.successor(of: member) else { return nil }
@@ -281,16 +282,17 @@ package struct ClusterActuator: Job {
         return next.name
     }
 
-    private func moveLeader(from id: UInt64, at leader: EtcdClient, to next: UInt64, _ drain: GatewayDrain) async throws
+    private func moveLeader(from id: MemberID, at leader: EtcdClient, to next: MemberID, _ drain: GatewayDrain)
+        async throws
     {
         try await drain.holdingWrites { try await withMember(id, at: leader) { try await $0.moveLeader(to: next) } }
     }
 
     /// Does work on one member, over a connection on which the member has proven its ID.
     private func withMember<Answer: Sendable>(
-        _ id: UInt64, at client: EtcdClient, _ work: @escaping @Sendable (MemberConnection) async throws -> Answer
+        _ id: MemberID, at client: EtcdClient, _ work: @escaping @Sendable (MemberConnection) async throws -> Answer
     ) async throws -> Answer {
-        let member = MemberKey(clusterID: UInt64(cluster.status.clusterID, radix: 16) ?? 0, memberID: id)
+        let member = MemberKey(clusterID: cluster.status.knownClusterID ?? 0, memberID: id)
         return try await BlockingTask.run {
             try await work(try await MemberConnection.open(to: member, through: client))
         }

@@ -9,7 +9,7 @@ package struct Membership: Sendable {
     /// A member that serves.
     let client: EtcdClient
     /// The clients of all members that answer.
-    let clients: [UInt64: EtcdClient]
+    let clients: [MemberID: EtcdClient]
 
     var leader: EtcdClient {
         get throws(ChangeRefusal) {
@@ -47,7 +47,7 @@ package struct MembershipReader: Sendable {
         let target = try await target(cluster)
         finder.refresh(cluster.displayName)
         let health = await observer.observe(target, named: cluster.displayName, timeout: Self.patience)
-        var clients: [UInt64: EtcdClient] = [:]
+        var clients: [MemberID: EtcdClient] = [:]
         for member in health.members where member.status.answer != nil {
             if let id = member.id { clients[id] = try finder.client(for: member.endpoint, of: target) }
         }
@@ -67,7 +67,7 @@ package struct MembershipReader: Sendable {
         }
         return Membership(
             list: ConfirmedMembers(
-                members: members, leader: samples.first { $0.memberID == id }?.leader ?? 0,
+                members: members, leader: samples.first { $0.memberID == id }?.leader ?? .noMember,
                 isFull: samples.contains { sample in sample.alarms.contains { $0.kind == .noSpace } }),
             client: client, clients: clients)
     }

@@ -1,4 +1,4 @@
-import Model
+public import Model
 
 extension EtcdClient {
     /// The members of the cluster.
@@ -35,8 +35,8 @@ extension EtcdClient {
     ///
     /// Its data directory can never be used in this cluster again.
     @discardableResult
-    public func memberRemove(_ id: UInt64, timeout: Duration? = nil) async throws(EtcdError) -> EtcdMemberList {
-        try await call(.memberRemove, timeout: timeout) { $0.uint64(1, id) }
+    public func memberRemove(_ id: MemberID, timeout: Duration? = nil) async throws(EtcdError) -> EtcdMemberList {
+        try await call(.memberRemove, timeout: timeout) { $0.uint64(1, id.rawValue) }
     }
 
     /// Promotes a learner to a voting member.
@@ -46,8 +46,8 @@ extension EtcdClient {
     ///
     /// - Throws: `EtcdError` with `learnerNotReady`, or `notLearner` if it is already a voting member.
     @discardableResult
-    public func memberPromote(_ id: UInt64, timeout: Duration? = nil) async throws(EtcdError) -> EtcdMemberList {
-        try await call(.memberPromote, timeout: timeout) { $0.uint64(1, id) }
+    public func memberPromote(_ id: MemberID, timeout: Duration? = nil) async throws(EtcdError) -> EtcdMemberList {
+        try await call(.memberPromote, timeout: timeout) { $0.uint64(1, id.rawValue) }
     }
 
     /// Changes the peer URLs of a member.
@@ -55,10 +55,10 @@ extension EtcdClient {
     /// Before etcd 3.5.31 and 3.6.12 this also promotes a learner (etcd PR 21737), so never call it for a learner.
     @discardableResult
     public func memberUpdate(
-        _ id: UInt64, peerURLs: [String], timeout: Duration? = nil
+        _ id: MemberID, peerURLs: [String], timeout: Duration? = nil
     ) async throws(EtcdError) -> EtcdMemberList {
         try await call(.memberUpdate, timeout: timeout) { writer in
-            writer.uint64(1, id)
+            writer.uint64(1, id.rawValue)
             for url in peerURLs { writer.string(2, url) }
         }
     }

@@ -1,4 +1,4 @@
-import Model
+public import Model
 import Transport
 
 extension EtcdClient {
@@ -75,8 +75,8 @@ extension EtcdClient {
     ///
     /// - Throws: `EtcdError` with `notLeader`, or `badLeaderTransferee` if the target member has no vote or does not
     ///   exist.
-    public func moveLeader(to member: UInt64, timeout: Duration? = nil) async throws(EtcdError) {
-        let _: HeaderResponse = try await call(.moveLeader, timeout: timeout) { $0.uint64(1, member) }
+    public func moveLeader(to member: MemberID, timeout: Duration? = nil) async throws(EtcdError) {
+        let _: HeaderResponse = try await call(.moveLeader, timeout: timeout) { $0.uint64(1, member.rawValue) }
     }
 
     private func alarm(
@@ -84,7 +84,7 @@ extension EtcdClient {
     ) async throws(EtcdError) -> [EtcdAlarm] {
         let response: AlarmResponse = try await call(.alarm, timeout: timeout) { writer in
             writer.uint64(1, action.rawValue)
-            writer.uint64(2, alarm?.memberID ?? 0)
+            writer.uint64(2, alarm?.memberID.rawValue ?? 0)
             writer.uint64(3, alarm?.kind.rawValue ?? 0)
         }
         return response.alarms

@@ -1,4 +1,4 @@
-import Model
+public import Model
 public import Transport
 
 /// A client of one member of an etcd cluster.
@@ -29,7 +29,7 @@ public struct EtcdClient: Sendable {
     /// The answer of another member is the error `otherMember`. For calls that change a member, use `MemberConnection`.
     public var member: MemberKey?
     /// Whether the answers of the cluster with an ID must not be used; nil if all may.
-    public var isBarred: (@Sendable (_ clusterID: UInt64) -> Bool)?
+    public var isBarred: (@Sendable (_ clusterID: ClusterID) -> Bool)?
 
     /// Whether all small idempotent calls use one connection.
     private let sharesConnection: Bool

@@ -1,4 +1,4 @@
-import Model
+package import Model
 import Transport
 
 /// One connection on which a member has proven its ID, for calls that change this member alone.
@@ -56,9 +56,9 @@ package final class MemberConnection {
     }
 
     /// Transfers the leadership from the member to another one.
-    package func moveLeader(to other: UInt64) async throws(EtcdError) {
+    package func moveLeader(to other: MemberID) async throws(EtcdError) {
         var writer = ProtobufWriter()
-        writer.uint64(1, other)
+        writer.uint64(1, other.rawValue)
         _ = try await call(.moveLeader, writer.bytes, timeout: client.timeout)
     }
 

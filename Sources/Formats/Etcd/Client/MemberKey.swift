@@ -1,14 +1,15 @@
+public import Model
 import Transport
 
 /// A member of a cluster, by the IDs that the header of every answer contains.
 public struct MemberKey: Sendable, Hashable {
     /// The ID of the cluster.
-    public let clusterID: UInt64
+    public let clusterID: ClusterID
     /// The ID of the member.
-    public let memberID: UInt64
+    public let memberID: MemberID
 
     /// Creates an identity.
-    public init(clusterID: UInt64, memberID: UInt64) {
+    public init(clusterID: ClusterID, memberID: MemberID) {
         (self.clusterID, self.memberID) = (clusterID, memberID)
     }
 
@@ -29,7 +30,7 @@ public struct MemberKey: Sendable, Hashable {
     func mistaken(for other: ResponseHeader, at url: String, wasSent: Sent) -> EtcdError {
         EtcdError(
             .otherMember,
-            "member \(String(other.memberID, radix: 16)) answers instead of \(String(memberID, radix: 16)); use a URL "
+            "member \(other.memberID) answers instead of \(memberID); use a URL "
                 + "that leads to one member alone", endpoint: url, wasSent: wasSent, isIdempotent: true)
     }
 }

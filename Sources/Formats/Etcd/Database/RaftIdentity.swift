@@ -1,3 +1,4 @@
+public import Model
 import System
 
 /// The IDs at the beginning of a member's write-ahead log.
@@ -5,12 +6,12 @@ import System
 /// etcd writes them when the member is created, and repeats them in each file of the log. They never change.
 public struct RaftIdentity: Sendable, Hashable {
     /// The member ID.
-    public var member: UInt64
+    public var member: MemberID
     /// The cluster ID.
-    public var cluster: UInt64
+    public var cluster: ClusterID
 
     /// Creates the IDs of a member.
-    public init(member: UInt64, cluster: UInt64) {
+    public init(member: MemberID, cluster: ClusterID) {
         self.member = member
         self.cluster = cluster
     }
@@ -36,6 +37,6 @@ public struct RaftIdentity: Sendable, Hashable {
             }
         }
         guard ids[0] != 0, ids[1] != 0 else { return nil }
-        (member, cluster) = (ids[0], ids[1])
+        self.init(member: MemberID(ids[0]), cluster: ClusterID(ids[1]))
     }
 }

@@ -95,7 +95,7 @@ extension DatabaseFile {
     static func member(
         _ entry: Page.Entry, _ fault: (String) -> DatabaseError
     ) throws(DatabaseError) -> EtcdMember {
-        guard let id = UInt64(String(decoding: entry.key, as: UTF8.self), radix: 16) else {
+        guard let id = MemberID(text: String(decoding: entry.key, as: UTF8.self)) else {
             throw fault("the key of a member is not its ID")
         }
         let document: Value

@@ -1,4 +1,4 @@
-import Model
+public import Model
 import Transport
 
 /// An answer of a member's v2 store.
@@ -6,7 +6,7 @@ public struct EtcdV2Answer: Sendable {
     /// The index of the store: the number of changes so far (`X-Etcd-Index`).
     public let index: UInt64
     /// The ID of the cluster (`X-Etcd-Cluster-Id`).
-    public let clusterID: UInt64
+    public let clusterID: ClusterID
     /// The requested node.
     public let node: EtcdV2Node
 }
@@ -16,12 +16,12 @@ public struct EtcdV2Answer: Sendable {
 /// Errors of the store have them as well.
 struct EtcdV2Head: Sendable {
     let index: UInt64
-    let clusterID: UInt64
+    let clusterID: ClusterID
 
     /// Reads the header fields; nil if the answer does not come from a v2 store.
     init?(_ head: HTTPClientHead) {
         guard let index = head.header("X-Etcd-Index").flatMap({ UInt64($0) }),
-            let cluster = head.header("X-Etcd-Cluster-Id").flatMap({ UInt64($0, radix: 16) })
+            let cluster = head.header("X-Etcd-Cluster-Id").flatMap({ ClusterID(text: $0) })
         else { return nil }
         self.index = index
         clusterID = cluster

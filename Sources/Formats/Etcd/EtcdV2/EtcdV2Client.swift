@@ -1,4 +1,4 @@
-import Model
+public import Model
 import Synchronization
 public import Transport
 
@@ -80,7 +80,7 @@ public struct EtcdV2Client: Sendable {
     /// The index of the store and the ID of its cluster.
     ///
     /// - Throws: `EtcdV2Error`, with `disabled` if the member has no v2 store.
-    public func index(isQuorum: Bool = false) async throws(EtcdV2Error) -> (index: UInt64, clusterID: UInt64) {
+    public func index(isQuorum: Bool = false) async throws(EtcdV2Error) -> (index: UInt64, clusterID: ClusterID) {
         // The node does not exist, so the answer is very small. Its header contains the index.
         let target = "/v2/keys/_lodestone-asks-for-the-index" + (isQuorum ? "?quorum=true" : "")
         return try await perform { (client) throws(EtcdV2Error) in

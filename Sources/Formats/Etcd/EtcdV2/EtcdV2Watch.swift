@@ -1,4 +1,4 @@
-import Model
+package import Model
 import Synchronization
 import Transport
 
@@ -9,7 +9,7 @@ package final class EtcdV2Watch: Sendable {
     /// The index of the member at the start of the watch.
     package let index: UInt64
     /// The ID of the cluster.
-    package let clusterID: UInt64
+    package let clusterID: ClusterID
     /// The URL of the member.
     package let endpoint: String
     private let stream: HTTPClientStream

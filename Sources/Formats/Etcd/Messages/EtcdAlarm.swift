@@ -1,3 +1,5 @@
+public import Model
+
 /// An alarm of a cluster, which stays active until it is disarmed.
 public struct EtcdAlarm: Sendable, Hashable {
     /// The kind of an alarm.
@@ -27,12 +29,12 @@ public struct EtcdAlarm: Sendable, Hashable {
     }
 
     /// The member that caused the alarm; 0 if etcd does not know it.
-    public var memberID: UInt64
+    public var memberID: MemberID
     /// The kind of the alarm.
     public var kind: Kind
 
     /// Creates an alarm.
-    public init(memberID: UInt64, kind: Kind) {
+    public init(memberID: MemberID, kind: Kind) {
         self.memberID = memberID
         self.kind = kind
     }
@@ -44,7 +46,7 @@ extension EtcdAlarm: DecodableMessage {
         var reader = ProtobufReader(bytes)
         while let field = try reader.next() {
             switch field.number {
-            case 1: memberID = try reader.uint64(field)
+            case 1: memberID = MemberID(try reader.uint64(field))
             case 2: kind = Kind(rawValue: try reader.uint64(field))
             default: try reader.skip(field)
             }

@@ -1,9 +1,11 @@
+public import Model
+
 /// A member in the member list of a cluster.
 public struct EtcdMember: Sendable, Hashable {
     /// The member ID.
     ///
     /// The tools of etcd print it in hexadecimal.
-    public var id: UInt64 = 0
+    public var id: MemberID = 0
     /// The name; empty until the member has started for the first time.
     public var name = ""
     /// The URLs for other members.
@@ -15,7 +17,7 @@ public struct EtcdMember: Sendable, Hashable {
 
     /// Creates a member.
     public init(
-        id: UInt64 = 0, name: String = "", peerURLs: [String] = [], clientURLs: [String] = [], isLearner: Bool = false
+        id: MemberID = 0, name: String = "", peerURLs: [String] = [], clientURLs: [String] = [], isLearner: Bool = false
     ) {
         self.id = id
         self.name = name
@@ -23,9 +25,6 @@ public struct EtcdMember: Sendable, Hashable {
         self.clientURLs = clientURLs
         self.isLearner = isLearner
     }
-
-    /// The member ID as the tools of etcd print it.
-    public var idText: String { String(id, radix: 16) }
 }
 
 extension EtcdMember: DecodableMessage {
@@ -33,7 +32,7 @@ extension EtcdMember: DecodableMessage {
         var reader = ProtobufReader(bytes)
         while let field = try reader.next() {
             switch field.number {
-            case 1: id = try reader.uint64(field)
+            case 1: id = MemberID(try reader.uint64(field))
             case 2: name = try reader.string(field)
             case 3: peerURLs.append(try reader.string(field))
             case 4: clientURLs.append(try reader.string(field))

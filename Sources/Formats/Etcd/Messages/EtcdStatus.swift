@@ -1,4 +1,4 @@
-import Model
+public import Model
 
 /// The status of one member.
 public struct EtcdStatus: Sendable, Hashable {
@@ -13,7 +13,7 @@ public struct EtcdStatus: Sendable, Hashable {
     /// Defragmentation releases the rest.
     public var databaseSizeInUse: Int64 = 0
     /// The leader from the view of this member; 0 if it has none.
-    public var leader: UInt64 = 0
+    public var leader: MemberID = .noMember
     /// The index of the last raft entry that this member knows to be committed.
     public var raftIndex: UInt64 = 0
     /// The index of the last raft entry that this member has applied.
@@ -40,7 +40,7 @@ public struct EtcdStatus: Sendable, Hashable {
     package init(message: UnsafeRawBufferPointer) throws(ProtobufError) { try self.init(decoding: message) }
 
     /// Whether the member is the leader.
-    public var isLeader: Bool { leader != 0 && leader == header.memberID }
+    public var isLeader: Bool { leader != .noMember && leader == header.memberID }
 }
 
 extension EtcdStatus: DecodableMessage {
@@ -51,7 +51,7 @@ extension EtcdStatus: DecodableMessage {
             case 1: header = try reader.message(ResponseHeader.self, field)
             case 2: version = try reader.string(field)
             case 3: databaseSize = try reader.int64(field)
-            case 4: leader = try reader.uint64(field)
+            case 4: leader = MemberID(try reader.uint64(field))
             case 5: raftIndex = try reader.uint64(field)
             case 6: raftTerm = try reader.uint64(field)
             case 7: raftAppliedIndex = try reader.uint64(field)

@@ -6,7 +6,7 @@ struct Timeline {
     private struct Subject: Hashable {
         var kind: LogEvent.Kind
         var source: Int?
-        var leader: UInt64?
+        var leader: MemberID?
         var term: Int64?
         var cause: String?
     }
@@ -30,7 +30,7 @@ struct Timeline {
     private var dropped: Int = 0
     private var counts: [LogEvent.Kind: Int64] = [:]
     /// The member whose log each source is; nil for a source with the lines of several members.
-    private var members: [Int: UInt64?] = [:]
+    private var members: [Int: MemberID?] = [:]
     /// The sources whose last crash the runtime of Go can still repeat.
     private var crashing: Set<Int> = []
 
@@ -88,7 +88,7 @@ struct Timeline {
                 kind: entry.line.kind, time: entry.first.map { Timestamp(nanosecondsSinceEpoch: $0) },
                 until: entry.last.map { Timestamp(nanosecondsSinceEpoch: $0) }, count: entry.count,
                 source: name(entry.source), longest: entry.line.duration.map { .nanoseconds($0) },
-                leader: entry.line.leader.map { String($0, radix: 16) }, leaderSource: logs.min().flatMap(name),
+                leader: entry.line.leader?.text, leaderSource: logs.min().flatMap(name),
                 term: entry.line.term, cause: entry.subject.cause)
         }
     }

@@ -1,3 +1,5 @@
+import Model
+
 /// What one line of etcd means for the analysis.
 enum LogEntry {
     case request(RequestLine)
@@ -50,8 +52,8 @@ struct EventLine {
     /// In nanoseconds.
     var duration: Int64?
     /// The ID of the member that wrote the line.
-    var member: UInt64?
-    var leader: UInt64?
+    var member: MemberID?
+    var leader: MemberID?
     var term: Int64?
     var crash: CrashLine?
 
@@ -80,9 +82,9 @@ struct EventLine {
         return event
     }
 
-    private static func takeID(_ rest: inout Bytes) -> UInt64? {
+    private static func takeID(_ rest: inout Bytes) -> MemberID? {
         let digits = rest.take { $0.hexadecimal != nil }
         guard (1...16).contains(digits.count) else { return nil }
-        return (0..<digits.count).reduce(0) { $0 << 4 | UInt64(digits[$1].hexadecimal ?? 0) }
+        return MemberID((0..<digits.count).reduce(0) { $0 << 4 | UInt64(digits[$1].hexadecimal ?? 0) })
     }
 }

@@ -13,10 +13,10 @@ struct MemberView: Equatable {
     }
 
     var health: Health = .down
-    /// Its ID; 0 if it has never reported its status.
-    var id: UInt64 = 0
-    /// The ID of its leader; 0 if it has none, or if the gateway may not read its status.
-    var leader: UInt64 = 0
+    /// Its ID; `noMember` if it has never reported its status.
+    var id: MemberID = .noMember
+    /// The ID of its leader; `noMember` if it has none, or if the gateway may not read its status.
+    var leader: MemberID = .noMember
     var term: UInt64 = 0
     var hasLeader: Bool = false
     var isDrained: Bool = false
@@ -54,12 +54,12 @@ struct Routes: Equatable {
         let serving = members.indices.filter { members[$0].serves }
         // A leader that was cut off keeps its role for a while, but in a lower term.
         let term = serving.map { members[$0].term }.max() ?? 0
-        let current = serving.filter { members[$0].term == term || members[$0].id == 0 }
-        leader = current.first { members[$0].id != 0 && members[$0].id == members[$0].leader }
+        let current = serving.filter { members[$0].term == term || members[$0].id == .noMember }
+        leader = current.first { members[$0].id != .noMember && members[$0].id == members[$0].leader }
         followers = current.filter { index in
             let follower = members[index]
             let awaitsElection = members.contains {
-                $0.id != 0 && $0.id == follower.leader && !$0.serves && now - $0.servedAt < Self.electionTime
+                $0.id != .noMember && $0.id == follower.leader && !$0.serves && now - $0.servedAt < Self.electionTime
             }
             return index != leader && !follower.isDrained && !awaitsElection
         }

@@ -115,8 +115,8 @@ final class StatusProbe: CallSink {
     private func read(_ message: UnsafeRawBufferPointer) {
         guard let status = try? EtcdStatus(message: message) else { return member.fail("its status is damaged") }
         let wanted = member.cluster?.settings.clusterID ?? ""
-        guard wanted.isEmpty || UInt64(wanted, radix: 16) == status.header.clusterID else {
-            member.fail("it belongs to the cluster \(String(status.header.clusterID, radix: 16)), not to \(wanted)")
+        guard wanted.isEmpty || ClusterID(text: wanted) == status.header.clusterID else {
+            member.fail("it belongs to the cluster \(status.header.clusterID), not to \(wanted)")
             return loop.dispatcher.rescue(from: member)
         }
         isDenied = false
@@ -128,7 +128,7 @@ final class StatusProbe: CallSink {
         (member.view.id, member.view.leader) = (status.header.memberID, status.leader)
         member.view.term = status.raftTerm
         guard !status.isLearner else { return member.fail("it is a learner") }
-        answered(hasLeader: status.leader != 0)
+        answered(hasLeader: status.leader != .noMember)
         if hasChanged { member.cluster?.probeAll() }
     }
 
@@ -137,7 +137,10 @@ final class StatusProbe: CallSink {
         token = []
         // The Maintenance service of etcd 3.4 and 3.5 reports these errors with the code Unknown.
         let texts = ["user name is empty", "permission denied", "invalid auth token", "revision of auth store is old"]
-        guard [.permissionDenied, .unauthenticated].contains(result.code) || texts.contains(where: result.message.hasSuffix) else {
+        guard
+            [.permissionDenied, .unauthenticated].contains(result.code)
+                || texts.contains(where: result.message.hasSuffix)
+        else {
             if result == .deadlineExceeded || result == .interrupted { return }
             return member.fail("it does not report its status (\(result.message))")
         }
@@ -147,13 +150,18 @@ final class StatusProbe: CallSink {
             return hurry()
         }
         // Tokens expire. What is known stays until the next login has had its chance.
-        if login == nil { (member.view.id, member.view.leader, member.view.term, member.database) = (0, 0, 0, nil) }
+        if login == nil {
+            member.view.id = .noMember
+            member.view.leader = .noMember
+            member.view.term = 0
+            member.database = nil
+        }
         answered(hasLeader: true)
     }
 
     private func answered(hasLeader: Bool) {
         member.view.hasLeader = hasLeader
-        if hasLeader { member.view.servedAt = loop.now } else { member.view.leader = 0 }
+        if hasLeader { member.view.servedAt = loop.now } else { member.view.leader = .noMember }
         member.note(.up, problem: hasLeader ? nil : "it has no leader")
     }
 

@@ -1,4 +1,5 @@
 import Etcd
+import Model
 
 /// The fields of a member's watch answer that stand before its events.
 struct WatchHead: Equatable {
@@ -44,8 +45,8 @@ struct WatchHead: Equatable {
     func encoded(id: Int64) -> [UInt8] {
         var writer = ProtobufWriter(capacity: 64)
         writer.message(1) {
-            $0.uint64(1, header.clusterID)
-            $0.uint64(2, header.memberID)
+            $0.uint64(1, header.clusterID.rawValue)
+            $0.uint64(2, header.memberID.rawValue)
             $0.int64(3, header.revision)
             $0.uint64(4, header.raftTerm)
         }

@@ -156,6 +156,6 @@ public final class ReachControl: Sendable {
             !reach.rights(for: subject, since: created).allSatisfy(grants.allows)
         }
         return BarredAddresses(
-            urls: { isBarred(.address($0)) }, clusters: { isBarred(.clusterID(String($0, radix: 16))) })
+            urls: { isBarred(.address($0)) }, clusters: { isBarred(.clusterID($0.text)) })
     }
 }

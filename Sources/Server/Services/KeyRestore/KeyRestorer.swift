@@ -235,7 +235,7 @@ package struct KeyRestorer: Sendable {
         let header = try await members.perform(rounds: 2) { (client) throws(EtcdError) in
             try await client.range(RangeRequest(.key("health"), content: .countOnly)).header
         }
-        guard UInt64(cluster.status.clusterID, radix: 16) == header.clusterID else {
+        guard cluster.status.knownClusterID == header.clusterID else {
             throw KeyRestoreError.conflict(
                 "the cluster at the endpoints of EtcdCluster \"\(cluster.metadata.name)\" is not the one in its status; "
                     + "see \(cluster.metadata.command("report \(cluster.metadata.name)"))")

@@ -39,12 +39,12 @@ public final class KeyBrowser: Sendable {
 
     /// The latest revision of a cluster, from the first member of this cluster that answers.
     private static func revision(of cluster: EtcdCluster, _ clients: [EtcdClient]) async -> Int64? {
-        let (request, id) = (RangeRequest(.key([0]), content: .countOnly), cluster.status.clusterID)
+        let (request, id) = (RangeRequest(.key([0]), content: .countOnly), cluster.status.knownClusterID)
         return await withTaskGroup(of: Int64?.self) { group in
             for client in clients {
                 group.addTask {
                     let header = try? await client.range(request, timeout: .seconds(2)).header
-                    return header.flatMap { String($0.clusterID, radix: 16) == id ? $0.revision : nil }
+                    return header.flatMap { $0.clusterID == id ? $0.revision : nil }
                 }
             }
             defer { group.cancelAll() }

@@ -1,3 +1,5 @@
+public import Model
+
 /// The result of comparing two clusters at one revision.
 public struct ExactEvidence: Sendable, Hashable {
     /// The hash of one member's key-value store.
@@ -5,7 +7,7 @@ public struct ExactEvidence: Sendable, Hashable {
         /// The URL of the member.
         public var endpoint: String
         /// The ID of the member.
-        public var memberID: UInt64
+        public var memberID: MemberID
         /// The `HashKV` of the member at the compared revision.
         public var hash: UInt32
         /// The revision of its last compaction; -1 for none.
@@ -14,7 +16,7 @@ public struct ExactEvidence: Sendable, Hashable {
         public var compactRevision: Int64
 
         /// Creates the hash of a member.
-        public init(endpoint: String, memberID: UInt64, hash: UInt32, compactRevision: Int64) {
+        public init(endpoint: String, memberID: MemberID, hash: UInt32, compactRevision: Int64) {
             self.endpoint = endpoint
             self.memberID = memberID
             self.hash = hash

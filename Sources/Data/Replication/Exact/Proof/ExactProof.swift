@@ -1,4 +1,5 @@
 public import Etcd
+import Model
 import Transport
 
 /// Proves that two clusters have the same history at one revision: keys, values, revisions, versions, leases and users.
@@ -91,7 +92,7 @@ public struct ExactProof: Sendable {
             return nil
         }
         evidence.source = source.clients.map {
-            .init(endpoint: $0.endpoint.url, memberID: 0, hash: hash, compactRevision: first.compactRevision)
+            .init(endpoint: $0.endpoint.url, memberID: .noMember, hash: hash, compactRevision: first.compactRevision)
         }
         return evidence
     }

@@ -1,4 +1,5 @@
 import Etcd
+import Model
 
 extension ExactReplay {
     /// The revision of the destination after it is stable: two equal answers with a pause between them.
@@ -32,7 +33,7 @@ extension ExactReplay {
     private func checked(_ head: ResponseHeader) throws(ReplicationError) -> Int64 {
         if clusterID == 0 { clusterID = head.clusterID }
         guard head.clusterID == clusterID else {
-            throw diverged("another cluster answers (\(String(head.clusterID, radix: 16)))")
+            throw diverged("another cluster answers (\(head.clusterID))")
         }
         return head.revision
     }

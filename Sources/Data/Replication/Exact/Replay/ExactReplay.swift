@@ -1,4 +1,5 @@
 import Etcd
+import Model
 import Threads
 import Transport
 
@@ -15,7 +16,7 @@ final class ExactReplay {
     /// The cluster ID of the first answer.
     ///
     /// Another ID is an error.
-    var clusterID: UInt64 = 0
+    var clusterID: ClusterID = 0
     /// The last revision that was sent.
     ///
     /// The destination cannot have a higher revision from this replay.

@@ -1,5 +1,6 @@
 import Etcd
 import Glibc
+public import Model
 import Synchronization
 
 /// Stores the recorded changes of a source on the local disk, revision by revision, without a gap.
@@ -30,7 +31,7 @@ public final class RevisionSpool: Sendable {
     }
 
     private struct State {
-        var clusterID: UInt64 = 0
+        var clusterID: ClusterID = 0
         var base: Int64 = 0
         var last: Int64 = 0
         var segments: [Segment] = []
@@ -92,7 +93,7 @@ public final class RevisionSpool: Sendable {
     }
 
     /// The cluster ID of the source; 0 while nothing is recorded.
-    public var clusterID: UInt64 { state.withLock { $0.clusterID } }
+    public var clusterID: ClusterID { state.withLock { $0.clusterID } }
 
     /// The revision before the first recorded one, which is `base + 1`.
     public var base: Int64 { state.withLock { $0.base } }
@@ -113,7 +114,7 @@ public final class RevisionSpool: Sendable {
     /// Sets the cluster ID of the source and the revision before the first recorded one.
     ///
     /// The storage must be empty.
-    public func begin(clusterID: UInt64, base: Int64) throws(ReplicationError) {
+    public func begin(clusterID: ClusterID, base: Int64) throws(ReplicationError) {
         guard state.withLock({ $0.segments.isEmpty }) else {
             throw ReplicationError(
                 .spool, directory, "it already contains changes", remedy: "use an empty directory")

@@ -1,4 +1,5 @@
 import Glibc
+import Model
 
 /// The segment files: their names and the end of their complete frames.
 enum SpoolSegment {
@@ -48,7 +49,7 @@ enum SpoolSegment {
 
 /// The source of the recorded changes.
 struct SpoolOrigin {
-    var clusterID: UInt64
+    var clusterID: ClusterID
     var base: Int64
 
     private static func path(in directory: String) -> String { "\(directory)/origin" }
@@ -57,13 +58,13 @@ struct SpoolOrigin {
         guard let text = try SpoolFile.text(of: path(in: directory)) else { return nil }
         let words = text.split(whereSeparator: \.isWhitespace)
         guard words.count == 4, words[0] == "cluster", words[2] == "behind", let base = Int64(words[3]),
-            let clusterID = UInt64(words[1], radix: 16)
+            let clusterID = ClusterID(text: words[1])
         else { throw SpoolSegment.damaged(path(in: directory), "it does not name the source of the changes") }
         return SpoolOrigin(clusterID: clusterID, base: base)
     }
 
     func write(in directory: String) throws(ReplicationError) {
         try SpoolFile.replace(
-            Self.path(in: directory), with: "cluster \(String(clusterID, radix: 16)) behind \(base)\n")
+            Self.path(in: directory), with: "cluster \(clusterID) behind \(base)\n")
     }
 }

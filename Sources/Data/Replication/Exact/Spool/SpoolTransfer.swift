@@ -1,4 +1,5 @@
 import Etcd
+import Model
 
 /// Carries recorded changes from the disk of one controller to that of another, piece by piece.
 ///
@@ -15,7 +16,7 @@ public enum SpoolTransfer {
         let base = max(revision, spool.base)
         guard spool.clusterID != 0, base < spool.last else { return [] }
         var bytes: [UInt8] = []
-        withUnsafeBytes(of: spool.clusterID.littleEndian) { bytes.append(contentsOf: $0) }
+        withUnsafeBytes(of: spool.clusterID.rawValue.littleEndian) { bytes.append(contentsOf: $0) }
         withUnsafeBytes(of: base.littleEndian) { bytes.append(contentsOf: $0) }
         let reader = try spool.reader(after: base)
         while bytes.count <= max(limit, headByteCount), let frame = try reader.readFrame() { bytes += frame }
@@ -32,7 +33,7 @@ public enum SpoolTransfer {
         guard piece.count > headByteCount else { return false }
         let (clusterID, base) = piece.withUnsafeBytes { bytes in
             (
-                UInt64(littleEndian: bytes.loadUnaligned(as: UInt64.self)),
+                ClusterID(UInt64(littleEndian: bytes.loadUnaligned(as: UInt64.self))),
                 Int64(littleEndian: bytes.loadUnaligned(fromByteOffset: 8, as: Int64.self))
             )
         }

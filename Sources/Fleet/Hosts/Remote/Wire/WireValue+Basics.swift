@@ -53,6 +53,15 @@ extension UInt64: WireValue {
     var written: Value { .integer(Int64(bitPattern: self)) }
 }
 
+extension WireValue where Self: EtcdID {
+    static func read(_ value: Value?) throws(WireError) -> Self { Self(try UInt64.read(value)) }
+
+    var written: Value { rawValue.written }
+}
+
+extension MemberID: WireValue {}
+extension ClusterID: WireValue {}
+
 extension Double: WireValue {
     static func read(_ value: Value?) throws(WireError) -> Double {
         switch value {

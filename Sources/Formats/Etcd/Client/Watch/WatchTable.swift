@@ -1,3 +1,5 @@
+import Model
+
 /// Tracks the watches of one stream and their state at the server.
 ///
 /// It sends no messages.
@@ -33,7 +35,7 @@ struct WatchTable: Sendable {
     /// answers.
     private var unanswered: [Int64] = []
     private var nextNumber: Int64 = 1
-    private var clusterID: UInt64 = 0
+    private var clusterID: ClusterID = 0
     private var isConnected = false
 
     /// Whether the server reports progress in order with the events.
@@ -185,7 +187,7 @@ struct WatchTable: Sendable {
     }
 
     private mutating func otherCluster(_ message: WatchMessage, _ endpoint: String) -> [Effect] {
-        let (expected, found) = (String(clusterID, radix: 16), String(message.header.clusterID, radix: 16))
+        let (expected, found) = (clusterID.text, message.header.clusterID.text)
         let error = EtcdError(
             .otherCluster, "the watch started in cluster \(expected), but now cluster \(found) answers",
             endpoint: endpoint, isIdempotent: true)

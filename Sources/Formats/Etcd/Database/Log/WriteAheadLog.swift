@@ -1,4 +1,5 @@
 import Glibc
+public import Model
 
 /// The end of the write-ahead log of a stopped member.
 ///
@@ -53,7 +54,7 @@ public struct WriteAheadLog: Sendable, Equatable {
     /// with a whole record stays unchanged.
     ///
     /// - Throws: `DatabaseError` if the file cannot be written.
-    public mutating func promote(_ member: UInt64) throws(DatabaseError) {
+    public mutating func promote(_ member: MemberID) throws(DatabaseError) {
         guard isWhole else { return }
         var entry = ProtobufWriter()  // `raftpb.Entry` of the type ConfChange
         entry.uint64(1, 1)
@@ -62,8 +63,8 @@ public struct WriteAheadLog: Sendable, Equatable {
         entry.message(4) { change in  // `raftpb.ConfChange` of the type AddNode
             change.uint64(1, 0, isRequired: true)
             change.uint64(2, 0, isRequired: true)
-            change.uint64(3, member)
-            change.string(4, #"{"id":\#(member),"isPromote":true}"#)
+            change.uint64(3, member.rawValue)
+            change.string(4, #"{"id":\#(member.rawValue),"isPromote":true}"#)
         }
         try commit(through: index + 1, after: entry.bytes)
     }

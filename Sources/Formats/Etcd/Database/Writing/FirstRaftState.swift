@@ -1,5 +1,5 @@
 import Glibc
-import Model
+package import Model
 import System
 
 /// The raft state with which a restored member starts: term 1, and one committed entry for each member.
@@ -8,13 +8,13 @@ import System
 /// members from the raft snapshot, later versions from the database; each ignores what only the others need.
 package struct FirstRaftState {
     private let cluster: RestoredCluster
-    private let member: UInt64
+    private let member: MemberID
 
     /// The size to which etcd extends each file of its log.
     private static let logSize: off_t = 64_000_000
 
     /// Describes the state of the member with this ID.
-    package init(of member: UInt64, in cluster: RestoredCluster) {
+    package init(of member: MemberID, in cluster: RestoredCluster) {
         self.cluster = cluster
         self.member = member
     }
@@ -25,14 +25,16 @@ package struct FirstRaftState {
     package func apply(to content: inout SystemContent) {
         func put(_ key: String, _ value: [UInt8]) { content.buckets["meta"]?[Array(key.utf8)] = value }
         func bytes(_ number: UInt64) -> [UInt8] { withUnsafeBytes(of: number.bigEndian) { Array($0) } }
-        content.buckets["members"] = Dictionary(cluster.members.map { (Array($0.idText.utf8), json(of: $0)) }) { $1 }
+        content.buckets["members"] = Dictionary(cluster.members.map { (Array($0.id.text.utf8), json(of: $0)) }) { $1 }
         content.buckets["members_removed"] = [:]
         content.buckets["alarm"] = [:]
         put("consistent_index", bytes(index))
         // etcd recognizes a database of 3.4 by the absence of these two.
         guard content.buckets["meta"]?[Array("term".utf8)] != nil else { return }
         put("term", bytes(1))
-        let voters: Value = ["voters": .array(cluster.members.map { .integer(Int64($0.id)) }), "auto_leave": false]
+        let voters: Value = [
+            "voters": .array(cluster.members.map { .integer(Int64($0.id.rawValue)) }), "auto_leave": false,
+        ]
         put("confState", voters.jsonBytes)
     }
 
@@ -64,17 +66,17 @@ package struct FirstRaftState {
             bytes += LogRecord.frame(type, message.bytes, &sum)
         }
         add(LogRecord.start, [])
-        add(LogRecord.metadata, [member, cluster.id])
+        add(LogRecord.metadata, [member.rawValue, cluster.id.rawValue])
         add(LogRecord.snapshot, [0, 0])
         for (place, added) in cluster.members.enumerated() {
             var change = ProtobufWriter()  // `raftpb.ConfChange` of the type AddNode
             change.uint64(1, 0, isRequired: true)
             change.uint64(2, 0, isRequired: true)
-            change.uint64(3, added.id)
+            change.uint64(3, added.id.rawValue)
             change.bytes(4, json(of: added))
             add(LogRecord.entry, [1, 1, UInt64(place + 1)], followedBy: change.bytes)  // Type, term and index.
         }
-        add(LogRecord.state, [1, cluster.members.first?.id ?? 0, index])  // Term, vote and committed index.
+        add(LogRecord.state, [1, cluster.members.first?.id.rawValue ?? 0, index])  // Term, vote and committed index.
         add(LogRecord.snapshot, [index, 1], followedBy: voters)
         return bytes
     }
@@ -82,7 +84,7 @@ package struct FirstRaftState {
     /// `raftpb.ConfState`.
     private var voters: [UInt8] {
         var state = ProtobufWriter()
-        for member in cluster.members { state.uint64(1, member.id) }
+        for member in cluster.members { state.uint64(1, member.id.rawValue) }
         state.uint64(5, 0, isRequired: true)
         return state.bytes
     }
@@ -116,7 +118,7 @@ package struct FirstRaftState {
             ]
         }
         let members = cluster.members.map { member in
-            let path = "/0/members/\(member.idText)"
+            let path = "/0/members/\(member.id)"
             return node(
                 path,
                 [
@@ -130,7 +132,7 @@ package struct FirstRaftState {
 
     private func json(of member: EtcdMember) -> [UInt8] {
         let document: Value = [
-            "id": .integer(Int64(member.id)), "peerURLs": .array(member.peerURLs.map(Value.string)),
+            "id": .integer(Int64(member.id.rawValue)), "peerURLs": .array(member.peerURLs.map(Value.string)),
             "name": .string(member.name),
         ]
         return document.jsonBytes

@@ -1,4 +1,5 @@
 import Crypto
+package import Model
 
 /// The identity of a cluster whose members are restored one by one, on machines that do not know of each other.
 ///
@@ -7,7 +8,7 @@ import Crypto
 /// data came.
 package struct RestoredCluster: Sendable, Equatable {
     /// The cluster ID.
-    package let id: UInt64
+    package let id: ClusterID
     /// The members with their new IDs, in the order of the IDs.
     package let members: [EtcdMember]
 
@@ -18,7 +19,7 @@ package struct RestoredCluster: Sendable, Equatable {
     ///   - source: The ID of the cluster from which the data came; 0 if it is unknown.
     ///   - revision: The revision at which the cluster starts.
     ///   - data: The digest of the data.
-    package init(members: [EtcdMember], source: UInt64, revision: Int64, data: [UInt8]) {
+    package init(members: [EtcdMember], source: ClusterID, revision: Int64, data: [UInt8]) {
         let named = members.map { EtcdMember(id: 0, name: $0.name, peerURLs: $0.peerURLs.sorted(), clientURLs: []) }
         let list = named.map { "\($0.name)=\($0.peerURLs.joined(separator: " "))" }.sorted().joined(separator: ",")
         let seed = "\(revision) \(Hex.encode(data)) \(list)"
@@ -26,14 +27,14 @@ package struct RestoredCluster: Sendable, Equatable {
         self.members = named.map { [id] member in
             var member = member
             // The highest bit stays free, because some readers of etcd's JSON use signed numbers.
-            member.id = Self.number("\(id) \(seed) \(member.name)") >> 1 | 1 << 62
+            member.id = MemberID(Self.number("\(id.rawValue) \(seed) \(member.name)") >> 1 | 1 << 62)
             return member
         }.sorted { $0.id < $1.id }
     }
 
     /// Whether a cluster ID was derived for data of another cluster; a foreign ID passes once in 4 billion times.
-    package static func isRestored(_ id: UInt64, from source: UInt64) -> Bool {
-        id == self.id(id >> 32, source: source)
+    package static func isRestored(_ id: ClusterID, from source: ClusterID) -> Bool {
+        id == self.id(id.rawValue >> 32, source: source)
     }
 
     /// The digest of all that clients can read: the keys by their HashKV, the leases, the users and the roles.
@@ -54,8 +55,8 @@ package struct RestoredCluster: Sendable, Equatable {
         return SHA256.hash(message.bytes)
     }
 
-    private static func id(_ upper: UInt64, source: UInt64) -> UInt64 {
-        upper << 32 | number("\(upper) from \(source)") >> 32
+    private static func id(_ upper: UInt64, source: ClusterID) -> ClusterID {
+        ClusterID(upper << 32 | number("\(upper) from \(source.rawValue)") >> 32)
     }
 
     private static func number(_ text: String) -> UInt64 {
