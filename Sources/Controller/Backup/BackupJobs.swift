@@ -125,7 +125,11 @@ struct RetentionSurvey: Job {
     var name: String { Self.name }
     var retries: Backoff { .chores }
 
-    @concurrent func run(_ handle: JobHandle<Never>) async throws -> RetentionListing { try await listing() }
+    @concurrent func run(_ handle: JobHandle<Never>) async throws -> RetentionListing {
+        var found: RetentionListing = try await listing()
+        found.time = handle.clock.now
+        return found
+    }
 
     /// Lists the backups in the present storage and in the former ones.
     @concurrent func listing() async throws -> RetentionListing {

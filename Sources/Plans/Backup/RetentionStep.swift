@@ -8,8 +8,13 @@ package struct RetentionListing: Sendable {
     package var kept: [String: Timestamp] = [:]
     /// Whether a former storage did not answer, so that its backups are missing here.
     package var isPartial: Bool = false
+    /// When the job that made the listing ended; nil if the listing is used at once.
+    package var time: Timestamp?
 
     package init() {}
+
+    /// Whether it has waited so long, as in a paused cluster, that backups which it shows may be lost by now.
+    func isOutdated(at now: Timestamp) -> Bool { time.map { now - $0 > .seconds(60) } ?? false }
 
     /// The backups beyond retention that cannot be removed before all storages answer.
     ///
@@ -92,7 +97,7 @@ package enum RetentionStep {
         let surplus = RetentionPlan(of: scheduled, policy: policy, at: now).removed.filter {
             $0.status.completionTime != nil && !isKept($0, at: now)
         }
-        guard let found = try BackupFailure.result(of: facts.listing)?.get() else {
+        guard let found = try BackupFailure.result(of: facts.listing)?.get(), !found.isOutdated(at: now) else {
             guard !surplus.isEmpty, !facts.listing.isUnderway else { return }
             return actions.append(listing(facts))
         }
