@@ -4,20 +4,64 @@ import Model
 
 extension ScheduleStage: ModelledStage {
     static func facts(of cluster: EtcdCluster, in pass: ClusterPass, _ controller: ControllerModel) -> ScheduleFacts {
-        ScheduleFacts(controller.store.backups(of: cluster), of: cluster, defaultDirectory: "/default", at: pass.now)
+        var facts = ScheduleFacts(of: cluster, in: controller.store, at: pass.now)
+        if cluster.spec.backup?.log != nil { facts.recording = controller.backups.logs.recording(of: cluster) }
+        return facts
     }
 
     static func perform(
-        _ effect: ScheduleEffect, for _: EtcdCluster, noting _: inout ScheduleFacts, _ controller: ControllerModel
-    ) {
-        if case .create(let backup) = effect { controller.store.backups.create(backup) }
+        _ effect: ScheduleEffect, for cluster: EtcdCluster, noting _: inout ScheduleFacts, _ controller: ControllerModel
+    ) throws {
+        try effect.perform(for: cluster, controller)
     }
 
-    static func isRoutine(_: ScheduleEffect) -> Bool { true }
+    static func isRoutine(_ effect: ScheduleEffect) -> Bool { effect == .endLog }
 }
 
 extension RetentionStage: ModelledStage {
-    static func facts(of _: EtcdCluster, in _: ClusterPass, _: ControllerModel) -> RetentionFacts? { nil }
+    static func facts(of cluster: EtcdCluster, in pass: ClusterPass, _ controller: ControllerModel) -> RetentionFacts? {
+        // The stage before this one has just set the conditions.
+        controller.backups.promises.checkConditions(of: cluster)
+        guard var facts = pass.retention else { return nil }
+        facts.listing = controller.backups.retention.listing(of: cluster)
+        if RetentionStep.removes(facts, now: pass.now) { facts.clusters = .success(controller.store.clusters.all) }
+        if facts.prunesLog { facts.pruning = controller.backups.logs.pruning(of: cluster) }
+        return facts
+    }
 
-    static func perform(_: ScheduleEffect, for _: EtcdCluster, noting _: inout RetentionFacts?, _: ControllerModel) {}
+    static func perform(
+        _ effect: ScheduleEffect, for cluster: EtcdCluster, noting _: inout RetentionFacts?,
+        _ controller: ControllerModel
+    ) throws {
+        try effect.perform(for: cluster, controller)
+    }
+}
+
+extension ScheduleFacts {
+    init(of cluster: EtcdCluster, in store: RecordStore, at now: Timestamp) {
+        self.init(store.backups(of: cluster), of: cluster, defaultDirectory: ModelStorage.defaultDirectory, at: now)
+    }
+}
+
+extension ScheduleEffect {
+    fileprivate func perform(for cluster: EtcdCluster, _ controller: ControllerModel) throws {
+        let backups = controller.backups
+        switch self {
+        case .create(let backup): controller.store.backups.create(backup)
+        case .record(let storage, _, _): backups.logs.record(cluster, in: storage)
+        case .stopRecording: backups.logs.stopRecording(of: cluster)
+        case .endLog: backups.logs.end(of: cluster)
+        case .pruneLog(let storage, let incarnation, let revision, let delay):
+            backups.promises.checkPruning(of: incarnation, in: storage, through: revision)
+            backups.logs.prune(of: cluster, in: storage, through: revision, after: delay)
+        case .retain(let actions):
+            for action in actions {
+                backups.retention.apply(action, for: cluster)
+                try controller.mayBeKilled()
+            }
+        case .collect(.recording): backups.logs.collectRecording(of: cluster)
+        case .collect(.listing): backups.retention.collectListing(of: cluster)
+        case .collect(.pruning): backups.logs.collectPruning(of: cluster)
+        }
+    }
 }

@@ -5,52 +5,94 @@ import Plans
 final class ModelStorage {
     enum Trouble { case unavailable, full }
 
-    /// A backup with its manifest.
-    struct File {
+    /// A backup with its manifest; one that is lost stays in the list, for the invariants.
+    final class File {
+        /// What a listing shows to be wrong with a backup.
+        enum Loss {
+            /// It is missing for now, as in a directory that is not mounted.
+            case away
+            case gone
+            /// Its data has another size than its manifest says.
+            case truncated
+        }
+
         let figures: StoredBackup
+        let keys: Keyspace
+        let owner: BackedUpCluster
         let lockedUntil: Timestamp
-        /// Whether it is missing for now, as in a directory that is not mounted.
-        var isAway = false
+        var loss: (kind: Loss, time: Timestamp)?
         /// Whether its bytes are wrong, which only a complete verification shows.
         var isDamaged = false
+
+        init(_ figures: StoredBackup, _ keys: Keyspace, of owner: BackedUpCluster, lockedUntil: Timestamp) {
+            (self.figures, self.keys, self.owner, self.lockedUntil) = (figures, keys, owner, lockedUntil)
+        }
+
+        var name: String { figures.name }
+        var hasManifest: Bool { loss == nil || loss?.kind == .truncated }
+        var isRestorable: Bool { loss == nil && !isDamaged }
     }
+
+    /// The path of backups whose settings name none.
+    static let defaultDirectory = "/default"
 
     let spec: BackupStorageSpec
-    var files: [File] = []
+    private(set) var files: [File] = []
     var trouble: Trouble?
-    /// Up to when the change log has all changes; nil if nothing was recorded here.
-    var loggedUntil: Timestamp?
     /// How long a new backup cannot be deleted.
-    private let lock: Duration
+    var lock = Duration.zero
+    /// Up to when the change log has all changes, by the name of the cluster.
+    var loggedUntil: [String: Timestamp] = [:]
     private let life: Life
 
-    init(_ path: String, lock: Duration, in life: Life) {
+    init(_ path: String, in life: Life) {
         var spec = BackupStorageSpec()
         spec.path = path
-        (self.spec, self.lock, self.life) = (spec, lock, life)
+        (self.spec, self.life) = (spec, life)
     }
 
-    /// The backup of this name, whether the storage answers or not.
-    func file(_ name: String) -> File? { files.first { $0.figures.name == name && !$0.isAway } }
+    /// The backup of this name if it has a manifest, whether the storage answers or not.
+    func file(_ name: String) -> File? { files.first { $0.name == name && $0.hasManifest } }
 
     func requireAnswer() throws {
         if trouble == .unavailable { throw BackupFailure(.other, "the storage does not answer", isRetryable: true) }
     }
 
-    func read(_ name: String) throws -> File? {
+    /// The backups whose manifest and size are right.
+    func list() throws -> [File] {
         try requireAnswer()
-        return file(name)
+        return files.filter { $0.loss == nil }
     }
 
-    func write(_ backup: StoredBackup) throws {
+    /// Reads the manifest and the size of a backup, or with `isWhole` all its bytes.
+    func read(_ name: String, isWhole: Bool = false) throws -> File {
+        try requireAnswer()
+        guard let file = file(name) else { throw BackupFailure(.notFound, "\(name) does not exist") }
+        guard file.loss == nil else { throw BackupFailure(.damaged, "the size is wrong") }
+        if isWhole, file.isDamaged { throw BackupFailure(.damaged, "the checksum is wrong") }
+        return file
+    }
+
+    func write(_ figures: StoredBackup, _ keys: Keyspace, of owner: BackedUpCluster) throws -> File {
         try requireAnswer()
         if trouble == .full { throw BackupFailure(.other, "the storage is full", isRetryable: true) }
-        files.append(File(figures: backup, lockedUntil: life.now + lock))
+        let file = File(figures, keys, of: owner, lockedUntil: life.now + lock)
+        files.append(file)
+        return file
     }
 
-    func remove(_ name: String) throws {
-        guard let file = try read(name) else { throw BackupFailure(.notFound, "\(name) does not exist") }
+    func remove(_ name: String) throws -> File {
+        try requireAnswer()
+        guard let file = file(name) else { throw BackupFailure(.notFound, "\(name) does not exist") }
         guard file.lockedUntil <= life.now else { throw BackupFailure(.locked, "\(name) is locked") }
-        files.removeAll { $0.figures.name == name }
+        files.removeAll { $0 === file }
+        return file
     }
+}
+
+extension World {
+    func storage(_ spec: BackupStorageSpec?) -> ModelStorage { storages.first { $0.spec == spec } ?? storages[0] }
+
+    /// The files of a backup, whether their storage answers or not.
+    func file(of backup: EtcdBackup) -> ModelStorage.File? { storage(backup.status.storage).file(backup.storedName) }
 }

@@ -1,3 +1,4 @@
+import Inspectors
 import Model
 
 @testable import Plans
@@ -24,8 +25,36 @@ final class Observer {
     /// The newest observation, with the number of processes that had started or ended before it.
     private var health: (seen: HealthObservation, generation: Int64?, events: Int)?
     private var known: (list: [Raft.Member], target: [String], expiry: Timestamp)?
+    /// The observation before the next one, also if it no longer counts.
+    private var former: HealthObservation?
+    /// Since when the last comparison of the members is in doubt.
+    private var doubt: Timestamp?
+    private var lastReturn: Timestamp?
 
-    init(_ controller: ControllerModel) { (self.controller, world) = (controller, controller.world) }
+    init(_ controller: ControllerModel) {
+        (self.controller, world) = (controller, controller.world)
+        doubt = controller.startTime
+    }
+
+    var newest: HealthObservation? { health?.seen }
+
+    func news(of cluster: EtcdCluster) -> MemberNews {
+        let isStale = health.map { $0.generation != cluster.metadata.generation || $0.events != world.events }
+        return MemberNews(doubt: doubt, isStale: isStale ?? false, lastReturn: lastReturn)
+    }
+
+    func endDoubt() { doubt = nil }
+
+    /// Makes the observation that all loops share, like `ClusterObserver`.
+    func renew(for cluster: EtcdCluster) -> HealthObservation {
+        let seen = observe(cluster)
+        let before = (doubt, lastReturn)
+        if !seen.servingMembers.isSubset(of: former?.servingMembers ?? []) { lastReturn = seen.takenAt }
+        if let former, seen.castsDoubt(after: former) { doubt = doubt ?? seen.takenAt }
+        if before != (doubt, lastReturn) { controller.inspections.reconsider(cluster) }
+        (health, former) = ((seen, cluster.metadata.generation, world.events), seen)
+        return seen
+    }
 
     /// Makes the next observation read the member list again.
     func refresh() { known = nil }
@@ -46,8 +75,7 @@ final class Observer {
         {
             return .seen(health.seen)
         }
-        let seen = observe(cluster)
-        health = (seen, cluster.metadata.generation, world.events)
+        let seen = renew(for: cluster)
         guard mayWait, !seen.members.allSatisfy(\.isServing), world.life.chance(10) else { return .seen(seen) }
         isAwaited = true
         controller.clusters.loop.wake(cluster.metadata.name, after: .seconds(2))

@@ -37,6 +37,7 @@ final class ControllerModel {
     private(set) lazy var budget = BudgetModel(self)
     private(set) lazy var autopilot = AutopilotModel(self)
     private(set) lazy var backups = BackupModel(self)
+    private(set) lazy var inspections = InspectionModel(self)
     private(set) lazy var gateways = GatewayModel(self)
 
     private var loops: [any AnyLoop] = []
@@ -54,6 +55,7 @@ final class ControllerModel {
         _ = clusters
         _ = budget
         _ = backups
+        _ = inspections
         _ = gateways
     }
 

@@ -16,10 +16,10 @@ enum DrillScenario: Scenario {
 
     private static func drill(_ number: Int, isDamaged: Bool, in simulator: Simulator) {
         let (life, controller, original) = (simulator.life, simulator.controller, simulator.main)
-        guard let name = User(simulator).awaitBackup()?.storedName, let keys = controller.backups.keys(of: name) else {
+        guard let file = User(simulator).awaitBackup().flatMap(simulator.world.file) else {
             return life.require(false, .converges, "the backup fails")
         }
-        controller.restores.sources[name] = RestoreModel.Source(keys: keys, isDamaged: isDamaged)
+        file.isDamaged = isDamaged
         if life.chance(66) { simulator.disturbRestores() }
         let request = "request-\(number)"
         let hadFailed = original.record?.status.conditions[.drilled]?.status == .false

@@ -21,7 +21,7 @@ extension ModelledStage where Effect == ShutdownEffect {
         case .cancelJobs:
             controller.clusters.changes[cluster].cancelAll()
             controller.clusters.restores[cluster].cancelAll()
-        case .endChangeLog: controller.backups.endLog(of: cluster)
+        case .endChangeLog: controller.backups.logs.end(of: cluster)
         case .forgetCertificates: controller.certificates.forget(cluster)
         }
     }

@@ -10,13 +10,16 @@ final class RestoreModel {
     struct Source {
         var keys: Keyspace
         var isDamaged = false
-        /// Whether its members answer only a user that no record names, so that their files are the proof.
         var needsUser = false
         var leases: Int64 = 0
     }
 
-    /// The backups and sent snapshots by name, besides the backups that the cluster has made.
-    var sources: [String: Source] = [:]
+    /// The snapshots that users send, by name.
+    var snapshots: [String: Source] = [:]
+    /// Whether the members of backups and snapshots answer only a user that no record names, so that files are the proof.
+    var needsUser = false
+    /// The number of leases in backups and snapshots.
+    var leases: Int64 = 0
     /// A migration that is only a script, with the keys of its source; it stands in place of those in the store.
     var migration: EtcdMigration?
     var migrated = Keyspace()
@@ -143,18 +146,27 @@ final class RestoreModel {
     }
 
     private func source(_ name: String) throws -> Source {
-        guard let source = sources[name] ?? controller.backups.keys(of: name).map({ Source(keys: $0) }) else {
-            throw RestoreFailure("BackupMissing", "\(name) does not exist", .over)
-        }
+        var source = try snapshots[name] ?? Source(find(name).file)
+        (source.needsUser, source.leases) = (needsUser, leases)
         return source
+    }
+
+    private func find(_ backup: String) throws -> (file: ModelStorage.File, storage: ModelStorage) {
+        for storage in world.storages {
+            guard let file = storage.file(backup) else { continue }
+            try storage.requireAnswer()
+            return (file, storage)
+        }
+        throw RestoreFailure("BackupMissing", "\(backup) does not exist", .over)
     }
 
     func backup(of cluster: EtcdCluster) throws -> ChosenBackup {
         let wanted = cluster.spec.restore?.backupRef?.name ?? cluster.spec.restore?.backup ?? ""
         let name = controller.store.backups[wanted]?.storedName ?? wanted
         try interfere()
+        let (file, storage) = try find(name)
         return ChosenBackup(
-            name: name, owner: BackedUpCluster(), storage: BackupStorageSpec(), encryption: nil,
+            name: name, owner: file.owner, storage: storage.spec, encryption: nil,
             figures: Self.figures(of: try source(name)))
     }
 
@@ -283,6 +295,10 @@ final class RestoreModel {
             }
         }
     }
+}
+
+extension RestoreModel.Source {
+    fileprivate init(_ file: ModelStorage.File) { self.init(keys: file.keys, isDamaged: !file.isRestorable) }
 }
 
 extension ModelledStage where Facts == RestoreFacts {

@@ -69,26 +69,20 @@ enum RestoreScenario: Scenario {
     ]
 
     static func live(_ life: Life) {
-        var source = RestoreModel.Source(keys: Keyspace(writes: [-3, -2, -1], revision: 4))
-        (source.needsUser, source.leases) = (life.chance(30), life.either(0, 2))
-        let bump: Int64? = life.either(nil, 0, 1000)
-        let simulator = Simulator(life, hosts: life.either(1, 4)) { cluster in
-            cluster.spec.size = life.either(1, 3, 3)
-            var restore = ClusterRestore()
-            restore.revisionBump = bump
-            if life.chance(25) {
-                restore.snapshot = SentSnapshotSpec()
-                restore.snapshot?.name = "first"
-                restore.snapshot?.size = 100
-            } else {
-                restore.backupRef = LocalReference(name: "first")
-            }
-            cluster.spec.restore = restore
-        }
-        let restore = simulator.controller.restores
+        let simulator = Simulator(life, hosts: life.either(1, 4))
+        // The restored cluster is the main one, although its original comes first.
+        let (name, restore) = (simulator.cluster("orders").name, simulator.controller.restores)
         let defect = life.chance(25) ? life.either("BackupMissing", "BackupDamaged", "ProofFailed") : nil
-        (source.isDamaged, restore.isToolFaulty) = (defect == "BackupDamaged", defect == "ProofFailed")
-        if defect != "BackupMissing" { restore.sources["first"] = source }
+        let bump: Int64? = life.either(nil, 0, 1000)
+        let (origin, source) =
+            life.chance(25) ? sendSnapshot(with: defect, to: restore) : backUp(with: defect, in: simulator)
+        (restore.needsUser, restore.leases) = (life.chance(30), life.either(0, 2))
+        restore.isToolFaulty = defect == "ProofFailed"
+        simulator.addCluster(name) {
+            $0.spec.size = life.either(1, 3, 3)
+            $0.spec.restore = origin
+            $0.spec.restore?.revisionBump = bump
+        }
         simulator.disturbRestores()
         for _ in 0..<life.draw(1...4) {
             simulator.run(steps: life.draw(1...14))
@@ -102,12 +96,40 @@ enum RestoreScenario: Scenario {
         guard let keys = simulator.main.raft?.state.keys, let status = simulator.main.record?.status.restore else {
             return
         }
-        let wanted = source.keys.raised(by: bump ?? 0)
+        let wanted = source.raised(by: bump ?? 0)
         life.require(keys.continues(wanted), .writesKept, "the cluster lacks keys of its backup")
         life.require(
             status.revision == wanted.revision && keys.compactRevision == wanted.compactRevision, .revisionsRise,
             "restored revision \(status.revision ?? 0) instead of \(wanted.revision)")
         life.require(restore.staged.isEmpty && status.fence.isEmpty, .converges, "the snapshot or the fence is left")
+    }
+
+    private static func sendSnapshot(with defect: String?, to restores: RestoreModel) -> (ClusterRestore, Keyspace) {
+        let source = RestoreModel.Source(
+            keys: Keyspace(writes: [-3, -2, -1], revision: 4), isDamaged: defect == "BackupDamaged")
+        if defect != "BackupMissing" { restores.snapshots["first"] = source }
+        var restore = ClusterRestore()
+        restore.snapshot = SentSnapshotSpec()
+        restore.snapshot?.name = "first"
+        restore.snapshot?.size = 100
+        return (restore, source.keys)
+    }
+
+    /// Makes a cluster, backs it up, and deletes it.
+    private static func backUp(with defect: String?, in simulator: Simulator) -> (ClusterRestore, Keyspace) {
+        let original = simulator.addCluster("original") { $0.spec.size = 1 }
+        original.clients.writeChance = 100
+        simulator.run(atMost: 30) { original.gap == nil }
+        let backup = User(simulator, of: original).awaitBackup()
+        let file = backup.flatMap(simulator.world.file)
+        simulator.life.require(file != nil, .converges, "the backup fails")
+        if defect == "BackupMissing" { file?.loss = (.gone, simulator.life.now) }
+        file?.isDamaged = defect == "BackupDamaged"
+        original.delete()
+        simulator.run(atMost: 30) { original.record == nil }
+        var restore = ClusterRestore()
+        restore.backupRef = LocalReference(name: backup?.name ?? "")
+        return (restore, file?.keys ?? Keyspace())
     }
 }
 

@@ -79,7 +79,9 @@ struct ClusterGap {
         let (controller, condition) = (subject.controller, cluster.status.conditions[.usersReady])
         guard cluster.spec.auth?.enabled ?? false else { return condition.map { "UsersReady: \($0.message)" } }
         guard condition?.status == .true else { return "UsersReady: \(condition?.message ?? "it is missing")" }
-        let isBusy = controller.clusters.loop.isWoken(subject.name) || !controller.users.isIdle(cluster)
+        // A password that changes during a job is found only by the second pass after it.
+        let isOutdated = controller.users.book(of: cluster)?.rootPassword != controller.store.password(of: cluster)
+        let isBusy = controller.clusters.loop.isWoken(subject.name) || !controller.users.isIdle(cluster) || isOutdated
         return isBusy ? "the controller has not finished with the users" : nil
     }
 }

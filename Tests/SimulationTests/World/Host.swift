@@ -86,6 +86,8 @@ final class Home {
         var state: Raft.State
         var fileSize: Int64 = 1 << 20
         var damage: Damage?
+        /// Whether its database holds other values than the log has put there, which only a comparison shows.
+        var hasDiverged = false
     }
 
     /// How a member is started.

@@ -18,7 +18,7 @@ import Model
 /// | full databases, operations | `OperationTests` |
 /// | an empty member has the same cluster ID; lost writes and raised revisions | `LostHistoryTests`, `RecoverTests` |
 ///
-/// Not modelled: members whose data differs, other users than root, the end of certificates, taken ports of machines, and
+/// Not modelled: other users than root, the end of certificates, taken ports of machines, and
 /// the time that elections and defragmentations take.
 final class World {
     /// The etcd versions of every host.
@@ -34,6 +34,8 @@ final class World {
     var hosts: [Host]
     /// Clients that keep their way of connecting while a cluster changes to TLS or back, by the name of the cluster.
     var oldClients: [String: Client] = [:]
+    /// The one that backups use by default comes first.
+    let storages: [ModelStorage]
     private(set) var rafts: [Raft] = []
     /// Whether a process has ended since this was last reset, which wakes the clusters.
     var hasNews = false
@@ -44,6 +46,7 @@ final class World {
     /// With one host, members listen on loopback; with more, they need TLS.
     init(_ life: Life, hosts count: Int, isControllerOnLoopback: Bool) {
         self.life = life
+        storages = [ModelStorage.defaultDirectory, "/other"].map { ModelStorage($0, in: life) }
         hosts = (0..<count).map {
             let isOnLoopback = count == 1 || $0 == 0 && isControllerOnLoopback
             return Host(
