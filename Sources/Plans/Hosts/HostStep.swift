@@ -74,7 +74,6 @@ package enum HostStep: TimedStage {
         let (old, members) = (record.status, members(on: record.metadata.name, of: facts.clusters))
         let ready: Condition
         var pod = facts.pod?.status(after: old.pod, isEnding: false)
-        if facts.isOwn { step.effects.append(.forgetRemovedHosts) }
         switch facts.answer {
         case .unconnected:
             step.effects.append(.connect)
@@ -112,6 +111,8 @@ package enum HostStep: TimedStage {
         if hasNewRelease || facts.hasChoice && isNews(step.record.status, since: old) {
             step.effects.append(.wakeClusters)
         }
+        // It can fail, and the next pass would have no news for the effects above.
+        if facts.isOwn { step.effects.append(.forgetRemovedHosts) }
         step.effects.append(.retireFormerMembers)
         // After a restore of older records, a member may need a release without a record.
         step.effects += facts.removedReleases
