@@ -13,15 +13,11 @@ struct CertificateKeeper: Sendable {
 
     func facts(of cluster: EtcdCluster, at now: Timestamp) async throws -> CertificateStage.Facts {
         var facts: CertificateStage.Facts = CertificateStage.Facts()
-        facts.rootPassword = try await UserBook.read(of: cluster, store)?.rootPassword
-        if CertificateStep.isEncrypted(cluster) {
-            do {
-                facts.certificates = try await reader.facts(of: cluster, at: now)
-            } catch let error as CryptoError {
-                throw AccessProblem(reason: "CertificatesMissing", description: "\(error)")
-            }
-        } else if facts.rootPassword == nil, cluster.status.tls != nil {
-            facts.users = try await reader.book(of: cluster)?.clients.keys.sorted() ?? []
+        guard CertificateStep.isEncrypted(cluster) else { return facts }
+        do {
+            facts.certificates = try await reader.facts(of: cluster, at: now)
+        } catch let error as CryptoError {
+            throw AccessProblem(reason: "CertificatesMissing", description: "\(error)")
         }
         return facts
     }
@@ -33,7 +29,6 @@ struct CertificateKeeper: Sendable {
         switch effect {
         case .putSecret(let name, let texts): try await secrets.put(name, texts)
         case .removeSecret(let name): try await secrets.remove(name)
-        case .forget: local.processes.use([:], for: cluster)
         case .give(let own, let trusted): give(own, trusted: trusted, to: cluster)
         case .findAddresses:
             if facts.certificates != nil { facts.otherPeerURLs = await planOtherPeerURLs(of: cluster) }
@@ -70,6 +65,25 @@ struct CertificateKeeper: Sendable {
 }
 
 extension PeerURLStage: WorkedStage {}
+
+extension SecretRemovalStage: WorkedStage {
+    static func facts(of cluster: EtcdCluster, in _: ClusterPass, from parts: ClusterParts) async throws -> Facts {
+        var facts: Facts = Facts(rootPassword: try await UserBook.read(of: cluster, parts.store)?.rootPassword)
+        if removes(from: cluster, facts) {
+            facts.users = try await parts.certificates.reader.book(of: cluster)?.clients.keys.sorted() ?? []
+        }
+        return facts
+    }
+
+    static func perform(_ effect: Effect, for cluster: EtcdCluster, noting _: inout Facts, with parts: ClusterParts)
+        async throws
+    {
+        switch effect {
+        case .removeSecret(let name): try await OwnedSecrets(store: parts.store, cluster: cluster).remove(name)
+        case .forgetCertificates: parts.local.processes.use([:], for: cluster)
+        }
+    }
+}
 
 extension CertificateStage: WorkedStage {
     static func facts(of cluster: EtcdCluster, in pass: ClusterPass, from parts: ClusterParts) async throws -> Facts {

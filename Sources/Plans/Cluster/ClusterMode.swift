@@ -41,7 +41,7 @@ package enum ClusterMode: CaseIterable, Sendable {
 
     package typealias Opening = Stages<ConnectionStage, RecoveryRequestStage>
     package typealias Preparation = Stages<Opening, SettingsStage, UndeletionStage, SuccessionStage, Certificates>
-    package typealias Certificates = Stages<PeerURLStage, CertificateStage, LastCertificateStage>
+    package typealias Certificates = Stages<PeerURLStage, SecretRemovalStage, CertificateStage, LastCertificateStage>
     package typealias Observation = Stages<
         DrillStage, OwnedInspectionStage, EvidenceStage, ScheduleStage, RetentionStage, StatusStage
     >

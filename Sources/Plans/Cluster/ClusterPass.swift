@@ -20,6 +20,8 @@ package struct ClusterPass {
     var nextChange: Duration?
     /// Whether the next step for the users follows at once.
     var hasNextStep: Bool = false
+    /// The password of root; nil if users are not managed.
+    var rootPassword: String?
     /// Whether the certificates could not be issued, stored or distributed.
     var lacksCertificates: Bool = false
     /// Why the source of a new copy could not be read.

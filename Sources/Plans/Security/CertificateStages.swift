@@ -24,16 +24,48 @@ package enum PeerURLStage: ClusterStage {
     }
 }
 
-/// Stores the certificates, gives them to members and clients, and shows them; or removes what is no longer needed.
+/// Removes the Secrets of a cluster that has neither TLS nor users any more.
+package enum SecretRemovalStage: ClusterStage {
+    package struct Facts {
+        /// Nil if users are not managed.
+        package let rootPassword: String?
+        /// The users that have a certificate; they are read only if the Secrets are removed.
+        package var users: [String] = []
+
+        package init(rootPassword: String?) { self.rootPassword = rootPassword }
+    }
+
+    package enum Effect: Equatable, Sendable {
+        case removeSecret(String)
+        /// Drops the members' certificates from memory.
+        case forgetCertificates
+    }
+
+    package static func removes(from cluster: EtcdCluster, _ facts: Facts) -> Bool {
+        cluster.status.tls != nil && facts.rootPassword == nil && !CertificateStep.isEncrypted(cluster)
+    }
+
+    package static func step(_ cluster: EtcdCluster, _ facts: Facts, in pass: inout ClusterPass) -> Step<
+        EtcdCluster, Effect
+    > {
+        pass.rootPassword = facts.rootPassword
+        var step: Step<EtcdCluster, Effect> = Step(cluster)
+        guard removes(from: cluster, facts) else { return step }
+        let secrets: [String] =
+            facts.users.map(cluster.clientSecret(of:)) + [cluster.clientSecret, cluster.authoritySecret]
+        step.effects = secrets.map(Effect.removeSecret) + [.forgetCertificates]
+        step.record.status.tls = nil
+        step.countsIfEffectFails = false
+        return step
+    }
+}
+
+/// Stores the certificates, gives them to members and clients, and shows them.
 package enum CertificateStage: ClusterStage {
     package struct Facts: RoundFacts {
         package var done: [CertificateEffect] = []
-        /// Nil if users are not managed.
-        package var rootPassword: String?
         /// Nil if the cluster needs none.
         package var certificates: CertificateFacts?
-        /// The users that have a certificate; they are read only if the cluster has neither TLS nor users any more.
-        package var users: [String] = []
         /// New URLs for the members that lack a second one, by name, and the error that ended their search.
         package var otherPeerURLs: (found: [String: String], failure: (any Error)?) = ([:], nil)
         /// The URLs of the cluster's gateway; empty if it has none.
@@ -42,20 +74,18 @@ package enum CertificateStage: ClusterStage {
         package init() {}
     }
 
-    package static func step(_ cluster: EtcdCluster, _ facts: Facts, in _: inout ClusterPass) -> Step<
+    package static func step(_ cluster: EtcdCluster, _ facts: Facts, in pass: inout ClusterPass) -> Step<
         EtcdCluster, CertificateEffect
     > {
         var step: Step<EtcdCluster, CertificateEffect> = Step(cluster)
-        guard facts.certificates != nil || facts.rootPassword != nil else {
-            return cluster.status.tls == nil ? step : CertificateStep.clear(cluster, users: facts.users)
-        }
+        guard facts.certificates != nil || pass.rootPassword != nil else { return step }
         switch facts.done.last {
         case nil:
             if let certificates = facts.certificates { step = CertificateStep.store(cluster, certificates) }
             step.effects.append(.findAddresses)
         case .findAddresses?:
             step = CertificateStep.distribute(
-                cluster, facts.certificates, rootPassword: facts.rootPassword, otherPeerURLs: facts.otherPeerURLs,
+                cluster, facts.certificates, rootPassword: pass.rootPassword, otherPeerURLs: facts.otherPeerURLs,
                 gateway: facts.gateway)
         case _?: return CertificateStep.report(cluster, facts.certificates)
         }

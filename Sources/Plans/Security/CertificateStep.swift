@@ -30,8 +30,6 @@ package enum CertificateEffect: Equatable, Sendable {
     case removeSecret(String)
     /// Gives the members their certificates, by name; running ones get them with the next `run`.
     case give([String: String], trusted: String)
-    /// Forgets the certificates of all members.
-    case forget
     /// Reserves second peer URLs, and finds the gateway of the clients (`otherPeerURLs`, `gateway`).
     case findAddresses
 }
@@ -127,16 +125,6 @@ package enum CertificateStep {
         if status.message != "\(error)" { step.warning("CertificatesMissing", "\(error)") }
         status.message = "\(error)"
         step.record.status.tls = status
-        return step
-    }
-
-    /// Removes the Secrets of a cluster that has neither TLS nor users any more; these users had certificates.
-    package static func clear(_ cluster: EtcdCluster, users: [String]) -> Result {
-        var step = Result(cluster)
-        let secrets = users.map(cluster.clientSecret(of:)) + [cluster.clientSecret, cluster.authoritySecret]
-        step.effects = secrets.map { .removeSecret($0) } + [.forget]
-        step.record.status.tls = nil
-        step.countsIfEffectFails = false
         return step
     }
 

@@ -91,8 +91,9 @@ struct ClusterPassTests {
         var driver = try Self.driver(at: RecoveryRequestStage.self, over: Self.cluster())
         Self.recover(&driver.cluster) { $0.phase = .recovering }
         #expect(
-            Self.next(5, of: &driver) == [
-                "RecoveryStage", "PeerURLStage", "CertificateStage", "LastCertificateStage", "RebuildStage",
+            Self.next(6, of: &driver) == [
+                "RecoveryStage", "PeerURLStage", "SecretRemovalStage", "CertificateStage", "LastCertificateStage",
+                "RebuildStage",
             ])
         driver.cluster.status.recovery?.phase = .succeeded
         #expect(Self.next(100, of: &driver) == ClusterMode.serving.stages.dropFirst(2).map { "\($0)" })
@@ -173,6 +174,17 @@ struct ClusterPassTests {
         let step = HibernationStage.step(cluster, nil, in: &pass)
         #expect(step.record.status.hibernation?.backup == "m-hibernation-19700112134640")
         #expect(!step.countsIfEffectFails)
+    }
+
+    @Test("Members run with the last certificates, but not beside a foreign Secret with the name of the users' one")
+    func foreignSecret() {
+        let cluster = Self.cluster()
+        var pass = ClusterPass(over: cluster, at: Self.now)
+        let users = SecretRemovalStage.step(cluster, after: Self.problem, in: &pass)
+        #expect(users.failure is AccessProblem)
+        #expect(users.record == cluster)
+        #expect(!CertificateStage.step(cluster, after: Self.problem, in: &pass).endsPass)
+        #expect(LastCertificateStage.step(cluster, (), in: &pass).effects == [.giveStored])
     }
 
     @Test("Only the pass sees the TLS that other hosts need")

@@ -55,10 +55,26 @@ final class CertificateModel {
 
 extension PeerURLStage: ModelledStage {}
 
+extension SecretRemovalStage: ModelledStage {
+    static func facts(of cluster: EtcdCluster, in _: ClusterPass, _ controller: ControllerModel) -> Facts {
+        Facts(rootPassword: controller.users.book(of: cluster)?.rootPassword)
+    }
+
+    static func perform(
+        _ effect: Effect, for cluster: EtcdCluster, noting _: inout Facts, _ controller: ControllerModel
+    ) throws {
+        switch effect {
+        case .removeSecret(let name):
+            OwnedSecrets(of: cluster, in: controller.store).remove(name)
+            try controller.mayBeKilled()
+        case .forgetCertificates: controller.certificates.forget(cluster)
+        }
+    }
+}
+
 extension CertificateStage: ModelledStage {
     static func facts(of cluster: EtcdCluster, in _: ClusterPass, _ controller: ControllerModel) throws -> Facts {
         var facts = Facts()
-        facts.rootPassword = controller.users.book(of: cluster)?.rootPassword
         guard CertificateStep.isEncrypted(cluster) else { return facts }
         if let name = cluster.spec.tls?.secretRef?.name {
             throw AccessProblem(reason: "SecretMissing", description: "Secret \"\(name)\" does not exist")
@@ -80,7 +96,6 @@ extension CertificateStage: ModelledStage {
             secrets.remove(name)
             try controller.mayBeKilled()
         case .give(let own, let trusted): controller.certificates.give(own.values.min(), trusted: trusted, to: cluster)
-        case .forget: controller.certificates.forget(cluster)
         case .findAddresses:
             facts.gateway =
                 EtcdGateway.forClients(of: cluster, among: controller.store.gateways.all)?.status.endpoints ?? []
