@@ -18,13 +18,6 @@ public struct BackupProgress: Sendable, Equatable {
     public var received: Int
     /// The expected number of bytes, as far as the member reported it.
     public var expected: Int
-
-    /// Creates a progress report.
-    public init(phase: Phase, received: Int, expected: Int) {
-        self.phase = phase
-        self.received = received
-        self.expected = expected
-    }
 }
 
 /// The time of the last progress, shared by the task that receives and the task that detects a stall.

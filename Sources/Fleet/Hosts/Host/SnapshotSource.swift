@@ -54,11 +54,6 @@ public struct StagedPiece: Sendable {
     public var bytes: [UInt8]
     /// The size of the whole snapshot in bytes; 0 if the host has none.
     public var size: Int64
-
-    /// Describes a piece.
-    public init(bytes: [UInt8], size: Int64) {
-        (self.bytes, self.size) = (bytes, size)
-    }
 }
 
 /// The changes that a host replays onto a staged backup.

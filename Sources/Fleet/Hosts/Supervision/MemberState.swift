@@ -41,12 +41,6 @@ public struct MemberChange: Sendable, Equatable {
     public var identity: MemberIdentity
     /// The new state.
     public var state: MemberState
-
-    /// Creates a change.
-    public init(identity: MemberIdentity, state: MemberState) {
-        self.identity = identity
-        self.state = state
-    }
 }
 
 /// The observed state of a member's process and home.

@@ -20,11 +20,6 @@ public struct RecordKeyFile: Sendable {
     /// The path of the file.
     public let path: String
 
-    /// Names a key file; the file need not exist.
-    public init(path: String) {
-        self.path = path
-    }
-
     /// Reads the keys, the encrypting key first; nil if the file does not exist.
     ///
     /// - Throws: `.badKeys` for a file that other users can access, or that contains anything but keys.
