@@ -92,8 +92,6 @@ public struct HTTP2Code: RawRepresentable, Sendable, Hashable {
     @inlinable public static var refusedStream: HTTP2Code { HTTP2Code(rawValue: 7) }
     /// The stream is not needed any more.
     @inlinable public static var cancel: HTTP2Code { HTTP2Code(rawValue: 8) }
-    /// The peer causes too much load.
-    @inlinable public static var enhanceYourCalm: HTTP2Code { HTTP2Code(rawValue: 11) }
 }
 
 /// Why an HTTP/2 connection cannot be used any more.

@@ -77,9 +77,6 @@ public final class HTTP2Session {
         state.deallocate()
     }
 
-    /// The version of libnghttp2.
-    public static var libraryVersion: String { String(cString: nghttp2_version(0).pointee.version_str) }
-
     /// Processes bytes from the peer.
     ///
     /// - Throws: `HTTP2Failure` if the connection must be closed at once. After a lesser violation of the protocol,
