@@ -73,7 +73,6 @@ public enum FleetMetrics {
             })
     }
 
-    /// The phase of a cluster, as in the report.
     private static func phase(of cluster: EtcdCluster, at now: Timestamp) -> ClusterPhase {
         if cluster.metadata.deletionTimestamp != nil { return .deleting }
         return cluster.isStale(at: now) ? .unknown : cluster.status.shownPhase

@@ -18,7 +18,6 @@ struct Comparison {
         return observation.takenAt - comparedAt > ConsistencyObservation.comparisonLifetime
     }
 
-    /// The revision of the last comparison.
     var revision: Int64? { lastRound?.revision }
 
     /// The hash, if all compared members have the same.

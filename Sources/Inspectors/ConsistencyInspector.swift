@@ -6,7 +6,6 @@ public import Model
 /// hashes are compared at one revision, and only above equal compact revisions. A difference must be seen twice, and a
 /// member is blamed only if a majority differs from it. Lagging, diverged and unknown are separate verdicts.
 public struct ConsistencyInspector: Inspector {
-    /// The type of inspection.
     public static let type = InspectionType.consistency
     private let thresholds: InspectionThresholds
     private let cluster: EtcdCluster?
@@ -21,7 +20,6 @@ public struct ConsistencyInspector: Inspector {
         self.cluster = cluster
     }
 
-    /// Judges an observation.
     public func inspect(_ observation: ConsistencyObservation) -> Judgement {
         let remedies = Remedies(
             cluster: cluster,

@@ -2,7 +2,6 @@ public import Model
 
 /// Judges whether every member serves and whether the cluster has quorum, from the probes of each member.
 public struct HealthInspector: Inspector {
-    /// The type of inspection.
     public static let type = InspectionType.health
     private let thresholds: InspectionThresholds
     private let cluster: EtcdCluster?

@@ -8,7 +8,6 @@ public struct HistoryJudge {
     private let cluster: EtcdCluster
     private let observation: HealthObservation
 
-    /// Creates a judge of an observation of the cluster.
     public init(_ observation: HealthObservation, of cluster: EtcdCluster) {
         self.cluster = cluster
         self.observation = observation

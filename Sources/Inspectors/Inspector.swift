@@ -2,30 +2,23 @@ public import Model
 
 /// A pure judge of one kind of observation: equal observations give equal judgements, and no request is sent.
 public protocol Inspector: Sendable {
-    /// The evidence to judge.
     associatedtype Observation: Sendable
 
-    /// The type of inspection.
     static var type: InspectionType { get }
 
     /// Judges an observation; missing evidence makes the verdict unknown, never healthy.
     func inspect(_ observation: Observation) -> Judgement
 }
 
-/// What an inspector concludes.
 public struct Judgement: Sendable, Equatable {
-    /// The verdict.
     public var verdict: Verdict
     /// The reason for the verdict, with figures.
     public var message: String
     /// The findings, most severe first.
     public var findings: [Finding]
-    /// The evidence for each member.
     public var evidence: [MemberEvidence]
-    /// The results of the checks of a checkup.
     public var checks: [CheckResult]
 
-    /// Creates a judgement.
     public init(
         verdict: Verdict, message: String, findings: [Finding] = [], evidence: [MemberEvidence] = [],
         checks: [CheckResult] = []

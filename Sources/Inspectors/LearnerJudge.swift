@@ -16,7 +16,6 @@ public struct LearnerJudge {
     private let cluster: EtcdCluster
     private let observation: HealthObservation
 
-    /// Creates a judge of the learners in a record.
     public init(_ observation: HealthObservation, of cluster: EtcdCluster) {
         (self.observation, self.cluster) = (observation, cluster)
     }

@@ -4,7 +4,6 @@ import Model
 ///
 /// Clusters with a record need only commands of Lodestone; without a record, remedies name commands of etcd.
 struct Remedies {
-    /// A member as remedies name it.
     struct Member {
         var name: String
         var endpoint: String
@@ -14,7 +13,6 @@ struct Remedies {
 
     /// The cluster's record; nil if the cluster is checked without a record.
     let cluster: EtcdCluster?
-    /// The cluster's members.
     let members: [Member]
 
     private var isLocal: Bool { cluster?.spec.provider == .local }

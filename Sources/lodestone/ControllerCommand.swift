@@ -94,7 +94,6 @@ struct ControllerCommand: Command {
     }
 }
 
-/// An address and a port to listen on.
 struct ListenAddress: OptionValue, Equatable {
     var host: String
     var port: UInt16
@@ -120,7 +119,6 @@ struct ListenAddress: OptionValue, Equatable {
     var argument: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
 }
 
-/// A range of TCP ports.
 struct PortRange: OptionValue, Equatable {
     var ports: ClosedRange<Int>
 
@@ -142,14 +140,10 @@ struct PortRange: OptionValue, Equatable {
 extension LogFormat: OptionValue {}
 
 extension LogLevel: OptionValue {
-    /// Reads the name of a log level.
     public init?(argument: String) { self.init(name: argument) }
-    /// The names.
     public static var choices: [String] { allCases.map(\.description) }
-    /// One of the names.
     public static var expectation: String { "one of \(choices.joined(separator: ", "))" }
     /// The names, as alternatives.
     public static var placeholder: String { choices.joined(separator: "|") }
-    /// The name.
     public var argument: String { description }
 }

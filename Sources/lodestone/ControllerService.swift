@@ -149,7 +149,6 @@ struct ControllerService {
         await audit?.close()
     }
 
-    /// Creates the services of the reconcilers.
     func services(_ basis: Basis, _ store: RecordStore) throws -> ControllerAssembly {
         let (data, others) = (basis.data, basis.formerLeaders.map(OtherTrends.init))
         var services = ControllerAssembly(

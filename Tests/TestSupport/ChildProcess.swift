@@ -5,7 +5,6 @@ import Threads
 
 /// A process started by a test, killed by the kernel when the test process dies however it dies.
 public final class ChildProcess: Sendable {
-    /// The process number.
     public let pid: Int32
     private let ended = Mutex<Int32?>(nil)
 
@@ -85,13 +84,10 @@ public final class ChildProcess: Sendable {
         }
     }
 
-    /// What a finished command left.
     public struct Output: Sendable {
         /// Exit code, or 128 + the signal's number.
         public let status: Int32
-        /// All of standard output.
         public let output: String
-        /// All of standard error.
         public let errors: String
     }
 

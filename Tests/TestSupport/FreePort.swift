@@ -16,7 +16,6 @@ public enum FreePort {
         range.lowerBound + cursor.add(count, ordering: .relaxed).oldValue % (range.count - count)
     }
 
-    /// A free port.
     public static func next() throws -> Int {
         try held.withLock { held in
             for _ in 0..<2_000 {
@@ -33,7 +32,6 @@ public enum FreePort {
         }
     }
 
-    /// Several free ports.
     public static func next(_ count: Int) throws -> [Int] {
         try (0..<count).map { _ in try next() }
     }

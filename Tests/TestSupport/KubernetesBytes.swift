@@ -1,6 +1,5 @@
 /// Bytes in the format in which Kubernetes stores objects.
 public enum KubernetesBytes {
-    /// A field with a number.
     public static func number(_ field: UInt64, _ value: UInt64) -> [UInt8] { varint(field << 3) + varint(value) }
 
     /// A field with text, bytes or a message.
@@ -8,15 +7,12 @@ public enum KubernetesBytes {
         varint(field << 3 | 2) + varint(UInt64(content.count)) + content
     }
 
-    /// A field with text.
     public static func field(_ number: UInt64, _ text: String) -> [UInt8] { field(number, Array(text.utf8)) }
 
-    /// An entry of a map.
     public static func entry(_ number: UInt64, _ key: String, _ value: String) -> [UInt8] {
         field(number, field(1, key) + field(2, value))
     }
 
-    /// An object with its envelope.
     public static func object(_ apiVersion: String, _ kind: String, _ body: [UInt8]) -> [UInt8] {
         Array("k8s\0".utf8) + field(1, field(1, apiVersion) + field(2, kind)) + field(2, body) + field(3, "")
             + field(4, "")

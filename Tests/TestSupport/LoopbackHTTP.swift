@@ -4,9 +4,7 @@ import Glibc
 public enum LoopbackHTTP {
     /// An answer: status code and body.
     public struct Answer: Sendable {
-        /// Status code of the response.
         public let status: Int
-        /// Body as text.
         public let body: String
     }
 

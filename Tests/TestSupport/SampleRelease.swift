@@ -11,7 +11,6 @@ public struct SampleRelease: Sendable {
         var link: String
         var content: [UInt8]
 
-        /// Creates an entry.
         public init(_ path: String, type: Character = "0", link: String = "", content: [UInt8] = []) {
             (self.path, self.type, self.link, self.content) = (path, type, link, content)
         }
@@ -22,7 +21,6 @@ public struct SampleRelease: Sendable {
     /// The start of a program for s390x, and some more bytes.
     public static let program = Array("\u{7F}ELF".utf8) + [UInt8](repeating: 0, count: 15) + [22] + [UInt8](0...255)
 
-    /// The content.
     public var entries: [Entry]
 
     /// Creates a sound archive, with more entries at its end.

@@ -1,6 +1,5 @@
 import Glibc
 
-/// The system's words for an error number.
 func systemErrorText(_ code: Int32) -> String {
     guard let text = strerror(code) else { return "error \(code)" }
     return String(cString: text)

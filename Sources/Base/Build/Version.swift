@@ -1,6 +1,5 @@
 internal import CBuild
 
-/// The version of Lodestone.
 public enum Version {
     /// The version of this build; the package and the chart take theirs from here.
     public static let current = "1.0.0"

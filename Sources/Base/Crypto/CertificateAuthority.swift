@@ -106,7 +106,6 @@ public struct CertificateAuthority: Sendable, Equatable {
         return IssuedCertificate(certificatePEM: try issue(template, for: key), privateKeyPEM: try key.pem())
     }
 
-    /// Issues a certificate for an existing key.
     func issue(_ template: CertificateTemplate, for key: OpenSSLKey) throws(CryptoError) -> String {
         let certificate = try OpenSSLCertificate.issue(
             template, for: key, signedBy: try OpenSSLCertificate(pem: certificatePEM),

@@ -134,7 +134,6 @@ final class OpenSSLKey {
         pointer = read
     }
 
-    /// Creates a certificate request for this key.
     func request(commonName: String) throws(CryptoError) -> String {
         let text = try MemoryBIO()
         guard lodestone_write_request(text.pointer, pointer, commonName) == 1 else {

@@ -7,12 +7,10 @@ public struct SuppliedCredentials: Sendable {
 
     /// The trusted certificate authorities.
     public var authority: Text?
-    /// The certificate.
     public var certificate: Text?
     /// The private key of the certificate.
     public var key: Text?
 
-    /// Creates the set of texts.
     public init(authority: Text? = nil, certificate: Text? = nil, key: Text? = nil) {
         self.authority = authority
         self.certificate = certificate

@@ -7,7 +7,6 @@ public struct Validity: Sendable, Equatable {
     /// The end, as the time since 1970-01-01T00:00:00Z.
     public var end: Duration
 
-    /// Creates a period.
     public init(start: Duration, end: Duration) {
         self.start = start
         self.end = end

@@ -9,7 +9,6 @@ public struct ByteQueue: ~Copyable {
     @usableFromInline var start: Int = 0
     @usableFromInline var end: Int = 0
 
-    /// Creates an empty queue.
     public init() {}
 
     deinit { free(memory) }

@@ -28,24 +28,18 @@ public protocol HTTP2Delegate: AnyObject {
 extension HTTP2Delegate {
     /// Refuses the request.
     public func opened(_ id: Int32) -> UInt { 0 }
-    /// Does nothing.
     public func headersEnded(_ stream: HTTP2Stream, endsStream: Bool) {}
-    /// Does nothing.
     public func ended(_ stream: HTTP2Stream) {}
-    /// Does nothing.
     public func requestSent(_ stream: HTTP2Stream) {}
-    /// Does nothing.
     public func happened(_ event: HTTP2Event) {}
 }
 
 /// A stream, as a session names it to its delegate.
 public struct HTTP2Stream: Sendable, Hashable {
-    /// The number of the stream in its connection.
     public let id: Int32
     /// What the delegate chose to find its own state with; never 0.
     public let tag: UInt
 
-    /// Names a stream.
     public init(id: Int32, tag: UInt) {
         self.id = id
         self.tag = tag
@@ -58,7 +52,6 @@ public enum HTTP2Body: Sendable {
     case more(Int)
     /// Nothing was written; the session asks again after `HTTP2Session.resume`.
     case wait
-    /// The stream ends.
     case end(Int)
     /// The stream ends with trailers.
     case trailers(Int, HTTP2Headers)
@@ -68,7 +61,6 @@ public enum HTTP2Body: Sendable {
 public enum HTTP2Event: Sendable, Hashable {
     /// The peer's settings arrived, which shows that it speaks HTTP/2.
     case settings
-    /// The peer answered a ping.
     case pingAnswered
     /// The peer takes no new streams, and has not processed those after the last one.
     case goAway(lastStream: Int32, code: HTTP2Code)
@@ -79,7 +71,6 @@ public struct HTTP2Code: RawRepresentable, Sendable, Hashable {
     /// The number on the wire.
     public let rawValue: UInt32
 
-    /// Creates a code from its number.
     @inlinable public init(rawValue: UInt32) { self.rawValue = rawValue }
 
     /// A normal end.

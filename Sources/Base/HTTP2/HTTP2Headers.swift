@@ -4,13 +4,10 @@
 public struct HTTP2Headers: Sendable, Hashable {
     /// For each header: the lengths of name and value in four bytes each, the name and the value.
     private var storage: [UInt8] = []
-    /// The number of headers.
     public private(set) var count: Int = 0
 
-    /// Creates an empty list.
     public init() {}
 
-    /// Creates a list from names and values.
     public init(_ fields: [(name: String, value: String)]) {
         for field in fields { append(field.name, field.value) }
     }
@@ -35,7 +32,6 @@ public struct HTTP2Headers: Sendable, Hashable {
         count += 1
     }
 
-    /// Adds a header.
     public mutating func append(_ name: String, _ value: String) {
         var (name, value) = (name, value)
         name.withUTF8 { name in

@@ -19,6 +19,5 @@ public struct HTTP2Settings: Sendable, Hashable {
     /// How many streams a client can reset in a second, in the long run.
     public var resetsPerSecond: Int = 10_000
 
-    /// Creates the default settings.
     public init() {}
 }

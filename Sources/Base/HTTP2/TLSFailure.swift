@@ -1,6 +1,5 @@
 /// Why TLS cannot be set up or continued.
 public struct TLSFailure: Error, Sendable, Hashable, CustomStringConvertible {
-    /// The class of the cause.
     public enum Kind: Sendable, Hashable {
         /// The trusted certificates cannot be read.
         case authority
@@ -18,7 +17,6 @@ public struct TLSFailure: Error, Sendable, Hashable, CustomStringConvertible {
         case other
     }
 
-    /// The class of the cause.
     public let kind: Kind
     /// The words of OpenSSL.
     public let detail: String
@@ -39,6 +37,5 @@ public struct TLSFailure: Error, Sendable, Hashable, CustomStringConvertible {
         return detail.isEmpty ? meaning : "\(meaning) (\(detail))"
     }
 
-    /// The same as `sentence`.
     public var description: String { sentence }
 }

@@ -19,7 +19,6 @@ package struct ChildProgram: Sendable {
         case descriptor(Int32)
     }
 
-    /// How a process ended.
     package enum Ending: Sendable, Equatable {
         case code(Int32)
         case signal(Int32)

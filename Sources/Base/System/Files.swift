@@ -142,7 +142,6 @@ package enum Files<Failure: SystemFailure> {
         if parent(old) != parent(new) { try sync(parent(old)) }
     }
 
-    /// Syncs an open file.
     package static func sync(_ descriptor: Int32, _ path: String) throws(Failure) {
         guard fsync(descriptor) == 0 else { throw .failed("fsync", path) }
     }
@@ -218,7 +217,6 @@ package enum Files<Failure: SystemFailure> {
         return Int(status.st_size)
     }
 
-    /// Whether `path` is a directory.
     package static func isDirectory(_ path: String) -> Bool {
         var status = stat()
         return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR

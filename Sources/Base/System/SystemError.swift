@@ -2,7 +2,6 @@ import Glibc
 
 /// An error type that can describe a failed system call, so that ``Files`` throws the errors of the calling module.
 package protocol SystemFailure: Error {
-    /// The error of a call on a path, with its error number.
     static func system(call: String, path: String, code: Int32) -> Self
 }
 
@@ -21,9 +20,7 @@ package struct SystemError: SystemFailure, Equatable {
         SystemError(call: call, path: path, code: code)
     }
 
-    /// The system's message for the error number.
     package var reason: String { Self.text(code) }
 
-    /// The system's message for an error number.
     package static func text(_ code: Int32) -> String { String(cString: strerror(code)) }
 }

@@ -10,7 +10,6 @@ public final class Counter: Instrument {
         total.add(amount)
     }
 
-    /// The current value.
     public var value: Double {
         total.value
     }

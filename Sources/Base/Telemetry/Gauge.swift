@@ -4,7 +4,6 @@ public final class Gauge: Instrument {
 
     init() {}
 
-    /// Sets the value.
     public func set(_ value: Double) {
         current.store(value)
     }
@@ -14,7 +13,6 @@ public final class Gauge: Instrument {
         current.add(amount)
     }
 
-    /// The current value.
     public var value: Double {
         current.value
     }

@@ -6,7 +6,6 @@ public enum LogLevel: Int, Sendable, Comparable, CaseIterable, CustomStringConve
     case info
     /// Problems that were handled, or that will cause a failure without action.
     case warning
-    /// Failures.
     case error
 
     /// The level with this lowercase name; nil if there is none.

@@ -23,7 +23,6 @@ struct LogLine: Sendable, Equatable {
     }
 }
 
-/// The format of log lines.
 public enum LogFormat: String, Sendable, CaseIterable {
     /// For people: time, level, label and message, then the fields as `name=value`.
     case text

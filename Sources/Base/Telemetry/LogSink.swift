@@ -28,7 +28,6 @@ public final class LogSink: Sendable {
         }
     }
 
-    /// A sink that writes to standard error.
     public static func standardError(format: LogFormat) -> LogSink {
         LogSink(.descriptor(STDERR_FILENO, owned: false), format: format)
     }
@@ -94,12 +93,10 @@ public final class LogSink: Sendable {
 
 /// An error when opening a log file.
 public struct LogFileError: Error, Sendable, Equatable, CustomStringConvertible {
-    /// The path of the file.
     public let path: String
     /// The error message of the system.
     public let reason: String
 
-    /// The message for the user.
     public var description: String {
         "The log file \(path) cannot be opened: \(reason). Use another file, or check the permissions of its directory."
     }

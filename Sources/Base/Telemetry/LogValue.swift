@@ -3,13 +3,9 @@
 /// There are only a few types. JSON lines can thus contain real numbers, and callers need not format values. Arbitrary
 /// objects are not supported on purpose: the code that writes a field must decide which part of an object to log.
 public enum LogValue: Sendable, Equatable {
-    /// A text.
     case text(String)
-    /// A whole number.
     case integer(Int64)
-    /// A number with a fraction.
     case number(Double)
-    /// True or false.
     case flag(Bool)
     /// A duration, written in seconds.
     case duration(Duration)
@@ -24,7 +20,6 @@ public enum LogValue: Sendable, Equatable {
 public typealias LogFields = KeyValuePairs<String, LogValue>
 
 extension LogValue: ExpressibleByStringInterpolation {
-    /// Creates a text field.
     public init(stringLiteral value: String) {
         self = .text(value)
     }

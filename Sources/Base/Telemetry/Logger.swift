@@ -21,7 +21,6 @@ public struct Logger: Sendable {
         self.sink = sink
     }
 
-    /// A logger that writes nothing.
     public static var silent: Logger {
         Logger(label: "silent", level: .error, sink: .none)
     }

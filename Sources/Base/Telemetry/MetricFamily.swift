@@ -14,7 +14,6 @@ public struct MetricFamily: Sendable, Equatable {
     public let name: String
     /// The meaning of the metric, in one sentence.
     public let help: String
-    /// The type of the metric.
     public let kind: Kind
     /// The samples: one per series, or several per series for a histogram.
     public var samples: [MetricSample]

@@ -39,7 +39,6 @@ public final class MetricsRegistry: Sendable {
         return register(name, help, .counter, labels) { Counter() }
     }
 
-    /// The gauge with this name.
     public func gauge(_ name: String, _ help: String) -> Gauge {
         gauge(name, help, labels: [])[]
     }
@@ -49,7 +48,6 @@ public final class MetricsRegistry: Sendable {
         register(name, help, .gauge, labels) { Gauge() }
     }
 
-    /// The histogram with this name.
     public func histogram(
         _ name: String, _ help: String, buckets: HistogramBuckets = .latency
     ) -> Histogram {

@@ -6,7 +6,6 @@
 public struct Sensitive<Value: Sendable>: Sendable {
     private let value: Value
 
-    /// Wraps `value`.
     public init(_ value: Value) {
         self.value = value
     }

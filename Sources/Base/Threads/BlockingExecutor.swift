@@ -5,7 +5,6 @@
 public final class BlockingExecutor: SerialExecutor {
     private let thread = BlockingThread()
 
-    /// Starts the thread.
     public init() {}
 
     /// Adds a job of the actor to the queue of the thread.

@@ -8,7 +8,6 @@ import Synchronization
 public final class BlockingThread: Sendable {
     private let queue = WorkList()
 
-    /// Starts the thread.
     public init() {
         DetachedThread.start { [queue] in queue.serve() }
     }

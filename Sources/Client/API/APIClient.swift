@@ -5,7 +5,6 @@ import Transport
 struct APIClient: Sendable {
     /// The form of the records in a response.
     enum Form: String {
-        /// Complete records.
         case records = "application/json"
         /// A table; the server defines its columns.
         case table = "application/json;as=Table;v=v1;g=meta.k8s.io,application/json"
@@ -111,7 +110,6 @@ struct APIClient: Sendable {
 
     // MARK: Writing
 
-    /// Creates a record.
     func create(_ document: Value, _ query: RecordQuery, dryRun: Bool = false) async throws -> Value {
         try await write("POST", query.collectionPath, writing(dryRun), body: document)
     }
@@ -379,7 +377,6 @@ struct APIClient: Sendable {
 }
 
 extension APIClient {
-    /// Returns all records that a query selects.
     func records<Record: Resource>(_ query: RecordQuery) async throws -> [Record] {
         try await list(query).items.map { try Record(answer: $0) }
     }

@@ -7,11 +7,9 @@ struct APIRejection: Sendable, Equatable {
     struct Cause: Sendable, Equatable {
         /// The path of the field, such as `spec.endpoints[0]`.
         let field: String
-        /// The problem.
         let message: String
     }
 
-    /// The HTTP status code.
     let code: Int
     /// The reason as one word for programs, such as `NotFound`.
     let reason: String

@@ -3,7 +3,6 @@ import Transport
 
 /// The selection of records for a request, and its API path.
 struct RecordQuery: Sendable, Hashable {
-    /// The kind.
     var kind: Kind
     /// The namespace; nil for all namespaces, and for kinds without namespaces.
     var namespace: String?

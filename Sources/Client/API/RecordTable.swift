@@ -2,7 +2,6 @@ import Model
 
 /// A table of records, as the server sends it (`Table` of meta.k8s.io/v1).
 struct RecordTable: Sendable {
-    /// A column.
     struct Column: Sendable {
         let name: String
         let isNumber: Bool
@@ -65,13 +64,6 @@ struct RecordTable: Sendable {
         rows.removeAll { !uids.contains($0.metadata["uid"]?.string ?? "") }
     }
 
-    /// Formats the table.
-    ///
-    /// - Parameters:
-    ///   - isWide: Whether to include the columns of `-o wide`.
-    ///   - showsNamespace: Whether to include a column for the namespace.
-    ///   - showsLabels: Whether to include a column for the labels.
-    /// - Returns: the table as text.
     func text(isWide: Bool, showsNamespace: Bool, showsLabels: Bool = false) -> TextTable {
         let shown = columns.indices.filter { isWide || !columns[$0].isWide }
         let offset = showsNamespace ? 1 : 0

@@ -1,13 +1,10 @@
 import Model
 import Transport
 
-/// One event of a watch.
 struct APIWatchEvent: Sendable {
-    /// The types of events.
     enum Kind: String, Sendable {
         /// The record was created, or now matches the selection.
         case added = "ADDED"
-        /// The record has changed.
         case modified = "MODIFIED"
         /// The record was deleted; the event holds its last state.
         case deleted = "DELETED"

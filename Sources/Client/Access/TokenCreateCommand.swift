@@ -4,9 +4,7 @@ import Model
 
 /// The options that describe the user of a new token.
 struct TokenOptions: Sendable {
-    /// The name of the user.
     var user: String?
-    /// The groups of the user.
     var groups: [String] = []
     /// How long the token is valid; zero means without end.
     var lifetime = Duration.seconds(30 * 86_400)

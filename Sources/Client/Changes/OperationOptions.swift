@@ -6,9 +6,7 @@ struct OperationOptions: Sendable {
     var isDryRun = false
     /// Whether the command waits for the end of the operation.
     var waits = true
-    /// How long it waits.
     var timeout = Duration.seconds(3600)
-    /// The options for the controller.
     var connection = ConnectionOptions()
 
     static let options: [CommandOption<OperationOptions>] =
@@ -18,7 +16,6 @@ struct OperationOptions: Sendable {
             CommandOption("timeout", \.timeout, "Maximum time to wait"),
         ] + ConnectionOptions.options.map { $0.within(\.connection) }
 
-    /// The exit codes of the commands.
     static let exitCodes = [ExitCode.unreachable, .timedOut]
 
     /// The paragraph on the request, for the help of each command.

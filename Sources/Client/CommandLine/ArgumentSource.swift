@@ -6,19 +6,13 @@ public enum ArgumentSource: Sendable, Equatable {
     case nothing
     /// One of a few fixed words.
     case words([String])
-    /// A file.
     case files
-    /// A directory.
     case directories
-    /// A namespace.
     case namespaces
-    /// A context of the kubeconfig.
     case contexts
-    /// The name of a record of this kind.
     case records(Kind)
     /// The name of a record of this kind that does not exist.
     case newRecord(Kind)
-    /// A kind.
     case kinds
     /// A kind, with or without a record: `ec`, `ec orders`, `ec/orders`.
     case targets

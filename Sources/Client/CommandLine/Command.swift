@@ -17,7 +17,6 @@ public protocol Command: Sendable {
     static var discussion: String { get }
     /// The positional arguments, in order.
     static var operands: [Operand<Self>] { get }
-    /// The options.
     static var options: [CommandOption<Self>] { get }
     /// Command lines for the help.
     static var examples: [CommandExample] { get }
@@ -38,13 +37,10 @@ public protocol Command: Sendable {
 }
 
 extension Command {
-    /// No further paragraphs.
     public static var discussion: String { "" }
-    /// No positional arguments.
     public static var operands: [Operand<Self>] { [] }
     /// Only the exit codes of every command.
     public static var exitCodes: [ExitCode] { [] }
-    /// The command has a result.
     public static var hasResult: Bool { true }
     /// Accepts every combination of options.
     public func complaint() -> String? { nil }
@@ -58,12 +54,10 @@ extension Command {
 
 /// A command line for the help of a command.
 public struct CommandExample: Sendable {
-    /// The whole command line.
     public let line: String
     /// What the command line does: an imperative sentence.
     public let meaning: String
 
-    /// Creates an example.
     public init(_ line: String, _ meaning: String) {
         self.line = line
         self.meaning = meaning

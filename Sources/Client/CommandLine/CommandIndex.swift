@@ -1,6 +1,5 @@
 /// The commands of a program in their groups.
 struct CommandIndex {
-    /// A heading with its commands.
     typealias Section = (title: String, commands: [any Command.Type])
 
     let commands: [any Command.Type]

@@ -70,7 +70,6 @@ public struct CommandOption<Root>: Sendable {
         }
     }
 
-    /// Declares an option with a default value.
     public init<Content: OptionValue>(
         _ name: String, short: Character? = nil, _ keyPath: any WritableKeyPath<Root, Content> & Sendable,
         placeholder: String? = nil, environment: String? = nil, implied: Content? = nil,

@@ -2,7 +2,6 @@
 ///
 /// Scripts depend on these numbers, so they never change.
 public enum ExitCode: Int32, Sendable, CaseIterable {
-    /// The command succeeded.
     case success = 0
     /// The command failed and printed the error to standard error.
     case failure = 1

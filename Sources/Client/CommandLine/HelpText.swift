@@ -1,6 +1,5 @@
 /// The help of the program and of its commands, generated from the declarations of the commands.
 enum HelpText {
-    /// Returns the help of one command.
     static func text<Root: Command>(
         of command: Root.Type, subcommands: [any Command.Type] = [], calledAs program: ProgramName = .lodestone
     ) -> String {

@@ -42,13 +42,11 @@ struct Invocation<Root: Command>: Sendable {
 
 /// The options that every command has.
 struct CommonOptions: Sendable {
-    /// When output has colours.
     enum Colour: String, OptionValue, CaseIterable {
         /// On a terminal, unless an environment variable such as `NO_COLOR` switches colours off.
         case auto
         /// Always, also in a pipe.
         case always
-        /// Never.
         case never
     }
 

@@ -2,7 +2,6 @@
 struct ManualPage {
     let commands: [any Command.Type]
 
-    /// Returns the text of the page.
     func text(version: String) -> String {
         var lines = [
             ".TH LODESTONE 1 \"\" \(Self.quoted("lodestone \(version)")) \"User Commands\"", ".SH NAME",

@@ -16,51 +16,37 @@ public protocol OptionValue: Sendable {
 }
 
 extension OptionValue {
-    /// No fixed words.
     public static var choices: [String] { [] }
 }
 
 extension OptionValue where Self: RawRepresentable<String> & CaseIterable {
     /// Reads one of the words.
     public init?(argument: String) { self.init(rawValue: argument) }
-    /// The words.
     public static var choices: [String] { allCases.map(\.rawValue) }
-    /// One of the words.
     public static var expectation: String { "one of \(choices.joined(separator: ", "))" }
     /// The words, as alternatives.
     public static var placeholder: String { choices.joined(separator: "|") }
-    /// The word.
     public var argument: String { rawValue }
 }
 
 extension String: OptionValue {
-    /// Takes any text.
     public init?(argument: String) { self = argument }
-    /// Any text.
     public static var expectation: String { "a text" }
-    /// Some text.
     public static var placeholder: String { "TEXT" }
-    /// The text.
     public var argument: String { self }
 }
 
 extension Int: OptionValue {
-    /// Reads a whole number.
     public init?(argument: String) { self.init(argument, radix: 10) }
-    /// A whole number.
     public static var expectation: String { "a whole number" }
-    /// A number.
     public static var placeholder: String { "NUMBER" }
-    /// The digits.
     public var argument: String { String(self) }
 }
 
 extension Timestamp: OptionValue {
     /// Reads a time in the format of RFC 3339, or as the dashboard shows it.
     public init?(argument: String) { self.init(printed: argument, at: .now) }
-    /// A time.
     public static var expectation: String { "a time such as 2026-11-21T14:00:00Z" }
-    /// The word for a time.
     public static var placeholder: String { "TIME" }
     /// The time in the format of RFC 3339.
     public var argument: String { description }
@@ -69,9 +55,7 @@ extension Timestamp: OptionValue {
 extension Duration: OptionValue {
     /// Reads a duration with its unit.
     public init?(argument: String) { self.init(goText: argument) }
-    /// A duration.
     public static var expectation: String { "a duration such as 30s, 5m or 1h30m" }
-    /// A duration.
     public static var placeholder: String { "DURATION" }
     /// The duration in the format of Go, such as `1m30s`.
     public var argument: String { goText }

@@ -218,10 +218,8 @@ public struct Program: Sendable {
 public struct CommandFailure: Error, Sendable, Equatable, CustomStringConvertible {
     /// The message; several failures have a line each.
     public let description: String
-    /// The exit code of the program.
     public let code: ExitCode
 
-    /// Creates a failure.
     public init(_ description: String, code: ExitCode = .failure) {
         self.description = description
         self.code = code

@@ -6,13 +6,11 @@ public import Model
 public struct Session: Sendable {
     /// The console for results and messages.
     public let console: Console
-    /// The environment variables.
     public let environment: [String: String]
     /// The directory for relative paths.
     public let workingDirectory: String
     /// The name by which the program was called.
     public let program: ProgramName
-    /// Returns the current time.
     public let now: @Sendable () -> Timestamp
     /// The long names of the options on the command line, without those that environment variables set.
     private(set) var givenOptions: Set<String> = []
@@ -21,7 +19,6 @@ public struct Session: Sendable {
     private let warnings = WarningHistory()
     private let input: @Sendable () throws(FileError) -> [UInt8]
 
-    /// Creates a session.
     public init(
         console: Console, environment: [String: String] = [:], workingDirectory: String,
         program: ProgramName = .lodestone, now: @escaping @Sendable () -> Timestamp = { Timestamp.now },
@@ -35,7 +32,6 @@ public struct Session: Sendable {
         self.input = input
     }
 
-    /// Returns the session of the current process.
     public static func process() -> Session {
         let environment = Self.processEnvironment()
         let directory = getcwd(nil, 0)
@@ -95,7 +91,6 @@ public struct Session: Sendable {
         return session
     }
 
-    /// Reads all of standard input.
     public func readInput() throws(FileError) -> [UInt8] { try input() }
 
     /// Whether kubectl called the program, which then uses the same server as kubectl.

@@ -1,11 +1,9 @@
 /// A wrong command line, with the command whose help explains the right one.
 public struct UsageError: Error, Sendable, Equatable, CustomStringConvertible {
-    /// The problem and its remedy.
     public let message: String
     /// The command whose help to show; empty for the help of the program.
     public let command: String
 
-    /// Creates an error.
     public init(_ message: String, command: String = "") {
         self.message = message
         self.command = command

@@ -1,6 +1,5 @@
 /// The arguments and options of a command, for shell completion.
 struct CommandShape: Sendable {
-    /// An option.
     struct Option: Sendable {
         let name: String
         let short: Character?
@@ -39,7 +38,6 @@ struct CommandShape: Sendable {
         repeatsLast = Root.operands.last?.isRepeatable ?? false
     }
 
-    /// The words of the command's name.
     var words: [String] { name.split(separator: " ").map(String.init) }
 
     /// The option with this long name, without the two dashes.

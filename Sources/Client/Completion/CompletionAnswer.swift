@@ -13,7 +13,6 @@ struct CompletionAnswer: Sendable, Equatable {
         static let noSpace = Directive(rawValue: 2)
         /// Do not offer files if there are no candidates.
         static let noFiles = Directive(rawValue: 4)
-        /// Offer directories.
         static let directories = Directive(rawValue: 16)
     }
 
@@ -46,7 +45,6 @@ struct CompletionAnswer: Sendable, Equatable {
         return answer
     }
 
-    /// The answer as text for the shell.
     var text: String {
         let lines = candidates.map { candidate in
             candidate.meaning.isEmpty ? candidate.word : "\(candidate.word)\t\(candidate.meaning)"

@@ -1,4 +1,3 @@
-/// The shells with a completion script.
 enum CompletionShell: String, OptionValue, CaseIterable {
     case bash
     case zsh

@@ -93,7 +93,6 @@ extension Kubeconfig {
         return (endpoints, credentials)
     }
 
-    /// The context and its file, for messages.
     var described: String { "context \"\(context)\" of the kubeconfig \(file)" }
 
     /// Checks the client certificate before the TLS handshake, because errors of the handshake do not name the file.

@@ -5,7 +5,6 @@ import Pods
 enum Credential: Sendable {
     /// No credential, or only a client certificate.
     case none
-    /// A bearer token.
     case token(String)
     /// A file with a bearer token. Its content can change.
     case tokenFile(KubeconfigFile, String)

@@ -9,9 +9,7 @@ import Pods
 /// The program of a `.lodestone/kubeconfig` that was found by search runs only if the file belongs to the user or root,
 /// and no other user can write it.
 struct CredentialProgram: Sendable {
-    /// The credential that the program printed.
     struct Answer: Sendable, Equatable {
-        /// The bearer token.
         var token: String?
         /// The client certificate as PEM.
         var certificate: String?

@@ -4,7 +4,6 @@ import Transport
 
 /// One context of a kubeconfig: the address of the controller, the credentials and the namespace.
 struct Kubeconfig: Sendable {
-    /// The name of the context.
     let context: String
     /// The URL of the server, without its path.
     let server: String

@@ -21,7 +21,6 @@ struct KubeconfigPlace: Sendable, Equatable {
     ///
     /// For entries with the same name, the first file has priority.
     let files: [String]
-    /// How the place was found.
     let kind: Kind
 
     /// The directory of the controller service, which only its own user and root can read.

@@ -2,7 +2,6 @@ import Model
 
 /// The trends of a cluster as lines with sparklines.
 struct TrendText {
-    /// The metrics that are shown, with their names.
     private static let rows: [(metric: TrendMetric, name: String)] = [
         (.used, "Data in use"), (.keys, "Keys"), (.writes, "Writes"), (.requests, "Requests"),
         (.latency, "Read latency"),

@@ -59,7 +59,6 @@ enum Redaction {
         }
     }
 
-    /// A line of text.
     static func text(_ line: String) -> String { String(decoding: text(Array(line.utf8)), as: UTF8.self) }
 
     private static func text(_ bytes: [UInt8]) -> [UInt8] {

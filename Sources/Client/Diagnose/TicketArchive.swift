@@ -11,7 +11,6 @@ struct TicketArchive: Sendable {
         /// What the file contains, or why it is missing.
         let note: String
 
-        /// Creates the entry of a file.
         init(_ path: String, _ note: String, bytes: [UInt8]) {
             (self.path, self.note, self.bytes) = (path, note, bytes)
         }
@@ -31,7 +30,6 @@ struct TicketArchive: Sendable {
         }
     }
 
-    /// The name of the one directory in the archive.
     let directory: String
     /// When the collection began.
     let time: Timestamp

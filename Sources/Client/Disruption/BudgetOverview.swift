@@ -21,7 +21,6 @@ struct BudgetOverview {
 
     private var scopes: [DisruptionScope] { Set(active.counts.keys).union(waiting.counts.keys).sorted() }
 
-    /// The limits as a sentence.
     static func text(of limits: DisruptionLimits) -> String {
         let parts = [(limits.perHost, "on each machine"), (limits.perZone, "in each zone"), (limits.total, "in total")]
             .compactMap { limit, place in limit.map { "\($0) \(place)" } }

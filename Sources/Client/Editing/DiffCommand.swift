@@ -125,7 +125,6 @@ enum DiffText {
 }
 
 extension LineDifference.Line {
-    /// The line in colour.
     func painted(_ paint: Paint) -> String {
         switch self {
         case .place: paint(.dim, text)

@@ -52,7 +52,6 @@ final class EditedFile: Sendable {
         return String(decoding: SavedText.utf8(try InputFile.read(path, limit: 16 << 20)), as: UTF8.self)
     }
 
-    /// Removes the file and its directory.
     func remove() {
         unlink(path)
         rmdir(directory)

@@ -10,7 +10,6 @@ struct EventsCommand: Command {
     var selection = SelectionOptions()
     var connection = ConnectionOptions()
 
-    /// The types of events.
     enum EventType: String, OptionValue, CaseIterable {
         case normal = "Normal"
         case warning = "Warning"

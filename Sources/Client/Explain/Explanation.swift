@@ -67,7 +67,6 @@ struct Explanation {
         return lines
     }
 
-    /// The explanation for scripts.
     func document(recursive: Bool) -> Value {
         [
             "apiVersion": .string(kind.apiVersion), "kind": .string(kind.name),

@@ -3,9 +3,7 @@ import Model
 
 /// A part of the manual's reference, which `lodestone help --markdown SECTION` prints for `scripts/reference`.
 enum ReferenceSection: String, CaseIterable {
-    /// The help of all commands.
     case commands
-    /// The fields of all kinds.
     case fields
     /// The checks of the checkup with their limits.
     case checks
@@ -20,7 +18,6 @@ enum ReferenceSection: String, CaseIterable {
         self = section
     }
 
-    /// Returns the section in Markdown.
     func text(of commands: [any Command.Type]) -> String {
         let paragraphs: [String] =
             switch self {

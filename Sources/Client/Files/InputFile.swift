@@ -18,7 +18,6 @@ public struct FileError: Error, Sendable, Equatable, CustomStringConvertible {
         self.init(path, SystemError.text(code).lowercased())
     }
 
-    /// The path and the reason.
     public var description: String { "\(path): \(reason)" }
 }
 

@@ -5,7 +5,6 @@ import Report
 struct GatewayDescription {
     let text: RecordDescription
 
-    /// The lines of a gateway.
     func lines(_ gateway: EtcdGateway) -> [String] {
         let status = gateway.status
         var rows = [("Cluster", gateway.clusterName)]

@@ -14,9 +14,7 @@ struct DistributionEtcd: Sendable, Equatable {
     var endpoints: [String]
     /// The name of the member on this node; nil if the file describes only a client.
     var name: String?
-    /// The data directory of that member.
     var dataDirectory: String?
-    /// The peer URLs of that member.
     var peerURLs: [String] = []
     /// The URLs that serve `/metrics`; empty if the client port does.
     var metricsURLs: [String] = []

@@ -20,7 +20,6 @@ struct DistributionOptions: Sendable {
             "With --kubeadm, --k3s or --rke2: static pod or etcd configuration file, if it is not in the usual place"),
     ]
 
-    /// Whether a distribution is named.
     var isGiven: Bool { isKubeadm || isK3s || isRKE2 }
 
     /// The problem of a combination; nil if it is valid.

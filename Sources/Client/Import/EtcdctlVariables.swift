@@ -6,7 +6,6 @@
 /// of the variables.
 struct EtcdctlVariables: Sendable {
     private let environment: [String: String]
-    /// The names of the variables that were used.
     private(set) var used: [String] = []
 
     /// The endpoint of etcdctl if none is given.

@@ -14,7 +14,6 @@ struct ImportFollower: Sendable {
         case failed(String)
         /// A backup exists, but the change log or an inspection has no result yet.
         case settling
-        /// The report is complete.
         case complete
     }
 

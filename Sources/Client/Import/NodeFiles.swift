@@ -62,6 +62,5 @@ struct NodeFiles: Sendable {
         return pair
     }
 
-    /// The directory of a file.
     static func directory(of file: String) -> String { String(file[..<(file.lastIndex(of: "/") ?? file.startIndex)]) }
 }

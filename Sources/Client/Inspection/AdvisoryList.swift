@@ -40,7 +40,6 @@ struct AdvisoryList: Structure {
         Field("advisories", \.advisories, "The defects, the gravest first."),
     ]
 
-    /// Returns the list as text.
     func lines(_ paint: Paint) -> [String] {
         [headline] + advisories.flatMap { [""] + $0.lines(paint) }
     }
@@ -54,7 +53,6 @@ struct AdvisoryList: Structure {
     }
 }
 
-/// One defect in a list.
 struct ListedAdvisory: Structure {
     var id: String = ""
     var severity: String = ""
@@ -88,7 +86,6 @@ struct ListedAdvisory: Structure {
         Field("workaround", \.workaround, "What helps besides a fixed release."),
     ]
 
-    /// Returns the defect as text.
     func lines(_ paint: Paint) -> [String] {
         let fix = fixedIn.isEmpty ? "not fixed" : "fixed in \(fixedIn.joined(separator: ", "))"
         let head = "\(paint(.bold, id))  \(severity), \(kind); from \(affected.joined(separator: ", ")); \(fix)"

@@ -2,15 +2,10 @@ import Inspectors
 import Model
 import Report
 
-/// The result of `lodestone check`.
 struct CheckReport: Structure {
-    /// The time of the check.
     var time = Timestamp(secondsSinceEpoch: 0)
-    /// The endpoints from which the members were found.
     var endpoints: [String] = []
-    /// The members, each queried directly.
     var members: [MemberReport] = []
-    /// The results of the inspections.
     var inspections: [CheckedInspection] = []
 
     init() {}
@@ -41,7 +36,6 @@ struct CheckReport: Structure {
         members = statuses.map { MemberReport($0, newest: newest) }.sorted { $0.status.name < $1.status.name }
     }
 
-    /// Adds the result of an inspection.
     mutating func add(_ type: InspectionType, _ judgement: Judgement) {
         inspections.append(CheckedInspection(type, judgement))
     }
@@ -60,7 +54,6 @@ struct CheckReport: Structure {
         }
     }
 
-    /// Returns the report as text.
     func lines(_ paint: Paint, at now: Timestamp) -> [String] {
         let text = ClusterText(paint: paint, now: now)
         let all =
@@ -79,23 +72,15 @@ struct CheckReport: Structure {
 
 /// The result of one inspection of `lodestone check`.
 struct CheckedInspection: Structure {
-    /// The type of the inspection.
     var type = InspectionType.health
-    /// The result.
     var verdict = Verdict.unknown
-    /// The result in one sentence.
     var message = ""
     /// The findings, most severe first.
     var findings: [Finding] = []
-    /// The observed figures of each member.
     var evidence: [MemberEvidence] = []
-    /// The results of the checks of a checkup.
     var checks: [CheckResult] = []
-    /// What fills the database.
     var keyspace: KeyspaceReport?
-    /// Which keys are written.
     var writes: WriteReport?
-    /// The client connections of each member.
     var connections: [MemberConnections] = []
 
     init() {}

@@ -4,13 +4,9 @@ import Report
 
 /// `lodestone inspect`: runs the inspections of a cluster now.
 struct InspectCommand: Command {
-    /// The format of the result.
     enum Format: String, OptionValue, CaseIterable {
-        /// Text with tables.
         case table
-        /// The report as JSON.
         case json
-        /// The report as YAML.
         case yaml
         /// A document for a ticket.
         case markdown
@@ -152,7 +148,6 @@ struct InspectCommand: Command {
         return exitCode(of: check, result.findings)
     }
 
-    /// The exit code for the result of one check.
     private func exitCode(of check: CheckResult, _ findings: [Finding]) -> ExitCode {
         let severities = findings.map(\.severity) + [check.verdict.severity].compactMap { $0 }
         return threshold.severity.map { limit in severities.contains { $0 >= limit } } ?? false ? .findings : .success

@@ -3,12 +3,10 @@ import Model
 
 /// What a user wants to have inspected: one type of inspection, or one check of the checkup.
 struct InspectionChoice: OptionValue, Equatable {
-    /// The type of inspection that answers.
     let type: InspectionType
     /// The only check to run; nil for all.
     var check: String?
 
-    /// Chooses a type of inspection.
     init(_ type: InspectionType) { self.type = type }
 
     /// Reads `health`, `consistency`, `checkup` or the name of a check; upper and lower case are equal.

@@ -3,11 +3,8 @@ import Report
 
 /// Formats the state of one cluster as Markdown, for a ticket.
 struct InspectionMarkdown {
-    /// The report on the cluster.
     let cluster: ClusterReport
-    /// The results of the checks.
     let checks: [CheckResult]
-    /// When the report was made.
     let time: Timestamp
 
     /// The document with the result and the findings of one check only.
@@ -18,7 +15,6 @@ struct InspectionMarkdown {
         return InspectionMarkdown(cluster: part, checks: checks.filter { $0.name == check }, time: time)
     }
 
-    /// Returns the document.
     var text: String {
         var facts = [cluster.state.rawValue, cluster.phase.rawValue]
         if !cluster.version.isEmpty { facts.append("etcd \(cluster.version)") }

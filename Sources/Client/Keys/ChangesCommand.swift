@@ -3,7 +3,6 @@ import Model
 
 /// `lodestone changes`: lists the keys that were created, changed and deleted between two points in time.
 struct ChangesCommand: Command {
-    /// The formats of the list.
     enum Output: String, OptionValue, CaseIterable {
         /// A table, or with `--diff` a heading and a diff for each key.
         case table

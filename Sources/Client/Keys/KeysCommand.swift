@@ -2,7 +2,6 @@ import Model
 
 /// `lodestone keys`: lists keys of a cluster.
 struct KeysCommand: Command {
-    /// The formats of the list.
     enum Output: String, OptionValue, CaseIterable {
         /// A table with the revisions.
         case table

@@ -57,7 +57,6 @@ extension PastSource {
     /// The state for people, such as "revision 41 (2026-11-21T14:00:00Z), from the backup orders-1".
     var sentence: String { moment + (backup.isEmpty ? "" : ", from the backup \(backup)") }
 
-    /// The revision with its time.
     var moment: String { "revision \(revision)" + (time.map { " (\($0.wholeSeconds))" } ?? "") }
 
     /// Says on standard error which state is shown.

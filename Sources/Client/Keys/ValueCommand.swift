@@ -2,7 +2,6 @@ import Model
 
 /// `lodestone value`: shows the value of a key.
 struct ValueCommand: Command {
-    /// The formats of a value.
     enum Output: String, OptionValue, CaseIterable {
         /// A Kubernetes object or a JSON document as YAML.
         case yaml

@@ -59,7 +59,6 @@ struct SampleKeyspace: Sendable {
     /// The key that marks the keys under the prefix as samples.
     var marker: [UInt8] { Array("\(prefix)/lodestone-sample".utf8) }
 
-    /// Returns the key and the value with this number.
     func pair(_ index: Int) -> (key: [UInt8], value: [UInt8]) {
         var random = SampleRandom(seed: seed &+ UInt64(index) &* 0x2545_F491_4F6C_DD1D)
         let kind = Self.shares[Int.random(in: 0..<Self.shares.count, using: &random)]

@@ -5,11 +5,8 @@ import Threads
 
 /// `lodestone logs analyze`: shows slow and large requests, elections, slow disks and crashes from etcd's logs.
 struct LogsAnalyzeCommand: Command {
-    /// The format of the result.
     enum Format: String, OptionValue, CaseIterable {
-        /// Text with tables.
         case table
-        /// The report as JSON.
         case json
     }
 
@@ -140,9 +137,7 @@ extension RequestOrder: OptionValue {}
 extension ByteCount: OptionValue {
     /// Reads a size with or without a unit.
     public init?(argument: String) { self.init(argument) }
-    /// A size.
     public static var expectation: String { "a size such as 500Ki or 10Mi" }
-    /// The word for a size.
     public static var placeholder: String { "SIZE" }
     /// The size with its largest whole unit.
     public var argument: String { description }

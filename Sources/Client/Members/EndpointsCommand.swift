@@ -129,11 +129,9 @@ struct EndpointsCommand: Command {
 
 /// What a client such as etcdctl needs to use a cluster.
 struct ClientAccess: Structure {
-    /// The client URLs of the gateway, or else of the members.
     var endpoints: [String] = []
     /// The name of the gateway; empty if clients connect to the members.
     var gateway: String = ""
-    /// The client URLs of the members behind a gateway.
     var memberEndpoints: [String] = []
     /// The Secret with the certificates; empty if the members serve without TLS.
     var tlsSecret = ""

@@ -20,13 +20,10 @@ public struct MemberOptions: Sendable {
     public var serverName: String?
     /// Whether any certificate is accepted.
     public var skipsVerification = false
-    /// The etcd user.
     public var user: String?
-    /// A file with the password of the user.
     public var passwordFile: String?
     /// The password from a variable of etcdctl; no option sets it.
     var password: String?
-    /// The URLs at which members serve `/metrics`.
     var metricsURLs: [String] = []
     /// The distribution whose files name the members.
     var distribution: DistributionOptions = DistributionOptions()
@@ -49,7 +46,6 @@ public struct MemberOptions: Sendable {
 
     static let options: [CommandOption<MemberOptions>] =
         DistributionOptions.options.map { $0.within(\.distribution) } + direct
-    /// The option of commands that read metrics.
     static let metricsOption: CommandOption<MemberOptions> = CommandOption(
         "metrics-url", \.metricsURLs, placeholder: "URL",
         "URL at which a member serves /metrics, if its client port does not; one for each member")
@@ -73,7 +69,6 @@ public struct MemberOptions: Sendable {
     /// Whether the command line names members.
     var isGiven: Bool { !endpoints.isEmpty || distribution.isGiven }
 
-    /// Whether an option for TLS is given.
     var usesTLS: Bool { authority != nil || certificate != nil || serverName != nil || skipsVerification }
 
     /// Returns the error message if the options are not valid together.

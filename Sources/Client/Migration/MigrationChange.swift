@@ -2,11 +2,9 @@ import Model
 
 /// A change to the spec of an EtcdMigration, with the options that all commands of this kind have.
 struct MigrationChange: Sendable {
-    /// The name of the EtcdMigration.
     var name = ""
     /// Whether the command waits for the result.
     var waits = true
-    /// The maximum time to wait.
     var timeout = Duration.seconds(3600)
     /// Whether the controller only checks the change.
     var isDryRun = false

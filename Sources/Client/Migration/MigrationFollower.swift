@@ -2,7 +2,6 @@ import Model
 
 /// Shows the progress of a migration until it reaches a goal.
 struct MigrationFollower {
-    /// The state to wait for.
     enum Goal {
         /// The destination has all data and is verified, or the migration is finished.
         case ready

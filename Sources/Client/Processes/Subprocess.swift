@@ -7,13 +7,11 @@ import Threads
 struct Subprocess: Sendable {
     /// The standard input of the program.
     enum Input: Sendable {
-        /// An empty input.
         case nothing
         /// The standard input of this process.
         case inherited
     }
 
-    /// The result of a program.
     struct Ending: Sendable {
         /// The exit code; for a program killed by a signal, 128 plus the number of the signal, as in shells.
         let code: Int32

@@ -201,9 +201,7 @@ struct ApplyCommand: Command {
     }
 }
 
-/// The application of one manifest.
 struct ManifestApplication {
-    /// The result.
     enum Outcome: String {
         /// The record did not exist before.
         case created

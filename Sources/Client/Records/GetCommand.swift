@@ -75,7 +75,6 @@ struct GetCommand: Command {
     }
 }
 
-/// The options that select records.
 struct SelectionOptions: Sendable {
     /// Whether to select records of all namespaces.
     var isEverywhere = false

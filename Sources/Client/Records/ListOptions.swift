@@ -19,7 +19,6 @@ struct ListOptions: Sendable {
         CommandOption("output", short: "o", \.output, "Output format")
     ]
 
-    /// The query for the selected records.
     func query(_ kind: Kind, in connection: Connection) -> RecordQuery {
         var query = RecordQuery(kind, namespace: selection.isEverywhere ? nil : connection.namespace)
         query.labelSelector = selection.labels

@@ -7,9 +7,7 @@ enum OutputFormat: String, OptionValue, CaseIterable {
     case table
     /// One line for each record, with further columns.
     case wide
-    /// The records as JSON.
     case json
-    /// The records as YAML.
     case yaml
     /// One line for each record: `kind/name`.
     case name

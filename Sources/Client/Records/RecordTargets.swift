@@ -94,7 +94,6 @@ struct RecordTargets {
         return found
     }
 
-    /// Whether every target has the name of a record.
     var areNamed: Bool { targets.allSatisfy { $0.name != nil } }
 
     private static func parse(_ arguments: [String]) throws -> [Target] {

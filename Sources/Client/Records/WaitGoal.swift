@@ -10,7 +10,6 @@ enum WaitGoal: Sendable, Equatable, OptionValue {
     case create
     /// The record does not exist.
     case delete
-    /// The controller is ready.
     case ready
 
     init?(argument: String) {

@@ -151,7 +151,6 @@ struct RecoverCommand: Command {
     }
 }
 
-/// The choices of a recovery as a table.
 struct RecoveryTable {
     // The time is not that of a client's last write: etcd also changes its database when it starts or stops.
     private var table = TextTable(

@@ -48,7 +48,6 @@ struct RecoveryRequest {
         return record
     }
 
-    /// Requests an operation, and returns its ID and the record with the request.
     func send(_ type: ClusterOperation.Kind, _ members: [String]) async throws -> (id: String, record: Value) {
         var wish = ClusterOperation()
         (wish.id, wish.type, wish.members) = (session.now().text(fractionDigits: 9), type, members)

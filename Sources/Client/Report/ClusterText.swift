@@ -6,7 +6,6 @@ struct ClusterText {
     let paint: Paint
     let now: Timestamp
 
-    /// Returns the lines of a cluster.
     func lines(_ cluster: ClusterReport) -> [String] {
         [headline(cluster)] + members(cluster.members + cluster.learners).map { "  \($0)" }
             + facts(cluster).map { "  \($0)" }
@@ -30,7 +29,6 @@ struct ClusterText {
         return "\(paint(.bold, cluster.displayName))  \(state)  \(facts.joined(separator: ", "))"
     }
 
-    /// Returns the table of members.
     func members(_ members: [MemberReport]) -> [String] {
         guard !members.isEmpty else { return ["no members yet"] }
         var table = TextTable(

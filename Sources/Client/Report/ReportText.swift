@@ -24,7 +24,6 @@ struct ReportText {
     private static let noClusters = "No clusters are declared. See \"lodestone apply --help\"."
     private static let noMatch = "No cluster matches the selection. See \"lodestone get ec -A\"."
 
-    /// Returns the lines of the report.
     func lines(_ report: StatusReport) -> [String] {
         var lines = [paint(.bold, "Lodestone status report") + paint(.dim, "  \(report.time)")]
         lines += summary(report.summary)

@@ -7,7 +7,6 @@ struct KeyRestoreText {
     private static let mostRows: Int = 100
 
     let console: Console
-    /// Whether all keys are listed.
     let isComplete: Bool
 
     /// A report as JSON, with its keys as `lodestone keys` prints them.

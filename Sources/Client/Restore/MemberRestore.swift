@@ -6,17 +6,14 @@ import Threads
 
 /// Turns a verified database in the draft of a data directory into the data of a member of a new cluster.
 struct MemberRestore: Sendable {
-    /// The figures of the database.
     let summary: DatabaseSummary
     /// The ID of the cluster from which the data came; 0 if it is unknown.
     let source: ClusterID
     let members: [EtcdMember]
-    /// The name of this machine's member.
     let name: String
     /// The record of the cluster, if other members may have been restored with a smaller raise.
     var joined: EtcdCluster?
 
-    /// What was written.
     struct Outcome: Sendable {
         let cluster: RestoredCluster
         /// By how much the revision was raised.

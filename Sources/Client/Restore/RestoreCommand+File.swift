@@ -11,7 +11,6 @@ extension RestoreCommand {
         let spec: SentSnapshotSpec
         /// The version of its cluster, such as `3.5.0`; nil if the file does not contain it.
         let clusterVersion: EtcdVersion?
-        /// Whether it has keys of Kubernetes.
         let isKubernetes: Bool
     }
 

@@ -4,7 +4,6 @@ import Model
 
 /// `lodestone restore keys`: writes keys of the past into a running cluster.
 struct RestoreKeysCommand: Command {
-    /// The formats of the output.
     enum Output: String, OptionValue, CaseIterable {
         /// The plan, with at most 100 keys for each action.
         case table

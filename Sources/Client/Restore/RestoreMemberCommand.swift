@@ -240,7 +240,6 @@ struct RestoreMemberCommand: Command {
         return (state.plan, state.summary)
     }
 
-    /// Verifies the snapshot file of `--from`.
     private func readFile(_ session: Session) async throws -> (PlainSnapshot, StatePlan, DatabaseSummary) {
         let file = try await source.reading.open(location ?? "", in: session)
         let plain = try await PlainSnapshot(file, scratch: session.path(source.reading.scratch))

@@ -36,7 +36,6 @@ struct RestoreStorageOptions: Sendable {
             "Allow an S3 server with http:// on another machine; sets allowInsecure"),
     ]
 
-    /// Whether any option is given.
     var isGiven: Bool { path != nil || isS3 }
 
     private var isS3: Bool {

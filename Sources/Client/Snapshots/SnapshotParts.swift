@@ -1,7 +1,6 @@
 import Etcd
 import Model
 
-/// A member in the member list of a snapshot.
 struct SnapshotMember: Structure {
     var id = ""
     var name = ""
@@ -55,7 +54,6 @@ struct SnapshotPrefix: Structure {
     ]
 }
 
-/// One of the largest keys.
 struct SnapshotKey: Structure {
     var key = ""
     var bytes = 0

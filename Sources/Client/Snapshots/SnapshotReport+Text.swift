@@ -1,7 +1,6 @@
 import Model
 
 extension SnapshotReport {
-    /// The report as text.
     func lines(_ paint: Paint) -> [String] {
         figures(paint) + table(of: members, paint) + table(of: prefixes, paint) + table(of: largestKeys, paint)
     }

@@ -16,7 +16,6 @@ public struct Console: Sendable {
         /// Why the text cannot be written, such as "no space left on device"; nil if the reader has closed the output.
         public let reason: String?
 
-        /// Creates the error.
         public init(reason: String? = nil) {
             self.reason = reason
         }
@@ -27,7 +26,6 @@ public struct Console: Sendable {
 
     /// Whether standard output is a terminal, so that lines can be coloured and rewritten.
     public let isTerminal: Bool
-    /// Whether standard error is a terminal.
     public let errorsAreTerminal: Bool
     /// The emphasis of text.
     public private(set) var paint: Paint
@@ -95,7 +93,6 @@ public struct Console: Sendable {
         return isTerminal && environment["TERM"] != "dumb" && environment["CLICOLOR"] != "0"
     }
 
-    /// The console with the colours of the option `--color`.
     func coloured(_ colour: CommonOptions.Colour) -> Console {
         let usesColour: Bool =
             switch colour {

@@ -1,6 +1,5 @@
 /// The emphasis of text on a terminal.
 public struct Paint: Sendable {
-    /// A style of emphasis.
     public enum Style: String, Sendable {
         /// Important text.
         case bold = "1"
@@ -16,7 +15,6 @@ public struct Paint: Sendable {
         case magenta = "35"
     }
 
-    /// Whether text is emphasised.
     public let isEnabled: Bool
     /// Marks the escape sequences of this paint.
     ///
@@ -34,7 +32,6 @@ public struct Paint: Sendable {
         self.seal = seal.isEmpty ? "" : ";\(seal)"
     }
 
-    /// Returns the text in a style.
     public func callAsFunction(_ style: Style, _ text: String) -> String {
         isEnabled && !text.isEmpty ? "\u{1B}[\(style.rawValue)\(seal)m\(text)\u{1B}[0\(seal)m" : text
     }

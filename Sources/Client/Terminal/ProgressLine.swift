@@ -8,7 +8,6 @@ struct ProgressLine {
         line = StatusLine(console: console)
     }
 
-    /// Shows the current progress of the backup.
     mutating func show(_ status: EtcdBackupStatus) throws {
         try line.show(Self.text(status), in: status.phase.rawValue)
     }

@@ -10,7 +10,6 @@ struct RestoreProgressLine {
         line = StatusLine(console: console)
     }
 
-    /// Shows the current progress of the restore.
     mutating func show(_ restore: ClusterRestoreStatus) throws {
         try show(restore.phase.rawValue, restore.progress, restore.message)
     }
@@ -35,7 +34,6 @@ struct RestoreProgressLine {
 }
 
 extension RestoreProgressLine {
-    /// Shows the progress of a migration.
     mutating func show(_ status: EtcdMigrationStatus) throws {
         let percent: Int64 =
             switch status.phase {

@@ -2,12 +2,10 @@
 ///
 /// Each column is as wide as its longest cell.
 public struct TextTable: Sendable {
-    /// A cell with its text and emphasis.
     public struct Cell: Sendable, ExpressibleByStringLiteral {
         let text: String
         let style: Paint.Style?
 
-        /// Creates a cell.
         public init(_ text: String, _ style: Paint.Style? = nil) {
             // As in kubectl, a cell shows only the first line of its text.
             self.text =
@@ -16,7 +14,6 @@ public struct TextTable: Sendable {
             self.style = style
         }
 
-        /// Creates a plain cell.
         public init(stringLiteral value: String) { self.init(value) }
     }
 
@@ -32,12 +29,10 @@ public struct TextTable: Sendable {
         self.rightAligned = rightAligned
     }
 
-    /// Adds a row.
     public mutating func add(_ row: [Cell]) {
         rows.append(row)
     }
 
-    /// The width of every column.
     public var widths: [Int] {
         headings.indices.map { column in
             let cells = rows.lazy.compactMap { $0.indices.contains(column) ? $0[column].text.displayWidth : nil }

@@ -384,7 +384,6 @@ public struct ControllerAssembly: Sendable {
         TrafficPolicyReconciler(store: store, keeper: trafficPolicies, events: events)
     }
 
-    /// The reader of the traffic at gateways.
     package var traffic: TrafficReader { TrafficReader(store: store, instances: gatewayInstances) }
 
     // MARK: Notifiers
@@ -440,7 +439,6 @@ public struct ControllerAssembly: Sendable {
     /// Creates a reader of logs, which counts its clients.
     package func makeLogReader() -> MemberLogReader { MemberLogReader(store: store, hosts: local.hosts) }
 
-    /// The receiver of snapshots.
     package var uploads: SnapshotUploads {
         SnapshotUploads(store: store, staging: local.staging, installed: installedEtcd)
     }

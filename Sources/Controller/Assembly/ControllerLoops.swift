@@ -9,7 +9,6 @@ import Trends
 
 /// Creates the loops and other components of the controller.
 public enum ControllerLoops {
-    /// Options of the loops.
     public struct Options: Sendable {
         /// How many clusters and inspections are processed at once.
         ///
@@ -20,7 +19,6 @@ public enum ControllerLoops {
         /// The environment of the controller, which names the API server if it runs in a Pod.
         public var environment: [String: String] = [:]
 
-        /// Creates the defaults.
         public init() {}
     }
 

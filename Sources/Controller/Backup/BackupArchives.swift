@@ -108,7 +108,6 @@ public struct BackupArchives: Sendable {
 }
 
 extension EtcdBackup {
-    /// The identity of the stored backup.
     var storedID: BackupID {
         BackupID(
             cluster: ClusterIncarnation(

@@ -15,7 +15,6 @@ struct ChangeLogRecording: Job {
     private static let conflictDelay: Duration = .seconds(60)
 
     let id: ClusterIncarnation
-    /// The incarnation of the members.
     let incarnation: String
     let place: BackupStorageSpec
     let policy: BackupPolicy

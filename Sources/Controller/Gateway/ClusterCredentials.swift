@@ -26,7 +26,6 @@ struct ClusterCredentials {
         isSignerTrusted = KnownCertificates.isSigned(general.certificatePEM, by: signer.certificatePEM)
     }
 
-    /// Reads the Secret of an Imported cluster.
     init(imported secret: Secret) {
         if let own = IssuedCertificate(in: secret) {
             let source = SourceCertificates(imported: secret)

@@ -21,10 +21,8 @@ struct GatewayBook: Equatable {
     /// The certificates that were issued for connections to the members, by common name.
     var users: [String: IssuedCertificate] = [:]
 
-    /// Creates an empty book.
     init() {}
 
-    /// Reads the values of a Secret.
     init(_ secret: Secret) {
         (cluster, isKept) = (secret.text("cluster") ?? "", secret.text("kept") == "true")
         (server, signer) = (IssuedCertificate(in: secret), IssuedCertificate(in: secret, named: "authority"))

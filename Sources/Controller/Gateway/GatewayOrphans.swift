@@ -25,7 +25,6 @@ final class GatewayOrphans: Component {
         (self.store, self.hosts, self.instances, self.events) = (store, hosts, instances, events)
     }
 
-    /// Whether a search has ended.
     var hasSearched: Bool { found.withLock { $0 != nil } }
 
     /// A finding for each host with such instances.

@@ -78,7 +78,6 @@ final class GatewayBoard: Sendable {
         clusters.withLock { $0[gateway] = names.isEmpty ? nil : names }
     }
 
-    /// The gateways that depend on a cluster.
     func gateways(of cluster: RecordID) -> [RecordID] {
         clusters.withLock { all in
             all.filter { $0.key.namespace == cluster.namespace && $0.value.contains(cluster.name) }.map(\.key)

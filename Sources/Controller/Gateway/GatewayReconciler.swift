@@ -108,7 +108,6 @@ struct GatewayReconciler: StageReconciler {
         }
     }
 
-    /// The configuration of one instance.
     private func configuration(
         of instance: GatewayInstanceStatus, of gateway: EtcdGateway, _ shared: GatewayConfiguration,
         _ limits: [Int: GatewayLimits]

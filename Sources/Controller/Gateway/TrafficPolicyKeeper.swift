@@ -46,6 +46,5 @@ final class TrafficPolicyKeeper: Sendable {
         }
     }
 
-    /// The last round of a gateway that has policies.
     func round(of gateway: RecordID) -> TrafficPolicyRound? { rounds.withLock { $0[gateway] } }
 }

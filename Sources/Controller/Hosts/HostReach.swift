@@ -14,7 +14,6 @@ public struct HostReach: Sendable {
     private let store: RecordStore
     private let engine: HTTPEngine
 
-    /// Creates the check.
     public init(store: RecordStore, engine: HTTPEngine) {
         (self.store, self.engine) = (store, engine)
     }

@@ -178,7 +178,6 @@ struct OrphanWatch: Component {
 
     /// What belongs to the records of all clusters.
     struct Claims {
-        /// The places of all members.
         let places: Set<[String]>
         /// The `uid` of each record.
         let owners: Set<String>

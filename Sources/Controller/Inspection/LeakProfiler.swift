@@ -8,7 +8,6 @@ import Store
 ///
 /// A restart ends a leak together with its evidence. A pass only reports the leak, and never waits for a profile.
 struct LeakProfiler: Component {
-    /// A member with a leak.
     struct Leak: Sendable, Hashable {
         let namespace: String
         let cluster: String

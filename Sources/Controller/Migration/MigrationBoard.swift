@@ -62,7 +62,6 @@ final class MigrationBoard: Sendable {
         freezes.withLock { _ = $0.seen.remove(tag) }
     }
 
-    /// The migrations from a cluster.
     func migrations(from source: RecordID) -> [RecordID] { sources.withLock { Array($0[source] ?? []) } }
 
     /// Removes a deleted migration.
@@ -126,7 +125,6 @@ final class MigrationBoard: Sendable {
         shared(migration) { $0.users?.seeding == migration.status.seeding ? $0.users?.state : nil }
     }
 
-    /// Stores the progress of a migration.
     func note(_ progress: MigrationProgress, of uid: String) {
         allProgress.withLock { all in
             let since = progress.failure == nil ? nil : all[uid]?.waitingSince ?? .now

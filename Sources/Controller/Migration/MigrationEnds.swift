@@ -7,7 +7,6 @@ import Transport
 
 /// One side of a migration, the source or the destination: its members that serve, the leader first.
 struct MigrationEnd: Sendable {
-    /// The record of the cluster.
     let cluster: EtcdCluster
     /// How to reach its members.
     let target: ClusterTarget
@@ -36,12 +35,10 @@ struct MigrationEnd: Sendable {
         }
         return EtcdEndpoints(clients[0], Array(clients.dropFirst()))
     }
-    /// A client of the v2 store.
     func v2Client(_ engine: HTTPEngine) -> EtcdV2Client {
         let urls = endpoints.clients.map(\.endpoint)
         return EtcdV2Client(engine: engine, urls[0], Array(urls.dropFirst()), credentials: target.credentials)
     }
-    /// The Status of the members.
     var samples: [StatusSample] { health.members.compactMap { $0.status.answer?.answer } }
     /// The cluster ID that etcd assigned, in hexadecimal.
     var clusterID: String { samples.first?.clusterID.text ?? "" }

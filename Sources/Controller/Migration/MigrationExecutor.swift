@@ -41,7 +41,6 @@ struct MigrationExecutor: Sendable {
         }
     }
 
-    /// What a job works with.
     func work(_ id: MigrationJobID, of migration: EtcdMigration, clock: any JobClock) -> MigrationWork {
         MigrationWork(
             id: id, migration: migration, ends: ends, board: board, spools: spools, connections: connections,

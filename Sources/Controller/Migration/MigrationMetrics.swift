@@ -2,7 +2,6 @@ import Model
 import Plans
 import Telemetry
 
-/// The metrics of migrations.
 enum MigrationMetrics {
     /// Whether the lag in the status is the present one; while a cluster does not answer, it is the last known one.
     private static func isLagKnown(_ migration: EtcdMigration) -> Bool {

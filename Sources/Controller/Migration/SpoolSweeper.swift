@@ -10,7 +10,6 @@ import Telemetry
 ///
 /// The leader cleans only its own disk when a migration ends, and a former leader keeps the source's values otherwise.
 public struct SpoolSweeper: Component {
-    /// The name in logs.
     public let name: String = "recorded changes"
     private static let interval: Duration = .seconds(3)
     private static let sweepsPerPurge: Int = 200

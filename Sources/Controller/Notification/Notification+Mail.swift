@@ -5,7 +5,6 @@ import Transport
 
 /// The form of an e-mail (RFC 5322).
 extension Notification {
-    /// The e-mail for a receiver.
     func mail(for receiver: EmailReceiver) -> MailMessage {
         let host = receiver.from.split(separator: "@").last ?? "localhost"
         let lines = [

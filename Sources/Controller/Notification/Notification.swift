@@ -3,14 +3,12 @@ import Plans
 
 /// A message for a receiver, before it gets the form of the receiver.
 struct Notification: Sendable, Equatable {
-    /// A problem in the message.
     struct Item: Sendable, Equatable {
         /// The entry of the status.
         var alert: NotifierAlert
         /// The finding; nil if the problem has ended.
         var finding: Finding?
 
-        /// Whether the problem has ended.
         var isEnded: Bool { alert.endTime != nil }
 
         /// The word for its end; only a problem that the receiver knew, and that was seen to end, is resolved.
@@ -23,7 +21,6 @@ struct Notification: Sendable, Equatable {
         }
     }
 
-    /// The name of the notifier.
     var notifier: String
     /// When it was written.
     var time: Timestamp
@@ -36,12 +33,10 @@ struct Notification: Sendable, Equatable {
     /// The links to the dashboard; nil if the message has none.
     var dashboard: DashboardLink?
 
-    /// Creates a test message.
     init(testOf notifier: String, at time: Timestamp) {
         (self.notifier, self.time, items, isTest) = (notifier, time, [], true)
     }
 
-    /// Creates the message of a batch.
     init(_ batch: NotifierPlan.Batch, of notifier: String, _ open: [Problem.ID: Problem], at time: Timestamp) {
         (self.notifier, self.time) = (notifier, time)
         standing = batch.standing.map { Item(alert: $0, finding: open[$0.id]?.finding) }
@@ -83,7 +78,6 @@ struct Notification: Sendable, Equatable {
     /// The URL of the page of the dashboard that shows the problems.
     var link: String? { dashboard?.page(of: items.map(\.alert.id)) }
 
-    /// The text of a test message.
     var testText: String { "The notifier \"\(notifier)\" can reach you. This is a test; no cluster has a problem." }
 
     /// The text: each problem with its figures and its remedy.

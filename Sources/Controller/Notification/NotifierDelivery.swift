@@ -16,7 +16,6 @@ struct NotifierDelivery: Sendable {
     let secretUsers: SecretUsers
     let engine: HTTPEngine
     let notifier: RecordID
-    /// The uid of the notifier.
     let uid: String
 
     /// Why a message was not delivered.

@@ -1,9 +1,7 @@
 import Model
 import Telemetry
 
-/// The metrics of notifiers.
 enum NotifierMetrics {
-    /// All metrics, from the records of notifiers.
     static func families(_ notifiers: [EtcdNotifier]) -> [MetricFamily] {
         func family(_ name: String, _ help: String, _ figure: (EtcdNotifierStatus) -> Double?) -> MetricFamily {
             MetricFamily(

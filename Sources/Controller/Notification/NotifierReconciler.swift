@@ -8,7 +8,6 @@ struct NotifierReconciler: StageReconciler {
     typealias Object = EtcdNotifier
 
     let problems: ProblemBoard
-    /// The delivery for a notifier.
     let delivery: @Sendable (EtcdNotifier) -> NotifierDelivery
     /// Returns the URL of this controller; empty if it is unknown.
     let controllerURL: @Sendable () -> String

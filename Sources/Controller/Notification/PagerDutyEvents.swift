@@ -4,7 +4,6 @@ import Plans
 
 /// Builds the events of PagerDuty's Events API v2: each problem is one alert, from `trigger` to `resolve`.
 struct PagerDutyEvents: Sendable {
-    /// The message.
     let message: Notification
     /// The uid of the notifier, so that two installations with the same names do not resolve each other's alerts.
     let uid: String

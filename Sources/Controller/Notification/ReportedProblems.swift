@@ -6,12 +6,10 @@ import Report
 enum ReportedProblems {
     private typealias Cluster = FleetProblems.Cluster
 
-    /// Collects the problems that the report of the fleet shows.
     static func collect(_ records: FleetRecords, at now: Timestamp) -> FleetProblems {
         collect(records.report(at: now), of: records, at: now)
     }
 
-    /// Collects the problems of a report that was built from `records`.
     static func collect(_ report: StatusReport, of records: FleetRecords, at now: Timestamp) -> FleetProblems {
         var fleet = FleetProblems(at: now)
         fleet.inventory = FleetInventory(

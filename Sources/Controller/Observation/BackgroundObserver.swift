@@ -94,7 +94,6 @@ final class BackgroundObserver: Component {
         state.withLock { $0.slow.subtract(subjects) }
     }
 
-    /// How many observations are waiting and running.
     var counts: (waiting: Int, running: Int) { state.withLock { ($0.line.count, $0.runningCount) } }
 
     /// Waits until the observation or the time limit ends, or the task is cancelled.

@@ -14,7 +14,6 @@ final class ObservationBoard: Sendable {
         fileprivate let events: UInt64
     }
 
-    /// A finished observation.
     struct Seen<Observation: Sendable>: Sendable {
         var observation: Observation
         var start: Start
@@ -67,7 +66,6 @@ final class ObservationBoard: Sendable {
     let creationTime = Timestamp.now
     private let state = Mutex(State())
 
-    /// Notes that an observation of a cluster starts.
     func begin(_ cluster: String) -> Start {
         state.withLock { state in
             state.count += 1
@@ -179,7 +177,6 @@ final class ObservationBoard: Sendable {
         }
     }
 
-    /// Stores a comparison.
     func put(_ consistency: ConsistencyObservation, budget: ComparisonBudget, from start: Start, at cluster: String) {
         state.withLock { state in
             guard let entry = state.entries[cluster], start.number >= entry.first else { return }

@@ -55,7 +55,6 @@ final class PoolConnection: Sendable {
 
     func close() { life.continuation.finish() }
 
-    /// The path of an object.
     func path(of kind: PoolObject.Kind, _ name: String = "") -> String {
         KubernetesAPI.path(of: kind.rawValue, apiVersion: kind.apiVersion, in: target.namespace)
             + (name.isEmpty ? "" : "/\(name)")

@@ -3,7 +3,6 @@ import Model
 import Plans
 
 extension DataFigures {
-    /// The figures in the manifest of a backup.
     init(_ manifest: BackupManifest) {
         self.init(manifest.content, size: manifest.file.size, manifest.etcdVersion)
     }

@@ -152,7 +152,6 @@ struct RestoreSources: Sendable {
         return last <= manifest.replaced?.log ?? own ? own : last
     }
 
-    /// The change log of a backup.
     func log(of source: RestoreSource, _ keys: BackupKeyring?, for cluster: EtcdCluster) async throws -> ChangeLog {
         let storage = try await archives.storage(source.storage, with: access.secrets(of: cluster))
         return ChangeLog(of: source.id.cluster, in: storage, keys: keys)

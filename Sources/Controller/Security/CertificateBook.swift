@@ -17,10 +17,8 @@ struct CertificateBook: Equatable {
     /// The certificate of each user without a password; that of all other clients has an empty name.
     var clients: [String: IssuedCertificate] = [:]
 
-    /// Creates an empty book.
     init() {}
 
-    /// Reads the values of a Secret.
     init(_ secret: Secret) {
         authority = secret.pair("authority")
         successor = secret.pair("successor")

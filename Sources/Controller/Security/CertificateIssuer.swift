@@ -5,7 +5,6 @@ import Plans
 
 /// Brings the certificates of a cluster up to date, without access to records or members.
 struct CertificateIssuer {
-    /// Where the certificates come from.
     enum Source: Equatable {
         /// Lodestone creates them.
         case own

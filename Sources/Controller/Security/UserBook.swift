@@ -15,7 +15,6 @@ struct UserBook: Equatable, Sendable {
     var applied = ""
     /// The fingerprint of each user's password; empty for users that log in with a certificate.
     var users: [String: String] = [:]
-    /// The roles.
     var roles: Set<String> = []
     /// The passwords that root had before, or got from a change that may have been interrupted, the newest first.
     ///
@@ -42,7 +41,6 @@ struct UserBook: Equatable, Sendable {
         return book
     }
 
-    /// Stores the book.
     func write(for cluster: EtcdCluster, _ store: RecordStore) async throws {
         var members = Value.Members()
         for (name, fingerprint) in users.sorted(by: { $0.key < $1.key }) { members.append(name, .string(fingerprint)) }
@@ -114,7 +112,6 @@ struct UserBook: Equatable, Sendable {
         return book
     }
 
-    /// The fingerprint of a user's password.
     static func fingerprint(of password: String?, of user: String) -> String {
         password.map { Hex.encode(SHA256.hash("\(user)\u{0}\($0)")) } ?? ""
     }
@@ -122,13 +119,11 @@ struct UserBook: Equatable, Sendable {
 
 /// The users and roles that a record asks for, with the passwords from its Secrets.
 struct WantedUsers: Equatable, Sendable {
-    /// The password of root.
     var rootPassword: String
     /// The password of each user; nil if the user logs in with a certificate.
     var passwords: [String: String?] = [:]
     /// The roles of each user.
     var users: [String: Set<String>] = [:]
-    /// The permissions of each role.
     var roles: [String: Set<EtcdPermission>] = [:]
     /// The incarnation of a cluster in memory, which can start again without its users; empty for others.
     var incarnation: String = ""
@@ -139,7 +134,6 @@ struct WantedUsers: Equatable, Sendable {
             + (roles.count == 1 ? "role" : "roles")
     }
 
-    /// The fingerprint of all of them.
     var fingerprint: String {
         let users = users.sorted { $0.key < $1.key }.map { user in
             "\(user.key)\u{0}\(UserBook.fingerprint(of: passwords[user.key] ?? nil, of: user.key))\u{0}"

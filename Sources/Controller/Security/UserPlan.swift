@@ -23,7 +23,6 @@ struct UserPlan {
     var book: UserBook
     /// The users in etcd, with their roles.
     var users: [String: Set<String>]
-    /// The roles in etcd, with their permissions.
     var roles: [String: Set<EtcdPermission>]
 
     /// The changes, in their order.

@@ -3,7 +3,6 @@ import Telemetry
 
 /// The metrics of rollouts over many clusters.
 enum WaveMetrics {
-    /// All metrics, from the records.
     static func families(_ rollouts: [EtcdRollout]) -> [MetricFamily] {
         [
             MetricFamily(

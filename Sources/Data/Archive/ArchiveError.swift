@@ -48,7 +48,6 @@ public struct ArchiveError: RetryAdvice, Sendable, Equatable, CustomStringConver
         case unsupportedForm
     }
 
-    /// The kind of the failure.
     public let code: Code
     /// The backup, object or location that has the problem, as messages name it.
     public let subject: String

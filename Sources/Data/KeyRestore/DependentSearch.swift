@@ -6,7 +6,6 @@ import Model
 ///
 /// These are the objects of a Namespace or a definition, and the objects with a reference to an owner.
 package struct DependentSearch: Sendable {
-    /// The dependents.
     package private(set) var found: [KeyValue] = []
     /// The keys of encrypted objects, which may be dependents.
     package private(set) var hidden: Set<[UInt8]> = []

@@ -1,9 +1,7 @@
 import Kubernetes
 package import Model
 
-/// What a restore does with one key.
 package struct KeyRestoreEntry: Structure {
-    /// What happens to the key.
     package enum Action: String, Choice, Hashable {
         /// The key is missing and is written.
         case create = "Create"
@@ -15,7 +13,6 @@ package struct KeyRestoreEntry: Structure {
         case leave = "Leave"
     }
 
-    /// Why a key is left.
     package enum Reason: String, Choice, Hashable {
         /// The key has this value already.
         case same = "Same"
@@ -23,9 +20,7 @@ package struct KeyRestoreEntry: Structure {
         case differs = "Differs"
         /// The key had or has a lease.
         case leased = "Leased"
-        /// The lease of the key has ended.
         case leaseEnded = "LeaseEnded"
-        /// The object is an Event.
         case event = "Event"
         /// The key is the bookkeeping of an API server.
         case bookkeeping = "Bookkeeping"
@@ -63,7 +58,6 @@ package struct KeyRestoreEntry: Structure {
 
     /// What became of a planned write.
     package enum Outcome: String, Choice, Hashable {
-        /// The key was written.
         case written = "Written"
         /// The key or its surroundings changed after the plan, so it was not written.
         case conflict = "Conflict"
@@ -73,24 +67,16 @@ package struct KeyRestoreEntry: Structure {
         case unknown = "Unknown"
     }
 
-    /// The key.
     package var key: EtcdKey = EtcdKey()
-    /// What happens to the key.
     package var action: Action = .leave
-    /// Why the key is left.
     package var reason: Reason?
-    /// The reason in words, or a warning about a key that is written.
     package var detail: String = ""
-    /// The resource of a Kubernetes object.
     package var resource: String = ""
-    /// The namespace of a Kubernetes object.
     package var namespace: String = ""
-    /// The name of a Kubernetes object.
     package var name: String = ""
     /// What became of the write; nil in a plan.
     package var outcome: Outcome?
 
-    /// Creates an empty entry.
     package init() {}
 
     init(_ key: [UInt8], _ object: KubernetesKey?, _ action: Action, _ reason: Reason? = nil, _ detail: String = "") {
@@ -101,7 +87,6 @@ package struct KeyRestoreEntry: Structure {
         (resource, namespace, name) = (object.qualifiedResource, object.namespace, object.name)
     }
 
-    /// The fields.
     package static let fields: [Field<KeyRestoreEntry>] = [
         Field("key", \.key, "The key in base64url.", required: true),
         Field("action", \.action, "What happens to the key.", required: true),

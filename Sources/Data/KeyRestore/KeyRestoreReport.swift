@@ -6,27 +6,19 @@ package struct KeyRestoreReport: Structure {
     package var source: PastSource?
     /// The revision of that state; for an undo, the revision before the restore.
     package var revision: Int64 = 0
-    /// The text with which a request confirms this plan.
     package var token: String = ""
-    /// Whether the plan was carried out.
     package var isApplied: Bool = false
-    /// The ID with which the writes can be undone.
     package var undo: String = ""
-    /// The ID of the restore that this plan undoes.
     package var undoes: String = ""
-    /// Why nothing can be written now.
     package var obstacle: String = ""
     /// Why not all keys were written.
     package var failure: String = ""
-    /// What the user should know before confirming.
     package var notes: [String] = []
     /// The keys: first those that are written, in the order of writing.
     package var entries: [KeyRestoreEntry] = []
 
-    /// Creates an empty report.
     package init() {}
 
-    /// The fields.
     package static let fields: [Field<KeyRestoreReport>] = [
         Field("source", \.source, "The state from which the keys come."),
         Field("revision", \.revision, "The revision of that state; for an undo, the revision before the restore."),

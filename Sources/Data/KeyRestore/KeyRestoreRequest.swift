@@ -4,27 +4,18 @@ package import Model
 
 /// The keys that a user wants back, or the restore to undo.
 package struct KeyRestoreRequest: Structure {
-    /// The time of the state to restore.
     package var time: Timestamp?
-    /// The revision of the state to restore.
     package var revision: Int64?
-    /// The backup to restore from.
     package var backup: String?
     /// The incarnation of the cluster whose backups are read; nil for the present one.
     package var incarnation: String?
-    /// The ID of the restore to undo, or `latest`.
     package var undo: String?
-    /// The beginnings of the keys.
     package var prefixes: [EtcdKey] = []
-    /// Whole keys.
     package var keys: [EtcdKey] = []
     /// The Kubernetes objects; with prefixes or keys, only those among them.
     package var kubernetes: KubernetesSelection = KubernetesSelection()
-    /// Whether the objects that Kubernetes deletes together with the selected ones are selected too.
     package var cascades: Bool = false
-    /// Whether keys with another value are changed.
     package var overwrites: Bool = false
-    /// What happens to keys that had a lease.
     package var leases: LeaseChoice = .skip
     /// Whether objects are written although no present object of their resource is encrypted like them.
     package var allowsOldEncryption: Bool = false
@@ -34,7 +25,6 @@ package struct KeyRestoreRequest: Structure {
     /// Creates a request that selects nothing.
     package init() {}
 
-    /// The fields.
     package static let fields: [Field<KeyRestoreRequest>] = [
         Field("atTime", \.time, "The time of the state to restore."),
         Field("atRevision", \.revision, "The revision of the state to restore.", .range(1...Int64.max)),
@@ -67,7 +57,6 @@ package struct KeyRestoreRequest: Structure {
         return selects ? nil : "select keys with prefixes, keys or kubernetes"
     }
 
-    /// The state to restore.
     package var point: PastPoint { PastPoint(time: time, revision: revision, backup: backup, incarnation: incarnation) }
 
     /// The ranges that contain all selected keys.

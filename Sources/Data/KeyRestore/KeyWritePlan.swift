@@ -4,7 +4,6 @@ import Model
 
 /// The writes of a restore or an undo in their order, and the keys that stay as they are.
 package struct KeyWritePlan: Sendable {
-    /// One guarded write.
     package struct Write: Sendable {
         /// The key and the action, as the user sees them.
         package var entry: KeyRestoreEntry
@@ -26,7 +25,6 @@ package struct KeyWritePlan: Sendable {
         /// The condition that the key is still as the plan saw it; the revision of a missing key is 0.
         package var condition: Compare { .isUnchanged(entry.key.bytes, since: present?.modRevision ?? 0) }
 
-        /// The operation of a transaction.
         package var operation: Transaction.Operation {
             guard let value else { return .deleteRange(DeleteRangeRequest(.key(entry.key.bytes))) }
             return .put(PutRequest(entry.key.bytes, value, lease: lease == 0 ? .none : .id(lease)))
@@ -47,7 +45,6 @@ package struct KeyWritePlan: Sendable {
 
     /// The writes in their order.
     package var writes: [Write] = []
-    /// The keys that stay as they are.
     package var left: [KeyRestoreEntry] = []
     /// What the user should know before confirming.
     package var notes: [String] = []

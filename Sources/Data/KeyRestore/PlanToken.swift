@@ -4,12 +4,10 @@ package import Model
 package struct PlanToken: Sendable, Equatable, CustomStringConvertible {
     /// The revision of the cluster at which the plan was made.
     package let revision: Int64
-    /// The digest of the writes.
     package let digest: String
     /// The state from which the keys come; for an undo, `backup` is the ID of the restore.
     package let point: PastPoint
 
-    /// Creates a token.
     package init(revision: Int64, digest: String, point: PastPoint) {
         (self.revision, self.digest, self.point) = (revision, digest, point)
     }

@@ -19,7 +19,6 @@ struct RestoreHazards {
             }
         }
 
-        /// The subject and the text of the note.
         var note: (subject: String, text: String) {
             switch self {
             case .erasedVolume:

@@ -18,7 +18,6 @@ package struct RestorePlanner: Sendable {
     private let request: KeyRestoreRequest
     private var items: [Item] = []
 
-    /// Creates a planner for the selected keys of the past.
     package init(_ request: KeyRestoreRequest, selected: [KeyValue]) {
         self.request = request
         items = selected.map { Item(stored: $0, object: traits($0), isAdded: false) }

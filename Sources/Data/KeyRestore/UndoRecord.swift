@@ -22,7 +22,6 @@ package struct UndoRecord: Sendable, Equatable {
 
     /// The revision of the cluster before the first write.
     package private(set) var revision: Int64 = 0
-    /// The ID of the cluster.
     package private(set) var clusterID: String = ""
     /// The prefix of Kubernetes' objects; empty for the usual ones.
     private(set) var registry: String = ""

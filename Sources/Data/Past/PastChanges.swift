@@ -4,7 +4,6 @@ import Model
 
 /// Reads which keys changed between two states; only their former values need a backup.
 struct PastChanges {
-    /// The changes of one key.
     struct Item: Sendable {
         /// Whether the key existed before its first change.
         let existed: Bool
@@ -28,7 +27,6 @@ struct PastChanges {
     /// The memory of an index, and of the values on each side of a page, in bytes.
     let budget: Int
 
-    /// A page of changes.
     func page(_ query: ChangeQuery, where isWanted: (([UInt8]) -> Bool)?) async throws -> StoredChanges {
         let finder = StateFinder(session: session, opensBackup: false)
         let since = try await finder.state(at: query.since)

@@ -16,7 +16,6 @@ struct PastEvent {
 
     var isDeletion: Bool { version == 0 }
 
-    /// Whether the event concerns this key.
     func isOf(_ wanted: [UInt8]) -> Bool { key.count == wanted.count && key.begins(with: wanted) }
 
     /// A copy of the write; nil for a deletion.

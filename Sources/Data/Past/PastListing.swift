@@ -21,7 +21,6 @@ struct PastListing {
     /// The memory of an index in bytes.
     let budget: Int
 
-    /// A page of keys.
     func page(_ query: KeyQuery, at point: PastPoint) async throws -> KeyPage {
         var finder = StateFinder(session: session)
         // The index of an earlier page may have the answer.

@@ -3,7 +3,6 @@ import Model
 
 /// Where the past of one incarnation of a cluster is stored, and what the controller knows about it.
 package struct PastPlace: Sendable {
-    /// The incarnation.
     package let cluster: ClusterIncarnation
     /// The storage with its backups and its change log.
     package let storage: any BackupStorage

@@ -21,7 +21,6 @@ package final class PastReader: Sendable {
         }
     }
 
-    /// The limits of a reader.
     package struct Limits: Sendable {
         /// The memory of the keys that one pass collects, in bytes.
         package var window: Int = 8 << 20
@@ -30,7 +29,6 @@ package final class PastReader: Sendable {
         /// How long an unpacked backup is kept after its last use.
         package var idle: Duration = .seconds(120)
 
-        /// The defaults.
         package init() {}
     }
 
@@ -47,7 +45,6 @@ package final class PastReader: Sendable {
     private let turns: Limiter = Limiter(limit: PastReader.places, waiting: 8)
     private let state: Mutex<State> = Mutex(State())
 
-    /// Creates a reader.
     package init(scratch: Scratch, limits: Limits = Limits()) {
         (self.scratch, self.limits) = (scratch, limits)
     }

@@ -115,7 +115,6 @@ final class PastSession {
         opening = (backup, task)
     }
 
-    /// The database of a backup.
     func open(_ backup: BackupManifest) async throws -> OpenBackup {
         await prepare(backup)
         if let task = opening?.task {

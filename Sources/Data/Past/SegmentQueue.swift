@@ -57,7 +57,6 @@ final class SegmentQueue {
 }
 
 extension LogSegment.Selection {
-    /// The events of one key.
     static func key(_ wanted: [UInt8], keepsValues: Bool = true) -> Self {
         Self(keepsValues: keepsValues) { $0.count == wanted.count && $0.begins(with: wanted) }
     }

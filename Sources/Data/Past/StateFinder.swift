@@ -217,6 +217,5 @@ struct StateFinder {
 }
 
 extension PastSource {
-    /// Adds a clause to the warning.
     fileprivate mutating func warn(_ clause: String) { warning += (warning.isEmpty ? "" : "; ") + clause }
 }

@@ -36,7 +36,6 @@ extension GuardedDestination {
         }
     }
 
-    /// Reads one key.
     func get(_ key: [UInt8]) async throws(ReplicationError) -> KeyValue? {
         try await perform { (client) throws(EtcdError) in try await client.get(key, timeout: timeout) }
     }

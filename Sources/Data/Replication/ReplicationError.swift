@@ -30,7 +30,6 @@ public struct ReplicationError: Error, Sendable, Equatable, CustomStringConverti
         case unsupported
     }
 
-    /// The kind of the failure.
     public let code: Code
     /// The cluster, endpoint or file that has the problem, as messages name it.
     public let subject: String
@@ -39,7 +38,6 @@ public struct ReplicationError: Error, Sendable, Equatable, CustomStringConverti
     /// The remedy, as a clause without a full stop.
     public let remedy: String
 
-    /// Creates an error.
     public init(_ code: Code, _ subject: String, _ detail: String, remedy: String) {
         self.code = code
         self.subject = subject

@@ -6,7 +6,6 @@
 struct KeyValueText: Equatable {
     private(set) var values: [String: String] = [:]
 
-    /// Creates an empty text.
     init() {}
 
     /// Reads the bytes of a file.

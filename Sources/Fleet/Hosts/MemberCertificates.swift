@@ -18,7 +18,6 @@ public struct MemberCertificates: Sendable, Equatable, CustomStringConvertible, 
     /// The common name that the certificates of other members must have; nil if any name is accepted.
     public var peerName: String?
 
-    /// Creates the certificates of a member.
     public init(own: String, authorities: String, trust: String, peerName: String? = nil) {
         self.own = own
         self.authorities = authorities

@@ -14,12 +14,9 @@ public struct MemberSpec: Sendable, Equatable {
 
     /// A member in the list of `--initial-cluster`.
     public struct Peer: Sendable, Hashable {
-        /// The name of the member.
         public var name: String
-        /// The URL for other members.
         public var url: String
 
-        /// Creates a peer.
         public init(name: String, url: String) {
             self.name = name
             self.url = url

@@ -5,7 +5,6 @@ import System
 ///
 /// Callers check the case; `description` is the message for people.
 public enum NodeError: Error, Sendable, Equatable {
-    /// The settings of the member are invalid.
     case invalidSpec(member: String, problem: String)
     /// An additional argument is a flag that only the controller may set.
     case reservedFlag(member: String, flag: String, reason: String)
@@ -29,7 +28,6 @@ public enum NodeError: Error, Sendable, Equatable {
     case dataLost(directory: String, member: MemberIdentity)
     /// The file system has too little free space for the first start of a member, or for a copy of its data.
     case insufficientSpace(directory: String, available: Int, needed: Int)
-    /// All ports of the range are reserved or in use.
     case portsExhausted(range: ClosedRange<Int>, reserved: Int)
     /// The directory of the etcd binary does not contain the tool that restores snapshots.
     case restoreToolMissing(version: String, searched: [String])

@@ -2,7 +2,6 @@ public import Model
 
 /// The URLs and clusters to which no connection for a record may lead, whatever its members advertise.
 public struct BarredAddresses: Sendable, Equatable {
-    /// Whether a URL is barred.
     package let contains: @Sendable (_ url: String) -> Bool
     /// Whether the cluster with an ID is barred, at any URL; nil if none is.
     let containsCluster: (@Sendable (_ id: ClusterID) -> Bool)?

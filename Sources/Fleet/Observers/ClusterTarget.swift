@@ -6,14 +6,12 @@ public import Transport
 public struct ClusterTarget: Sendable, Equatable {
     /// A member that Lodestone runs, and therefore knows in advance.
     public struct KnownMember: Sendable, Equatable {
-        /// The name.
         public var name: String
         /// The client URL.
         public var endpoint: String
         /// The peer URL, by which a member is recognized before its first start; empty if it is unknown.
         public var peerURL: String
 
-        /// Creates a known member.
         public init(name: String, endpoint: String, peerURL: String = "") {
             self.name = name
             self.endpoint = endpoint
@@ -48,7 +46,6 @@ public struct ClusterTarget: Sendable, Equatable {
     /// The URLs that belong to clusters which the record may not reach.
     public var barred: BarredAddresses = BarredAddresses()
 
-    /// Creates a target.
     public init(
         endpoints: [String], endpointMap: [String: String] = [:], tls: TLSOptions? = nil,
         credentials: EtcdCredentials? = nil, knownMembers: [KnownMember] = [], quota: ByteCount? = nil
@@ -67,7 +64,6 @@ public struct ClusterTarget: Sendable, Equatable {
     }
 }
 
-/// One member with its connection.
 public struct DialledMember: Sendable {
     /// The name; the URL if the name is unknown.
     public var name: String

@@ -19,7 +19,6 @@ public struct ComparisonBudget: Sendable, Equatable {
     private var lastDuration: Duration?
     private var cost = Duration.zero
 
-    /// Creates an unused budget.
     public init() {}
 
     /// Whether the members may be compared now.

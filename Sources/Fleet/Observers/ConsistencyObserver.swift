@@ -12,7 +12,6 @@ public struct ConsistencyObserver: Sendable {
     /// The time between the two reads of a member's Status.
     private let pause: Duration
 
-    /// Creates an observer.
     public init(finder: MemberFinder, pause: Duration = .seconds(1)) {
         self.finder = finder
         self.pause = pause

@@ -3,7 +3,6 @@ import Model
 import Transport
 
 extension EvidenceFailure {
-    /// Creates the failure for an error of etcd.
     init(_ error: EtcdError) {
         let failureClass: Class =
             switch error.code {

@@ -11,7 +11,6 @@ public struct HealthObserver: Sendable {
     private let finder: MemberFinder
     private let quotas: MemberQuotas
 
-    /// Creates an observer.
     public init(finder: MemberFinder) {
         self.finder = finder
         quotas = MemberQuotas(finder: finder)

@@ -74,7 +74,6 @@ public final class MemberFinder: Sendable {
         self.listLifetime = listLifetime
     }
 
-    /// The client for a URL of a cluster.
     public func client(for url: String, of target: ClusterTarget) throws(EndpointError) -> EtcdClient {
         let isOwn = (target.knownMembers + target.learners).contains { $0.endpoint == url }
         guard isOwn || !target.barred.contains(url) else {
@@ -194,7 +193,6 @@ public final class MemberFinder: Sendable {
         }
     }
 
-    /// The number of open clients.
     package var clientCount: Int { state.withLock { $0.clients.count } }
 
     private func keys(of target: ClusterTarget, _ list: [EtcdMember]) -> Set<ClientKey> {
@@ -307,7 +305,6 @@ public final class MemberFinder: Sendable {
         return MemberURLChoice.choose(for: member.id, from: answers)
     }
 
-    /// The membership by one list.
     private func membership(_ known: KnownList) -> Membership {
         let all = dial(known.list, of: known.target)
         // One that a person has given a vote counts for the quorum.

@@ -4,11 +4,9 @@ import Model
 /// The member lists from the endpoints of one cluster, combined in a pure value that does not depend on the order of
 /// the answers.
 struct MemberLists {
-    /// The answer of one endpoint.
     struct Answer: Sendable {
         var endpoint: String
         var clusterID: ClusterID
-        /// The member that answered.
         var memberID: MemberID = 0
         var raftTerm: UInt64
         var members: [EtcdMember]

@@ -16,7 +16,6 @@ package struct MemberPageSource: Sendable {
     private let target: ClusterTarget
     private let member: DialledMember
 
-    /// Creates the source of a member in the status of a cluster.
     package init(_ status: MemberStatus, of target: ClusterTarget, finder: MemberFinder) {
         (self.finder, self.target) = (finder, target)
         member = DialledMember(
@@ -34,7 +33,6 @@ package struct MemberPageSource: Sendable {
         return "\(Hex.encode(SHA256.hash(Array(member.utf8))).prefix(8))-\(safe)"
     }
 
-    /// Reads `/metrics`.
     package func metrics() async -> MemberPageAnswer {
         await asking { member in
             let answer = await finder.metrics(of: member, target, timeout: Self.patience)

@@ -30,7 +30,6 @@ extension EvidenceFailure {
 enum MemberURLChoice {
     /// Who answers at a URL.
     enum Respondent: Sendable, Equatable {
-        /// The member with this ID.
         case member(MemberID)
         /// No member answers, or it does not give its ID.
         case unknown

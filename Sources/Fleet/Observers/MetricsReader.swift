@@ -22,7 +22,6 @@ struct MetricsReader: Sendable {
     /// The selected names, by their length.
     private let families: [[Family]]
 
-    /// Creates a reader of a selection.
     init(_ selection: MetricSelection) {
         self.selection = selection
         var byName: [String: [Wanted]] = [:]

@@ -2,7 +2,6 @@ import Etcd
 import Model
 
 extension StatusSample {
-    /// Creates a sample from a member's Status.
     init(_ status: EtcdStatus) {
         self.init(
             clusterID: status.header.clusterID, memberID: status.header.memberID, version: status.version,

@@ -18,12 +18,10 @@ enum TrendFormat {
     struct Ring: Equatable {
         /// The time of one row.
         let seconds: Int64
-        /// The number of rows.
         let count: Int64
         /// The place of the first row in the file.
         let start: Int
 
-        /// The place of a row in the file.
         func place(of number: Int64) -> Int { start + Int((number % count + count) % count) * rowSize }
     }
 
@@ -40,7 +38,6 @@ enum TrendFormat {
         Array("LDSTRND".utf8) + [version] + bytes(of: uid, count: headerSize - 8)
     }
 
-    /// The bytes of the row with a number.
     static func bytes(of row: TrendRow, number: Int64) -> [UInt8] {
         let codes = row.codes.flatMap { bytes(of: $0) }
         return codes + bytes(of: checksum(codes[...], number))

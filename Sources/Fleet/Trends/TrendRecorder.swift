@@ -29,14 +29,12 @@ package final class TrendRecorder: Component {
         var failure: String?
     }
 
-    /// The name in logs.
     package let name: String = "trend recorder"
     let shelf: TrendShelf
     private let others: Others
     private let logger: Logger
     private let entries: Mutex<[String: Entry]> = Mutex([:])
 
-    /// Creates a recorder with its files in a directory.
     package init(in directory: String, logger: Logger, others: @escaping Others = { _, _ in [] }) {
         shelf = TrendShelf(in: directory, logger: logger)
         (self.others, self.logger) = (others, logger)

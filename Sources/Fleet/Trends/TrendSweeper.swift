@@ -5,13 +5,11 @@ package import Telemetry
 
 /// Deletes the trends of clusters whose deletion this controller has not seen, because it was stopped or did not lead.
 package struct TrendSweeper: Component {
-    /// The name in logs.
     package let name: String = "trend sweeper"
     private let shelf: TrendShelf
     private let store: RecordStore
     private let logger: Logger
 
-    /// Creates the sweeper of a recorder's files.
     package init(_ recorder: TrendRecorder, store: RecordStore, logger: Logger) {
         (shelf, self.store, self.logger) = (recorder.shelf, store, logger)
     }

@@ -10,7 +10,6 @@ package struct KubernetesKey: Sendable, Hashable {
     package let resource: String
     /// The namespace; empty for an object without one.
     package let namespace: String
-    /// The name of the object.
     package let name: String
 
     /// The resources whose keys have another name, from `SpecialDefaultResourcePrefixes` of kube-apiserver.
@@ -20,7 +19,6 @@ package struct KubernetesKey: Sendable, Hashable {
     ]
     private static let resources: [String: String] = Dictionary(places.map { ($1, $0) }) { first, _ in first }
 
-    /// The short names of kubectl.
     private static let shortNames: [String: String] = [
         "cj": "cronjobs", "cm": "configmaps", "crd": "customresourcedefinitions", "crds": "customresourcedefinitions",
         "deploy": "deployments", "ds": "daemonsets", "ep": "endpoints", "ev": "events",
@@ -31,7 +29,6 @@ package struct KubernetesKey: Sendable, Hashable {
         "sts": "statefulsets", "svc": "services",
     ]
 
-    /// Creates the key of an object.
     package init(registry: String, group: String = "", resource: String, namespace: String = "", name: String) {
         (self.registry, self.group, self.resource) = (registry, group, resource)
         (self.namespace, self.name) = (namespace, name)
@@ -58,7 +55,6 @@ package struct KubernetesKey: Sendable, Hashable {
             name: text(parts.nameStart..<key.count))
     }
 
-    /// The prefix of all objects of this resource.
     package var resourcePrefix: [UInt8] {
         Array((registry + (group.isEmpty ? Self.places[resource] ?? resource : "\(group)/\(resource)") + "/").utf8)
     }

@@ -18,7 +18,6 @@ package struct KubernetesManifest: Sendable {
     /// The labels with the uid of a Job.
     private static let jobLabels: [String] = ["controller-uid", "batch.kubernetes.io/controller-uid"]
 
-    /// Converts an object.
     package init(_ object: StoredObjectValue) {
         unknownFields = object.unknownFields.filter { !$0.hasPrefix("status.") }
         guard unknownFields.isEmpty else {

@@ -6,15 +6,12 @@ package struct KubernetesSelection: Structure {
     package var namespaces: [String] = []
     /// The kinds as kubectl takes them.
     package var kinds: [String] = []
-    /// The names of the objects.
     package var names: [String] = []
     /// The `--etcd-prefix` of the API server; empty for the usual ones.
     package var prefix: String = ""
 
-    /// Creates a selection of all objects.
     package init() {}
 
-    /// The fields.
     package static let fields: [Field<KubernetesSelection>] = [
         Field("namespaces", \.namespaces, "The namespaces; each includes its Namespace object.", .atMost(100)),
         Field("kinds", \.kinds, "The kinds, such as Deployment, deploy or widgets.example.com.", .atMost(100)),
@@ -22,7 +19,6 @@ package struct KubernetesSelection: Structure {
         Field("prefix", \.prefix, "The --etcd-prefix of the API server, if it is not /registry."),
     ]
 
-    /// Whether the selection names a namespace, a kind or a name.
     package var isGiven: Bool { !namespaces.isEmpty || !kinds.isEmpty || !names.isEmpty }
 
     /// The prefix with a slash at both ends, as the API server uses it; nil for the usual ones.

@@ -4,7 +4,6 @@ package import Model
 ///
 /// Call `begin`, `add` and `end` for each file, and then `report`. One task at a time may use it.
 package final class LogAnalyzer {
-    /// What is counted and reported.
     package struct Options: Sendable {
         /// The duration from which a request is slow.
         package var slow: Duration = .milliseconds(100)
@@ -16,12 +15,10 @@ package final class LogAnalyzer {
         package var until: Timestamp?
         /// The number of rows of each table, at least 1.
         package var rows: Int = 10
-        /// The number of events.
         package var events: Int = 50
         /// The figure by which tables are sorted.
         package var order: RequestOrder = .time
 
-        /// Creates the default.
         package init() {}
 
         var slowNanoseconds: Int64 { slow.nanoseconds }

@@ -4,7 +4,6 @@ package import Model
 package struct LogReport: Sendable, Equatable {
     /// A line of a file.
     package struct Position: Sendable, Equatable {
-        /// The name of the file.
         package var file: String
         /// The number of the line, from 1.
         package var line: Int64
@@ -26,19 +25,15 @@ package struct LogReport: Sendable, Equatable {
     package var to: Timestamp?
     /// All requests that are slow or large.
     package var requests: RequestFigures = RequestFigures()
-    /// The number of slow requests.
     package var slowRequests: Int64 = 0
-    /// The number of large requests.
     package var largeRequests: Int64 = 0
     /// The number of logged requests that are neither slow nor large.
     package var otherRequests: Int64 = 0
     /// The requests by verb, resource, namespace and client together.
     package var combined: RequestTable = RequestTable()
-    /// The requests by verb.
     package var byVerb: RequestTable = RequestTable()
     /// The requests by Kubernetes resource; for other keys by their first two names.
     package var byResource: RequestTable = RequestTable()
-    /// The requests by Kubernetes namespace.
     package var byNamespace: RequestTable = RequestTable()
     /// The requests by the address of their client.
     package var byClient: RequestTable = RequestTable()
@@ -60,7 +55,6 @@ package struct LogReport: Sendable, Equatable {
 package enum RequestOrder: String, Sendable, CaseIterable {
     /// The sum of the durations.
     case time
-    /// The number of requests.
     case count
     /// The sum of the sizes.
     case bytes
@@ -76,7 +70,6 @@ package enum RequestOrder: String, Sendable, CaseIterable {
 
 /// The sums of some requests.
 package struct RequestFigures: Sendable, Equatable {
-    /// The number of requests.
     package private(set) var count: Int64 = 0
     /// The size of the requests and responses whose size is logged; nil if no size is logged.
     package private(set) var bytes: Int64?
@@ -85,12 +78,10 @@ package struct RequestFigures: Sendable, Equatable {
 
     /// The sum of the durations.
     package var time: Duration { .nanoseconds(nanoseconds) }
-    /// The longest duration.
     package var longest: Duration { .nanoseconds(longestNanoseconds) }
 
     init() {}
 
-    /// The figures of one request.
     init(nanoseconds: Int64, bytes: Int64?) {
         (count, self.bytes, self.nanoseconds, longestNanoseconds) = (1, bytes, nanoseconds, nanoseconds)
     }
@@ -111,7 +102,6 @@ package struct RequestFigures: Sendable, Equatable {
 
 /// Requests in groups, the largest group first.
 package struct RequestTable: Sendable, Equatable {
-    /// One group.
     package struct Row: Sendable, Equatable {
         /// What its requests have in common; nil if the log does not say it, and empty if the requests have none.
         package var names: [String?]
@@ -130,21 +120,17 @@ package struct RequestTable: Sendable, Equatable {
     package var reachedLimit: Int?
 }
 
-/// One request.
 package struct SingleRequest: Sendable, Equatable {
     /// When it ended.
     package var time: Timestamp?
     /// The member, pod, host or file that logged it.
     package var source: String?
-    /// What it does.
     package var verb: String
     /// Its first key, or the prefix of its range; bytes that are not text are written as `\xNN`.
     package var key: String?
     /// Whether it concerns a range of keys.
     package var isRange: Bool
-    /// The address of its client.
     package var client: String?
-    /// How long it took.
     package var duration: Duration
     /// The size of request and response.
     package var bytes: Int64?
@@ -152,13 +138,9 @@ package struct SingleRequest: Sendable, Equatable {
 
 /// An election, a delay, a start or a crash; the same message within a minute continues the event.
 package struct LogEvent: Sendable, Equatable {
-    /// What happened.
     package enum Kind: String, Sendable, CaseIterable {
-        /// A member became the leader.
         case leaderElected = "LeaderElected"
-        /// A member lost its leader.
         case leaderLost = "LeaderLost"
-        /// A member started an election.
         case electionStarted = "ElectionStarted"
         /// Syncing the write-ahead log took more than a second.
         case slowDisk = "SlowDisk"
@@ -168,19 +150,16 @@ package struct LogEvent: Sendable, Equatable {
         case slowQuorum = "SlowQuorum"
         /// A member was defragmented, which blocks its requests.
         case defragmented = "Defragmented"
-        /// A member started.
         case memberStarted = "MemberStarted"
         /// A member ended with a panic or a fatal error.
         case memberCrashed = "MemberCrashed"
     }
 
-    /// What happened.
     package var kind: Kind
     /// The time of its first line.
     package var time: Timestamp?
     /// The time of its last line.
     package var until: Timestamp?
-    /// How often it happened.
     package var count: Int64
     /// The member, pod, host or file that logged it first.
     package var source: String?
@@ -190,7 +169,6 @@ package struct LogEvent: Sendable, Equatable {
     package var leader: String?
     /// The source that is the log of that leader.
     package var leaderSource: String?
-    /// The term of raft.
     package var term: Int64?
     /// The message of a crash.
     package var cause: String?

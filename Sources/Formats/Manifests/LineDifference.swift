@@ -1,6 +1,5 @@
 /// The difference of two texts in the format of `diff -u`.
 package enum LineDifference {
-    /// A line of a difference.
     package enum Line: Equatable {
         /// The line numbers of the following lines in both texts: `@@ -1,7 +1,8 @@`.
         case place(String)
@@ -11,7 +10,6 @@ package enum LineDifference {
         /// A line of only the new text.
         case added(String)
 
-        /// The line as text, with its sign.
         package var text: String {
             switch self {
             case .place(let text): text

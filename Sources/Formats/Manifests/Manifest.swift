@@ -2,13 +2,11 @@ public import Model
 
 /// A validated record from a file, with the lines of its fields.
 public struct Manifest: Sendable {
-    /// The kind.
     public let kind: RegisteredKind
     /// The record as in the file, with its namespace added.
     public let document: Value
     /// The record with all defaults, as the server stores it.
     public let normalised: Value
-    /// The file.
     public let file: String
     private let source: SourceNode
 

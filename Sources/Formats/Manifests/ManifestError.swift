@@ -10,10 +10,8 @@ public struct ManifestProblem: Sendable, Hashable, CustomStringConvertible {
     public let record: String
     /// The field; empty if the problem is not in a single field.
     public let path: FieldPath
-    /// The problem and its remedy.
     public let message: String
 
-    /// Creates a problem.
     public init(file: String, line: Int, record: String = "", path: FieldPath = FieldPath(), message: String) {
         self.file = file
         self.line = line
@@ -34,7 +32,6 @@ public struct ManifestError: Error, Sendable, Equatable, CustomStringConvertible
     /// The problems, in the order of files and lines.
     public let problems: [ManifestProblem]
 
-    /// Creates the error.
     public init(_ problems: [ManifestProblem]) {
         self.problems = problems
     }

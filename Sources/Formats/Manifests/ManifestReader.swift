@@ -4,10 +4,8 @@ import Model
 public struct ManifestSource: Sendable {
     /// The file name from the command line; `stdin` for standard input.
     public let file: String
-    /// The content.
     public let bytes: [UInt8]
 
-    /// Creates a source.
     public init(file: String, bytes: [UInt8]) {
         self.file = file
         self.bytes = bytes

@@ -10,7 +10,6 @@ package struct AdviceEvidence: Sendable {
     package var hours: ClusterTrends = ClusterTrends()
     /// The last result of the cluster's checkup; nil if there is none.
     package var checkup: EtcdInspectionStatus?
-    /// The current time.
     package let now: Timestamp
 
     /// The trends that show a database which fills fast.
@@ -57,7 +56,6 @@ package struct AdviceEvidence: Sendable {
         return "too little history: \(known) of the \(days * 24) hours that this advice needs"
     }
 
-    /// Advice that is a change of the spec.
     func advice(_ subject: Advice.Subject, _ reason: String, _ change: String, because evidence: String, spec: Value)
         -> Advice
     {
@@ -76,7 +74,6 @@ extension Advice {
 }
 
 extension Duration {
-    /// A number of days.
     package static func days(_ count: Int) -> Duration { .seconds(count * 86400) }
 }
 

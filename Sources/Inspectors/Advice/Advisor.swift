@@ -16,10 +16,8 @@ package struct Advisor: Sendable {
 
     private let evidence: AdviceEvidence
 
-    /// Creates an advisor.
     package init(_ evidence: AdviceEvidence) { self.evidence = evidence }
 
-    /// The opinion on a subject.
     package func opinion(on subject: Advice.Subject) -> Opinion {
         switch subject {
         case .quota: QuotaAdvisor(evidence: evidence).opinion
@@ -39,7 +37,6 @@ package struct Advisor: Sendable {
         }
     }
 
-    /// The advice in an opinion.
     package func advice(in opinion: Opinion) -> [Advice] {
         switch opinion {
         case .fits, .unknown: []
@@ -48,6 +45,5 @@ package struct Advisor: Sendable {
         }
     }
 
-    /// All advice.
     package var advice: [Advice] { Advice.Subject.allCases.flatMap { advice(in: opinion(on: $0)) } }
 }

@@ -15,7 +15,6 @@ package struct Sizing: Sendable, Equatable {
     /// Whether the cluster fails soon without the change.
     package let isUrgent: Bool
 
-    /// Creates a change.
     package init(
         dimension: Dimension, present: Int64?, wanted: Int64, reason: String, evidence: String, isUrgent: Bool = false
     ) {
@@ -27,7 +26,6 @@ package struct Sizing: Sendable, Equatable {
     package enum Dimension: Sendable, CaseIterable {
         case quota, memory, cpu
 
-        /// The subject of advice about it.
         package var subject: Advice.Subject {
             switch self {
             case .quota: .quota
@@ -36,7 +34,6 @@ package struct Sizing: Sendable, Equatable {
             }
         }
 
-        /// Its name in a sentence.
         package var noun: String { self == .cpu ? "CPU" : subject.rawValue.lowercased() }
 
         /// An amount as a spec has it.
@@ -50,7 +47,6 @@ package struct Sizing: Sendable, Equatable {
         }
     }
 
-    /// The change as advice.
     package func advice(_ facts: AdviceEvidence) -> Advice {
         let value = dimension.text(wanted)
         let change =

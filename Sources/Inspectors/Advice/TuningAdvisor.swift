@@ -22,7 +22,6 @@ struct TuningAdvisor {
         return all.isEmpty ? .fits("\(elections.count) hours had an election without a planned change") : .change(all)
     }
 
-    /// The advice in a finding of the checkup.
     private func advice(for code: FindingCode, _ change: String) -> Advice? {
         guard let finding = evidence.checkup?.findings.first(where: { $0.code == code && !$0.isUnconfirmed }) else {
             return nil

@@ -2,7 +2,6 @@ public import Model
 
 /// A known defect of released etcd versions.
 public struct Advisory: Sendable, Equatable {
-    /// How much a defect matters.
     public enum Severity: Int, Sendable, Comparable, CaseIterable {
         /// It rarely matters.
         case low
@@ -24,7 +23,6 @@ public struct Advisory: Sendable, Equatable {
         /// The first release without the defect; nil if there is none.
         public let fixed: EtcdVersion?
 
-        /// Whether a version is one of them.
         public func contains(_ version: EtcdVersion) -> Bool {
             version.line == first.line && version >= first && fixed.map { version < $0 } ?? true
         }
@@ -38,7 +36,6 @@ public struct Advisory: Sendable, Equatable {
 
     /// The name, which never changes; a CVE number if there is one.
     public let id: String
-    /// How much it matters.
     public let severity: Severity
     /// What it causes, such as `data-loss` or `start-failure`.
     public let kind: String

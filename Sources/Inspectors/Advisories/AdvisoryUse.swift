@@ -8,11 +8,9 @@ public struct AdvisoryUse: Sendable, Equatable {
     public var hasAuthentication: Bool? = false
     /// Whether clients use leases; true if that is unknown.
     public var hasLeases = true
-    /// Whether a learner is present.
     public var hasLearner = false
     /// Which connections use TLS: `client`, `peer` or both.
     public var tls: Set<String> = []
-    /// The number of keys.
     public var keys: Int64 = 0
     /// The flags of the members by name, without dashes.
     public var flags: [String: String] = [:]

@@ -2,7 +2,6 @@ public import Model
 
 /// A minor version of etcd and its releases, as of August 2026.
 public struct ReleaseLine: Sendable, Equatable {
-    /// The newest release.
     public let newest: EtcdVersion
     /// Whether it still gets fixes.
     public let isSupported: Bool

@@ -4,7 +4,6 @@ public import Model
 public struct VersionSurvey: Sendable {
     /// The versions that machines have or can fetch.
     private let available: [String]
-    /// The architectures of the machines.
     private let architectures: [String]
 
     /// Creates a survey for machines with these versions and architectures.
@@ -12,7 +11,6 @@ public struct VersionSurvey: Sendable {
         (self.available, self.architectures) = (available, architectures.isEmpty ? ["amd64"] : architectures.sorted())
     }
 
-    /// The overview of some clusters.
     public func overview(of clusters: [EtcdCluster]) -> FleetVersions {
         var overview = FleetVersions()
         overview.available = available

@@ -17,12 +17,10 @@ struct CertificateCheck: Check {
     ]
     let isSteady = true
 
-    /// The end of a certificate.
     private struct End {
         let time: Timestamp
         /// When the certificate became valid; nil if that is unknown.
         var start: Timestamp?
-        /// What the certificate is for.
         let place: String
         var isAuthority = false
         var member: String?

@@ -68,7 +68,6 @@ struct HostCheck: Check {
         return CheckOpinion("\(least.rounded) of disk space left\(Self.settings(of: hosts))", findings)
     }
 
-    /// The machine on which a member runs.
     static func machine(of member: MemberStatus) -> String { member.host.isEmpty ? "local" : member.host }
 
     /// The file systems, and the machines that use transparent huge pages for all memory.
@@ -100,10 +99,8 @@ private struct HostFindings {
         "afs", "beegfs", "ceph", "cifs", "fuse.ceph-fuse", "fuse.glusterfs", "fuse.sshfs", "lustre", "nfs", "nfs4",
         "smb3",
     ]
-    /// File systems whose files are in memory.
     private static let memoryFileSystems: Set<String> = ["ramfs", "tmpfs"]
 
-    /// All findings.
     var all: [Finding] {
         shortages + slowDisks + wrongClocks + unsuitableFileSystems + hugePages + saturatedDisks + mountOptions
     }

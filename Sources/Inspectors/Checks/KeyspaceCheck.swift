@@ -19,11 +19,8 @@ extension FindingCode {
 
 /// Finds what fills the database, from a snapshot of a member that is read once a day.
 public struct KeyspaceCheck: Check {
-    /// The name.
     public let name = "keyspace"
-    /// What the check finds.
     public let summary = "what fills the database: large and often written keys, crowded prefixes and leases, cold data"
-    /// The limits.
     public let limits = [
         CheckLimit(
             "valueKibibytes", 1200, 1...1_000_000,
@@ -40,7 +37,6 @@ public struct KeyspaceCheck: Check {
     /// One round is enough: the figures are those of one moment, and a second round would find the same.
     public let isSteady = true
 
-    /// Creates the check.
     public init() {}
 
     /// Growth of less data is no finding.
@@ -182,6 +178,5 @@ public struct KeyspaceCheck: Check {
 }
 
 extension KeyspacePrefix {
-    /// The prefix in a sentence.
     var label: String { prefix.isEmpty ? "keys without a common prefix" : "\"\(prefix.inert)\"" }
 }

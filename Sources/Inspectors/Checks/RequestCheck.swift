@@ -14,21 +14,17 @@ extension FindingCode {
 /// Only calls with one request count: a watch or a lease keep-alive ends with an error whenever its client leaves. Errors
 /// that the client causes, such as a missing permission, do not count either.
 public struct RequestCheck: Check {
-    /// The name.
     public let name = "requests"
-    /// What the check finds.
     public let summary =
         "members that fail to answer requests, frequent password logins, and the prefixes that are written most"
     /// The findings that declared work can cause.
     public let causedByWork: Set<FindingCode> = [.requestsFail]
-    /// The limits.
     public let limits = [
         CheckLimit("failedPercent", 5, 1...100, "a warning if more of the requests fail"),
         CheckLimit("writesPerSecond", 1000, 1...10_000_000, "a finding if the keys with one prefix get more writes"),
         CheckLimit("watchMinutes", 60, 0...10080, "the writes are watched for 10 seconds after this time; 0 for never"),
         CheckLimit("loginsPerMinute", 200, 1...10_000_000, "a finding if a member checks more passwords"),
     ]
-    /// The series.
     public let series = [Self.all, Self.failed] + RequestKind.series + [Self.logins]
 
     private static let all = SkewCheck.requests
@@ -39,7 +35,6 @@ public struct RequestCheck: Check {
     private static let fewestFailures = 20.0
     private static let fewestRequests = 200.0
 
-    /// Creates the check.
     public init() {}
 
     /// The age at which the writes are watched again; nil if they never are.
@@ -115,6 +110,5 @@ public struct RequestCheck: Check {
 }
 
 extension WrittenPrefix {
-    /// The prefix in a sentence.
     fileprivate var label: String { prefix.isEmpty ? "keys without a prefix" : "\"\(prefix.inert)\"" }
 }

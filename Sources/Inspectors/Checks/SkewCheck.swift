@@ -34,7 +34,6 @@ struct SkewCheck: Check {
 
     /// Each connection is an open file.
     static let files = MetricSeries("process_open_fds")
-    /// Calls with one request.
     static let requests = MetricSeries("grpc_server_handled_total", RequestKind.calls)
     static let goroutines = MetricSeries("go_goroutines")
     /// The memory without the database file, of which a member maps as much as was read lately.

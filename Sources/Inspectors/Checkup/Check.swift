@@ -10,7 +10,6 @@ public protocol Check: Sendable {
     var summary: String { get }
     /// The limits that users can change.
     var limits: [CheckLimit] { get }
-    /// The series of `/metrics` that the check needs.
     var series: [MetricSeries] { get }
     /// Whether one round is enough, as for a flag or a version.
     ///
@@ -29,13 +28,10 @@ public protocol Check: Sendable {
 }
 
 extension Check {
-    /// No limits.
     public var limits: [CheckLimit] { [] }
-    /// No series.
     public var series: [MetricSeries] { [] }
     /// Two rounds.
     public var isSteady: Bool { false }
-    /// No findings.
     public var causedByWork: Set<FindingCode> { [] }
 
     /// Whether a series is a counter.
@@ -53,7 +49,6 @@ public struct CheckLimit: Sendable, Equatable {
     public let name: String
     /// The value if the user gives none.
     public let standard: Int64
-    /// The allowed values.
     public let range: ClosedRange<Int64>
     /// What happens beyond the limit, for the documentation.
     public let meaning: String
@@ -85,7 +80,6 @@ public struct CheckLimits: Sendable {
     subscript(name: String) -> Double { Double(values[name] ?? 0) }
 }
 
-/// What a check concludes.
 public struct CheckOpinion: Sendable, Equatable {
     /// The findings, with at most one for each code.
     public var findings: [Finding]

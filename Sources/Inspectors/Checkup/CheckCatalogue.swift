@@ -33,7 +33,6 @@ public enum CheckCatalogue {
     /// The name of the check with whose result the client connections of members are shown.
     package static let checkOfConnections: String = SkewCheck().name
 
-    /// The check of a name.
     public static func check(named name: String) -> (any Check)? { all.first { $0.name == name } }
 
     /// The problems of settings: unknown checks and limits, and values out of range.

@@ -1,7 +1,6 @@
 public import Model
 
 extension Schema.Property {
-    /// The shape of the fields that have the settings of checks.
     private static let checkSettings = Schema.Shape.map(of: CheckSettings.schema)
 
     /// The description of the field for OpenAPI and `explain`.

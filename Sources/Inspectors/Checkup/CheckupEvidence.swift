@@ -28,7 +28,6 @@ public struct CheckupEvidence: Sendable {
     /// The last reads that the cluster's gateways have seen; nil if it has none.
     public var gateways: ReadJudge.Gateways?
 
-    /// Creates evidence.
     public init(_ observation: CheckupObservation, cluster: EtcdCluster? = nil) {
         self.observation = observation
         self.cluster = cluster
@@ -43,7 +42,6 @@ public struct CheckupEvidence: Sendable {
 
         var name: String { member.name }
 
-        /// The value of a series.
         subscript(series: MetricSeries) -> Double? { metrics[series] }
 
         /// How much a counter grew since the earlier round, or since the process started if there is none.

@@ -5,11 +5,6 @@ public struct CheckupInspector: Sendable {
     private let settings: [String: CheckSettings]
     private let catalogue: [any Check]
 
-    /// Creates an inspector.
-    ///
-    /// - Parameters:
-    ///   - settings: The settings of the checks, by name.
-    ///   - catalogue: The checks.
     public init(settings: [String: CheckSettings] = [:], catalogue: [any Check] = CheckCatalogue.all) {
         self.settings = settings
         self.catalogue = catalogue

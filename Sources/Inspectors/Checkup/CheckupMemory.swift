@@ -31,7 +31,6 @@ public struct CheckupMemory: Sendable, Equatable {
     /// When the controller last changed members.
     private(set) var workTime: Timestamp?
 
-    /// Creates an empty memory.
     public init() {}
 
     /// The severity of an open finding; nil if it is not open.

@@ -18,7 +18,6 @@ struct LatencyHistogram: Sendable {
         count = MetricSeries("\(name)_count")
     }
 
-    /// All series of the histogram.
     var series: [MetricSeries] { edges.map(\.series) + [count] }
 
     /// What a member measured between two rounds.

@@ -2,7 +2,6 @@ import Model
 
 /// A kind of request, as members count it in `/metrics`.
 struct RequestKind: Sendable {
-    /// The name in messages.
     let name: String
     /// The messages that clients sent: one for each call, and one for each watch or renewal in a stream.
     let received: MetricSeries
@@ -38,7 +37,6 @@ struct RequestKind: Sendable {
         RequestKind("lease", ["grpc_service": [EtcdMethod.leaseGrant.service]]),
     ]
 
-    /// The series of all kinds.
     static let series = all.flatMap { [$0.received, $0.failed] }
 
     /// The requests a second between two rounds, such as `; a second: range 12.5, put 3.0`; empty if they are unknown.

@@ -10,7 +10,6 @@ package struct RequestOutcomes: Sendable {
         case reads, writes
     }
 
-    /// A number of answers.
     package struct Count: Sendable {
         package var all: Double
         package var failed: Double
@@ -39,7 +38,6 @@ package struct RequestOutcomes: Sendable {
         )
     }
 
-    /// The series of `/metrics` that are needed.
     static let series: [MetricSeries] = counters.flatMap { [$0.all, $0.good] }
 
     package let time: Timestamp

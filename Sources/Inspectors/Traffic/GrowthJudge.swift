@@ -2,7 +2,6 @@ public import Model
 
 /// Finds the clients of a gateway whose requests or bytes have grown abnormally.
 public struct GrowthJudge: Sendable {
-    /// The codes of its findings.
     public static let codes: [FindingCode] = [.clientRequestsGrew, .clientBytesGrew]
 
     private let gateway: EtcdGateway

@@ -25,7 +25,6 @@ public struct ReadJudge: Sendable {
     private let evidence: CheckupEvidence
     private let now: Timestamp
 
-    /// Creates a judge for one round of a checkup.
     public init(_ evidence: CheckupEvidence) { (self.evidence, now) = (evidence, evidence.observation.takenAt) }
 
     /// The report with the use of each prefix, or without it if the cluster has no gateway.

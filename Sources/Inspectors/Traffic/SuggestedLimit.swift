@@ -2,7 +2,6 @@ public import Model
 
 /// The class and the rule of an `EtcdTrafficPolicy` that would limit one client.
 public struct SuggestedLimit: Sendable {
-    /// What is limited.
     public enum Measure: Sendable {
         /// The number of requests.
         case requests
@@ -10,9 +9,7 @@ public struct SuggestedLimit: Sendable {
         case bytes
     }
 
-    /// The class.
     public private(set) var limits: TrafficClass = TrafficClass()
-    /// The rule.
     public private(set) var rule: TrafficRule = TrafficRule()
 
     /// Suggests twice the usual traffic of a client; nil if the client mostly does what no rule limits.

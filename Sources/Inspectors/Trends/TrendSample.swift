@@ -6,10 +6,8 @@ package struct TrendSample: Sendable, Equatable {
     package var minutes: ClosedRange<Int64>
     /// The weight of the values in a mean: the seconds since the observation before.
     package var weight: Double
-    /// The known values.
     package var values: [TrendMetric: Double]
 
-    /// Creates a sample.
     package init(minutes: ClosedRange<Int64>, weight: Double = 1, _ values: [TrendMetric: Double]) {
         (self.minutes, self.weight, self.values) = (minutes, weight, values)
     }

@@ -32,7 +32,6 @@ package struct TrendSampler: Sendable {
     /// Creates a sampler that has seen nothing.
     package init() {}
 
-    /// The sample of a health probe.
     package mutating func sample(of health: HealthObservation) -> TrendSample {
         let own = health.members.filter { !health.isForeign($0) }
         let statuses = own.compactMap { $0.status.answer?.answer }
@@ -71,7 +70,6 @@ package struct TrendSampler: Sendable {
     /// (`maxGapBetweenApplyAndCommitIndex`).
     private static let unappliedEntries: Double = 5000
 
-    /// The sample of a checkup.
     package mutating func sample(of observation: CheckupObservation) -> TrendSample {
         var evidence = CheckupEvidence(observation)
         let pause = checkup.map { observation.takenAt - $0.takenAt } ?? .zero

@@ -2,28 +2,21 @@
 ///
 /// The server stores only a digest. The client creates the token, shows it once, and sends it only as a bearer token.
 public struct AccessToken: Resource {
-    /// The description that `kubectl explain` shows.
     public static let summary =
         "A bearer token that authenticates a user to the API. Only its digest is stored. It can expire and be revoked."
-    /// The kind.
     public static let kind = Kind(
         group: Kind.lodestoneGroup, version: "v1alpha1", name: "AccessToken", plural: "accesstokens",
         shortNames: ["token"], categories: ["access"], isNamespaced: false, hasStatus: false)
-    /// Standard object metadata.
     public var metadata = ObjectMeta()
-    /// The user of the token, and when it expires.
     public var spec = AccessTokenSpec()
 
-    /// Creates an empty record.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<AccessToken>] = [
         Field("metadata", \.metadata, "Standard object metadata."),
         Field("spec", \.spec, "The user of the token, and when it expires.", required: true),
     ]
 
-    /// The columns of lists.
     public static let columns: [Column<AccessToken>] = [
         Column("User", "The user that the token authenticates.") { record, _ in .string(record.spec.user) },
         Column("Expires", "When the token expires.") { record, _ in
@@ -38,13 +31,9 @@ public struct AccessToken: Resource {
         },
     ]
 
-    /// Whether a token is valid.
     public enum State: String, Sendable {
-        /// The token is valid.
         case active = "Active"
-        /// The token has expired.
         case expired = "Expired"
-        /// The token was revoked.
         case revoked = "Revoked"
     }
 
@@ -88,9 +77,7 @@ public struct AccessToken: Resource {
 
 /// The user of a token, and when it expires.
 public struct AccessTokenSpec: Structure {
-    /// The user.
     public var user = ""
-    /// The user's groups.
     public var groups: [String] = []
     /// The SHA-256 of the token as clients send it, in hexadecimal digits.
     public var digest = ""
@@ -99,10 +86,8 @@ public struct AccessTokenSpec: Structure {
     /// Whether the token is revoked; this cannot be undone.
     public var revoked = false
 
-    /// Creates an empty token.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<AccessTokenSpec>] = [
         Field("user", \.user, "The user that the token authenticates; cannot be changed.", required: true),
         Field("groups", \.groups, "The user's groups; cannot be changed.", .atMost(100)),

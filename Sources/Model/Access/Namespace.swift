@@ -1,10 +1,8 @@
 /// A namespace, which separates records with equal names (core/v1 `Namespace`).
 public struct Namespace: Resource {
-    /// The description that `kubectl explain` shows.
     public static let summary =
         "A namespace separates records: they can only refer to records in their own namespace. Annotations that begin "
         + "with quota.lodestone.dev/ limit the number of its records, and the CPU and memory of its clusters."
-    /// The kind.
     public static let kind = Kind(
         group: "", version: "v1", name: "Namespace", plural: "namespaces", shortNames: ["ns"], isNamespaced: false,
         hasStatus: true)
@@ -16,29 +14,23 @@ public struct Namespace: Resource {
     public static let quotaPrefix = "quota.lodestone.dev/"
     /// The name of the quota for members of Local clusters, which is not the plural of a kind.
     public static let membersQuota = "members"
-    /// Standard object metadata.
     public var metadata = ObjectMeta()
     /// The finalizers that Kubernetes sets, stored unchanged.
     public var spec = NamespaceSpec()
-    /// Whether the namespace is active or being deleted.
     public var status = NamespaceStatus()
 
-    /// Creates an empty record.
     public init() {}
 
-    /// Creates a namespace.
     public init(name: String) {
         metadata = ObjectMeta(name: name, namespace: "")
     }
 
-    /// The fields.
     public static let fields: [Field<Namespace>] = [
         Field("metadata", \.metadata, "Standard object metadata."),
         Field("spec", \.spec, "The finalizers of the namespace."),
         Field("status", \.status, "Whether the namespace is active or being deleted."),
     ]
 
-    /// The columns of lists.
     public static let columns: [Column<Namespace>] = [
         Column("Status", "Whether the namespace is active or being deleted.") { record in .string(record.status.phase)
         },
@@ -48,11 +40,8 @@ public struct Namespace: Resource {
 
 /// The desired state of a namespace.
 public struct NamespaceSpec: Structure {
-    /// The finalizers.
     public var finalizers = ["kubernetes"]
-    /// Creates the default.
     public init() {}
-    /// The fields.
     public static let fields: [Field<NamespaceSpec>] = [
         Field("finalizers", \.finalizers, "The finalizers that must be removed before the namespace is deleted.")
     ]
@@ -60,10 +49,7 @@ public struct NamespaceSpec: Structure {
 
 /// The observed state of a namespace.
 public struct NamespaceStatus: Structure {
-    /// `Active` or `Terminating`.
     public var phase = "Active"
-    /// Creates the default.
     public init() {}
-    /// The fields.
     public static let fields: [Field<NamespaceStatus>] = [Field("phase", \.phase, "Active or Terminating.")]
 }

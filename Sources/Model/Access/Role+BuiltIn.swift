@@ -1,4 +1,3 @@
-/// The built-in roles.
 extension Role {
     /// `viewer` reads everything except the values of Secrets and the records of access control.
     public static let viewer = builtIn(
@@ -32,7 +31,6 @@ extension Role {
     /// `admin` has all rights.
     public static let admin = builtIn("admin", [RoleRule([.all], on: ["*"]), RoleRule([.all], at: ["*"])])
 
-    /// All built-in roles.
     public static let allBuiltIn = [viewer, `operator`, admin]
 
     /// The group whose users have all rights, regardless of roles and bindings, so that access can always be repaired.

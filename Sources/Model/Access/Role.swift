@@ -3,37 +3,28 @@
 /// An action that no rule allows is rejected. The roles `viewer`, `operator` and `admin` are built in: they are equal
 /// on all servers and cannot be changed.
 public struct Role: Resource {
-    /// The description that `kubectl explain` shows.
     public static let summary =
         "A set of rights: verbs on kinds of records. A RoleBinding grants it to users and groups."
 
-    /// The kind.
     public static let kind = Kind(
         group: Kind.lodestoneGroup, version: "v1alpha1", name: "Role", plural: "roles", shortNames: [],
         categories: ["access"], isNamespaced: false, hasStatus: false)
-    /// The label of built-in roles.
     public static let builtInLabel = "lodestone.dev/built-in"
-    /// Standard object metadata.
     public var metadata = ObjectMeta()
-    /// The rules of the role.
     public var spec = RoleSpec()
 
-    /// Creates an empty record.
     public init() {}
 
-    /// Creates a role.
     public init(name: String, rules: [RoleRule]) {
         metadata = ObjectMeta(name: name, namespace: "")
         spec.rules = rules
     }
 
-    /// The fields.
     public static let fields: [Field<Role>] = [
         Field("metadata", \.metadata, "Standard object metadata."),
         Field("spec", \.spec, "The rules of the role.", required: true),
     ]
 
-    /// The columns of lists.
     public static let columns: [Column<Role>] = [
         Column("Rules", "The number of rules.", type: .integer) { record, _ in
             .integer(Int64(record.spec.rules.count))
@@ -55,7 +46,6 @@ public struct Role: Resource {
     }
 }
 
-/// The rules of a role.
 public struct RoleSpec: Structure {
     /// The rules; an action is allowed if one rule allows it.
     public var rules: [RoleRule] = []
@@ -63,7 +53,6 @@ public struct RoleSpec: Structure {
     /// Creates an empty list of rules, which allows nothing.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<RoleSpec>] = [
         Field(
             "rules", \.rules, "The rules. An action is allowed if one rule allows it.", .atMost(100)

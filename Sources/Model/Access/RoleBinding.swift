@@ -1,21 +1,15 @@
 /// Grants a role to users and groups, in all or in some namespaces.
 public struct RoleBinding: Resource {
-    /// The description that `kubectl explain` shows.
     public static let summary =
         "Grants a Role to users and groups, in all or in some namespaces."
-    /// The kind.
     public static let kind = Kind(
         group: Kind.lodestoneGroup, version: "v1alpha1", name: "RoleBinding", plural: "rolebindings", shortNames: [],
         categories: ["access"], isNamespaced: false, hasStatus: false)
-    /// Standard object metadata.
     public var metadata = ObjectMeta()
-    /// The role, its subjects and its namespaces.
     public var spec = RoleBindingSpec()
 
-    /// Creates an empty record.
     public init() {}
 
-    /// Creates a binding.
     public init(name: String, role: String, subjects: [AccessSubject], namespaces: [String] = []) {
         metadata = ObjectMeta(name: name, namespace: "")
         spec.role = role
@@ -23,13 +17,11 @@ public struct RoleBinding: Resource {
         spec.namespaces = namespaces
     }
 
-    /// The fields.
     public static let fields: [Field<RoleBinding>] = [
         Field("metadata", \.metadata, "Standard object metadata."),
         Field("spec", \.spec, "The role, its subjects and its namespaces.", required: true),
     ]
 
-    /// The columns of lists.
     public static let columns: [Column<RoleBinding>] = [
         Column("Role", "The role that is granted.") { record, _ in .string(record.spec.role) },
         Column("Subjects", "The users and groups that get the role.") { record, _ in
@@ -55,17 +47,13 @@ public struct RoleBinding: Resource {
 
 /// The role, its subjects and its namespaces.
 public struct RoleBindingSpec: Structure {
-    /// The name of the role.
     public var role = ""
-    /// The users and groups that get the role.
     public var subjects: [AccessSubject] = []
     /// The namespaces in which the role applies; everywhere if there are none.
     public var namespaces: [String] = []
 
-    /// Creates an empty binding.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<RoleBindingSpec>] = [
         Field(
             "role", \.role, "The name of the role: viewer, operator, admin, or one of your own.", required: true,
@@ -79,31 +67,23 @@ public struct RoleBindingSpec: Structure {
     ]
 }
 
-/// The type of a subject.
 public enum AccessSubjectKind: String, Choice, Hashable {
-    /// A user.
     case user = "User"
     /// A group: all its users.
     case group = "Group"
 }
 
-/// A user or a group.
 public struct AccessSubject: Structure, Hashable, CustomStringConvertible {
-    /// Whether it is a user or a group.
     public var kind = AccessSubjectKind.user
-    /// The name, as in tokens and client certificates.
     public var name = ""
 
-    /// Creates an empty subject.
     public init() {}
 
-    /// Creates a subject.
     public init(_ kind: AccessSubjectKind, _ name: String) {
         self.kind = kind
         self.name = name
     }
 
-    /// The fields.
     public static let fields: [Field<AccessSubject>] = [
         Field("kind", \.kind, "User or Group.", required: true),
         Field(

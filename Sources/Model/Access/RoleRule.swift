@@ -2,31 +2,23 @@
 public enum AccessVerb: String, Choice, Hashable {
     /// Read one record, or a path such as `/metrics`.
     case get
-    /// Read many records.
     case list
-    /// Watch changes.
     case watch
-    /// Create a record.
     case create
-    /// Replace a record.
     case update
     /// Change fields of a record.
     case patch
-    /// Delete one record.
     case delete
     /// Delete many records in one request.
     case deletecollection
     /// Read the values of Secrets, also of Kubernetes' Secrets in etcd; without this right, they are masked.
     case reveal
-    /// All actions.
     case all = "*"
 }
 
 /// One rule of a role: verbs that are allowed on kinds of records, or on paths such as `/metrics`.
 public struct RoleRule: Structure, Hashable, CustomStringConvertible {
-    /// The allowed verbs.
     public var verbs: [AccessVerb] = []
-    /// The kinds of records, by their plural.
     public var resources: [String] = []
     /// The names of the records; all if there are none.
     public var names: [String] = []
@@ -36,7 +28,6 @@ public struct RoleRule: Structure, Hashable, CustomStringConvertible {
     /// Creates a rule that allows nothing.
     public init() {}
 
-    /// Creates a rule for records.
     public init(_ verbs: [AccessVerb], on resources: [String], named names: [String] = []) {
         self.verbs = verbs
         self.resources = resources
@@ -49,7 +40,6 @@ public struct RoleRule: Structure, Hashable, CustomStringConvertible {
         self.paths = paths
     }
 
-    /// The fields.
     public static let fields: [Field<RoleRule>] = [
         Field(
             "verbs", \.verbs,
@@ -80,7 +70,6 @@ public struct RoleRule: Structure, Hashable, CustomStringConvertible {
         return text
     }
 
-    /// Checks the rule.
     func problems(at path: FieldPath) -> [FieldProblem] {
         var problems: [FieldProblem] = []
         if verbs.isEmpty {

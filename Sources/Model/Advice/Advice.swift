@@ -1,12 +1,9 @@
 /// One change that suits a cluster, with its evidence and the way to make it.
 public struct Advice: Structure {
-    /// What advice is about.
     public enum Subject: String, Choice {
         /// The database size at which the cluster rejects writes.
         case quota = "Quota"
-        /// The memory of a member.
         case memory = "Memory"
-        /// The CPU of a member.
         case cpu = "CPU"
         /// The number of members.
         case size = "Size"
@@ -16,13 +13,9 @@ public struct Advice: Structure {
         case split = "Split"
     }
 
-    /// What the advice is about.
     public var subject: Subject = .quota
-    /// Why, in one word for programs.
     public var reason: String = ""
-    /// The change.
     public var message: String = ""
-    /// The figures from which it follows.
     public var evidence: String = ""
     /// The JSON merge patch for the record; empty if the change is no change of the record.
     public var patch: String = ""
@@ -35,10 +28,8 @@ public struct Advice: Structure {
         set { remedySteps = Remedy(stored: newValue) }
     }
 
-    /// Creates empty advice.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<Advice>] = [
         Field("subject", \.subject, "What the advice is about: Quota, Memory, CPU, Size, Tuning or Split."),
         Field("reason", \.reason, "Why, in one word for programs."),

@@ -10,7 +10,6 @@ public enum AutopilotMode: String, Choice {
 
 /// Whether the controller sizes the members of a cluster, and within which bounds.
 public struct ClusterAutopilot: Structure {
-    /// What the controller does with its advice.
     public var mode: AutopilotMode = .advise
     /// The highest quota; nil if the quota is not changed.
     public var maxQuota: ByteCount?
@@ -25,10 +24,8 @@ public struct ClusterAutopilot: Structure {
     /// The shortest time between a change and the next one that is not urgent.
     public var coolDown: Duration = .seconds(6 * 3600)
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ClusterAutopilot>] = [
         Field(
             "mode", \.mode,

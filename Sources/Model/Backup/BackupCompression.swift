@@ -1,4 +1,3 @@
-/// The compression of stored backups.
 public enum BackupCompression: String, Choice {
     /// Zstandard, at a level that compresses faster than most disks write.
     case zstd

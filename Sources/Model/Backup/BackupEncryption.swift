@@ -1,12 +1,9 @@
-/// The encryption of stored backups.
 public struct BackupEncryption: Structure {
     /// A Secret with keys of 32 bytes each; its entry `current` names the key for new backups.
     public var secretRef = LocalReference()
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<BackupEncryption>] = [
         Field(
             "secretRef", \.secretRef,

@@ -5,21 +5,14 @@
 public struct BackupRetention: Structure {
     /// How many of the newest good backups to keep; the newest is always kept.
     public var keepLast = 7
-    /// For how many hours to keep the last backup of each.
     public var hourly = 0
-    /// For how many days to keep the last backup of each.
     public var daily = 0
-    /// For how many weeks to keep the last backup of each.
     public var weekly = 0
-    /// For how many months to keep the last backup of each.
     public var monthly = 0
-    /// For how many years to keep the last backup of each.
     public var yearly = 0
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<BackupRetention>] = [
         Field("keepLast", \.keepLast, "How many of the newest good backups to keep.", .range(1...100_000)),
         Field("hourly", \.hourly, "For how many hours to keep the last backup of each, in UTC.", .range(0...100_000)),

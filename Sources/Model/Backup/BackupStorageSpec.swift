@@ -1,16 +1,12 @@
-/// A storage for backups.
 public struct BackupStorageSpec: Structure {
-    /// The type of storage.
     public var type = BackupStorageType.directory
     /// The directory; the controller's own backup directory if not given; Directory only.
     public var path: String?
     /// The bucket and how to access it; S3 only.
     public var s3: S3StorageSpec?
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<BackupStorageSpec>] = [
         Field("type", \.type, "The type of storage: Directory or S3."),
         Field(
@@ -57,7 +53,6 @@ public struct BackupStorageSpec: Structure {
     }
 }
 
-/// The types of storage for backups.
 public enum BackupStorageType: String, Choice {
     /// A directory on the controller's machine; it may be on a network file system.
     case directory = "Directory"

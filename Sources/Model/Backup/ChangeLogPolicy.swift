@@ -5,10 +5,8 @@ public struct ChangeLogPolicy: Structure {
     /// Changes of the last interval are lost if all members are lost.
     public var interval = Duration.seconds(5)
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ChangeLogPolicy>] = [
         Field(
             "interval", \.interval,
@@ -21,9 +19,7 @@ public struct ChangeLogPolicy: Structure {
 public struct ChangeLogStatus: Structure {
     /// The revision of the oldest backup that the log can be replayed from; earlier changes were removed.
     public var firstRevision: Int64?
-    /// The last revision that is stored.
     public var revision: Int64?
-    /// The time up to which every change is stored.
     public var time: Timestamp?
     /// Since when the log has no gap.
     public var sinceTime: Timestamp?
@@ -31,17 +27,12 @@ public struct ChangeLogStatus: Structure {
     public var message = ""
     /// When the log missed changes; it continues after the next backup.
     public var gapTime: Timestamp?
-    /// When recording last stopped.
     public var endTime: Timestamp?
-    /// The storage of the log.
     public var storage: BackupStorageSpec?
-    /// The incarnation of the recorded cluster.
     public var incarnation = ""
 
-    /// Creates an empty status.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ChangeLogStatus>] = [
         Field("firstRevision", \.firstRevision, "The revision of the oldest backup that the log can be replayed from."),
         Field("revision", \.revision, "The last revision that is stored."),

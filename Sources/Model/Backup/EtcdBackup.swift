@@ -1,10 +1,8 @@
 /// One backup of a cluster: where to store it, where it is stored, and what it contains.
 public struct EtcdBackup: SpecifiedResource {
-    /// The description that `kubectl explain` shows.
     public static let summary =
         "One backup of a cluster in a storage. It is verified when it is made, and its manifest lists what it contains."
 
-    /// The kind.
     public static let kind = Kind("EtcdBackup", plural: "etcdbackups", shortNames: ["eb"], reportsReady: true)
     /// The label of scheduled backups, which retention may remove.
     public static let scheduledLabel = "lodestone.dev/scheduled"
@@ -15,28 +13,23 @@ public struct EtcdBackup: SpecifiedResource {
 
     @usableFromInline var parts: RecordParts<EtcdBackupSpec, EtcdBackupStatus> = RecordParts()
 
-    /// Standard object metadata.
     @inlinable public var metadata: ObjectMeta {
         _read { yield parts.metadata.content }
         _modify { yield &parts.metadata.content }
     }
 
-    /// The desired state.
     @inlinable public var spec: EtcdBackupSpec {
         _read { yield parts.spec.content }
         _modify { yield &parts.spec.content }
     }
 
-    /// The observed state, written by the controller.
     @inlinable public var status: EtcdBackupStatus {
         _read { yield parts.status.content }
         _modify { yield &parts.status.content }
     }
 
-    /// Creates an empty record.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EtcdBackup>] = [
         Field("metadata", \.metadata, "Standard object metadata."),
         Field("spec", \.spec, "The cluster to back up, and where to store the backup.", required: true),
@@ -46,7 +39,6 @@ public struct EtcdBackup: SpecifiedResource {
     /// Checks the rules that involve several fields.
     public func validate() -> [FieldProblem] { spec.storage?.validate(at: "spec.storage") ?? [] }
 
-    /// The columns of lists.
     public static let columns: [Column<EtcdBackup>] = [
         Column("Cluster", "The cluster that was backed up.") { record in .string(record.spec.clusterRef.name) },
         Column("Phase", "The phase of the backup.") { record in .string(record.status.phase.rawValue) },
@@ -72,7 +64,6 @@ public struct EtcdBackup: SpecifiedResource {
 
 /// The desired state of a backup.
 public struct EtcdBackupSpec: Structure {
-    /// The cluster to back up.
     public var clusterRef = LocalReference()
     /// Where to store the backup; the storage of the cluster's backups if not given.
     public var storage: BackupStorageSpec?
@@ -80,13 +71,10 @@ public struct EtcdBackupSpec: Structure {
     public var compression: BackupCompression?
     /// The encryption of the stored data; that of the cluster's backups if not given.
     public var encryption: BackupEncryption?
-    /// What happens to the stored data when the record is deleted.
     public var deletionPolicy = DeletionPolicy.retain
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EtcdBackupSpec>] = [
         Field("clusterRef", \.clusterRef, "The cluster to back up.", required: true),
         Field("storage", \.storage, "Where to store the backup; the storage of the cluster's backups if not given."),
@@ -110,7 +98,6 @@ extension EtcdBackup {
     public static let lockedReason: String = "Locked"
 }
 
-/// The phase of a backup.
 public enum BackupPhase: String, Choice {
     /// The backup has not started.
     case pending = "Pending"
@@ -126,69 +113,45 @@ public enum BackupPhase: String, Choice {
 
 /// The observed state of a backup.
 public struct EtcdBackupStatus: Structure {
-    /// The phase of the backup.
     public var phase = BackupPhase.pending
-    /// Details about the phase.
     public var message = ""
-    /// The generation of the spec that was last applied.
     public var observedGeneration: Int64?
-    /// The number of attempts.
     public var attempts: Int64 = 0
-    /// When the backup started.
     public var startTime: Timestamp?
-    /// When the backup ended.
     public var completionTime: Timestamp?
     /// When the storage last confirmed that the backup exists or is missing.
     public var checkedTime: Timestamp?
-    /// When all stored data was last read and verified against the manifest.
     public var verifiedTime: Timestamp?
-    /// The last request for a full verification that was answered.
     public var verifyRequest = ""
     /// The number of bytes received from the member so far.
     public var transferred: ByteCount?
     /// The expected total number of bytes.
     public var expected: ByteCount?
-    /// The location of the backup in its storage.
     public var location = ""
     /// The storage, as set when the backup started; later changes of the cluster's policy do not move the backup.
     public var storage: BackupStorageSpec?
-    /// The compression, as set when the backup started.
     public var compression: BackupCompression?
-    /// The Secret with the encryption keys, as set when the backup started.
     public var encryption: BackupEncryption?
-    /// The name of the encryption key.
     public var keyID = ""
-    /// The size of the stored object.
     public var storedSize: ByteCount?
-    /// The member that the backup was taken from.
     public var member = ""
-    /// The revision of the backup.
     public var revision: Int64?
     /// The compact revision: older revisions are not in the backup.
     public var compactRevision: Int64?
-    /// The number of live keys.
     public var keys: Int64?
-    /// The number of leases.
     public var leases: Int64?
-    /// The size of the database file.
     public var size: ByteCount?
     /// The SHA-256 of the database file in hexadecimal, verified against the one that the member sent.
     public var sha256 = ""
-    /// The HashKV at the revision, computed from the file.
     public var hashKV: Int64?
-    /// The etcd version of the member.
     public var etcdVersion = ""
     /// The cluster ID that etcd assigned, in hexadecimal.
     public var clusterID = ""
-    /// The incarnation of the cluster.
     public var incarnation = ""
-    /// The conditions of the backup.
     public var conditions: [Condition] = []
 
-    /// Creates an empty status.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EtcdBackupStatus>] = [
         Field("phase", \.phase, "The phase of the backup."),
         Field("message", \.message, "Details about the phase."),
@@ -226,31 +189,23 @@ public struct EtcdBackupStatus: Structure {
 
 /// When backups are made, where they are stored and how many are kept.
 public struct BackupPolicy: Structure {
-    /// The interval between backups, counted from the newest good backup.
     public var interval: Duration?
     /// The times of backups, as a cron line of five fields in UTC.
     public var schedule: String?
     /// The longest delay of a scheduled backup, so that backups of many clusters do not start at the same time.
     public var jitter = Duration.zero
-    /// Where backups are stored.
     public var storage = BackupStorageSpec()
-    /// The compression of the stored data.
     public var compression = BackupCompression.zstd
     /// The encryption of the stored data; if nil, everyone with access to the storage can read it.
     public var encryption: BackupEncryption?
-    /// How many backups are kept.
     public var retention = BackupRetention()
     /// The change log; if given, every change between backups is stored.
     public var log: ChangeLogPolicy?
-    /// When trial restores of the newest backup are made.
     public var drill: DrillPolicy?
-    /// Whether scheduled backups are suspended.
     public var suspend = false
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<BackupPolicy>] = [
         Field(
             "interval", \.interval, "The interval between backups, counted from the newest good backup.",

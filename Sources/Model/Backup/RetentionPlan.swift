@@ -2,11 +2,9 @@
 public protocol Retainable: Sendable, Equatable {
     /// The name, which orders backups that are otherwise equal.
     var name: String { get }
-    /// When the backup was finished.
     var finishTime: Timestamp { get }
     /// The latest revision in the backup.
     var heldRevision: Int64 { get }
-    /// Whether its data is in doubt.
     var isInDoubt: Bool { get }
 }
 
@@ -18,7 +16,6 @@ extension Retainable {
 }
 
 extension EtcdBackup: Retainable {
-    /// The name of the record.
     public var name: String { metadata.name }
     /// When the backup was finished, from its manifest.
     public var finishTime: Timestamp { status.completionTime ?? Timestamp(secondsSinceEpoch: 0) }
@@ -35,22 +32,18 @@ extension EtcdBackup: Retainable {
 /// one without doubt about its data, because members may differ for weeks. A backup from the future was made before the
 /// clock was set back, and counts as the oldest. Otherwise each new backup would be deleted until that time.
 public struct RetentionPlan<Backup: Retainable>: Sendable, Equatable {
-    /// Why a backup is kept.
     public enum Reason: Sendable, Hashable, CustomStringConvertible {
-        /// It is the newest backup.
         case newest
         /// It is one of the newest backups that the policy keeps.
         case keepLast
         /// It is the last backup of an hour, day, week, month or year that the policy keeps.
         case last(RetentionPeriod)
-        /// It has the highest revision.
         case highestRevision
         /// It is the newest backup without doubt about its data.
         case newestUndoubted
         /// Its time is in the future, perhaps because the present clock is wrong.
         case future
 
-        /// The reason as text.
         public var description: String {
             switch self {
             case .newest: "the newest"
@@ -63,9 +56,7 @@ public struct RetentionPlan<Backup: Retainable>: Sendable, Equatable {
         }
     }
 
-    /// A backup that is kept.
     public struct Kept: Sendable, Equatable {
-        /// The backup.
         public let backup: Backup
         /// All reasons, the most important first.
         public let reasons: [Reason]

@@ -7,7 +7,6 @@ public struct RetentionPolicy: Sendable, Hashable {
     /// For how many hours, days and so on the last backup is kept.
     public var periods: [RetentionPeriod: Int]
 
-    /// Creates a policy.
     public init(keepLast: Int, periods: [RetentionPeriod: Int] = [:]) {
         self.keepLast = keepLast
         self.periods = periods

@@ -1,12 +1,10 @@
 /// A bucket of an S3-compatible object storage, and how to access it.
 public struct S3StorageSpec: Structure {
-    /// The URL of the server.
     public var endpoint = ""
     /// The bucket, which must exist.
     public var bucket = ""
     /// The prefix of all object keys; empty for the root of the bucket.
     public var prefix = ""
-    /// The region, which is part of the signature of requests.
     public var region = "us-east-1"
     /// Whether the bucket name is in the path of URLs; otherwise it is part of the host name.
     public var pathStyle = true
@@ -16,15 +14,11 @@ public struct S3StorageSpec: Structure {
     public var credentialsSecretRef: LocalReference?
     /// The URL of the HTTP proxy; that of the controller's environment if not given.
     public var proxy: String?
-    /// A Secret with `ca.crt`: the certificate authorities to trust instead of those of the system.
     public var caSecretRef: LocalReference?
-    /// Whether an unencrypted `http` endpoint on another machine is allowed.
     public var allowInsecure = false
 
-    /// Creates an empty specification.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<S3StorageSpec>] = [
         Field(
             "endpoint", \.endpoint, "The URL of the server, such as \"https://s3.eu-central-1.amazonaws.com\".",

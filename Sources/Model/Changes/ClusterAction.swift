@@ -3,7 +3,6 @@
 /// After a restart, the controller observes the cluster and decides again. It identifies members by ID and name, never
 /// by their position in a list.
 public struct ClusterAction: Structure {
-    /// The types of changes.
     public enum Kind: String, Choice {
         /// Add a planned member to the cluster as a learner, and start it.
         case join = "Join"
@@ -17,7 +16,6 @@ public struct ClusterAction: Structure {
         case retire = "Retire"
         /// Restart a member, with its stored settings.
         case restart = "Restart"
-        /// Change the peer URL of a member.
         case changePeerURL = "ChangePeerURL"
         /// Disarm the alarm NOSPACE of a member.
         case disarm = "Disarm"
@@ -29,11 +27,9 @@ public struct ClusterAction: Structure {
         case enableDowngrade = "EnableDowngrade"
         /// End that conversion.
         case cancelDowngrade = "CancelDowngrade"
-        /// Stop all members.
         case stop = "Stop"
     }
 
-    /// What changes are made for.
     public enum Cause: String, Choice {
         /// `spec.size`.
         case size = "Size"
@@ -57,9 +53,7 @@ public struct ClusterAction: Structure {
         case hibernation = "Hibernation"
     }
 
-    /// The type.
     public var type = Kind.restart
-    /// What the change is made for.
     public var cause = Cause.repair
     /// The name of the member; empty if the change concerns the cluster.
     public var member = ""
@@ -67,23 +61,15 @@ public struct ClusterAction: Structure {
     public var memberID = ""
     /// `memberID` with its type; nil if the member has none yet.
     public var knownMemberID: MemberID? { MemberID(text: memberID) }
-    /// The revision up to which old ones are removed.
     public var revision: Int64?
-    /// Why the change is made.
     public var reason = ""
-    /// When the change was decided.
     public var startTime: Timestamp?
-    /// How many attempts failed.
     public var failures: Int64 = 0
-    /// When the next attempt is due after a failure.
     public var retryTime: Timestamp?
-    /// The error of the last attempt.
     public var message = ""
 
-    /// Creates an empty action.
     public init() {}
 
-    /// Creates an action.
     public init(
         _ type: Kind, _ member: String = "", id: String = "", revision: Int64? = nil, for cause: Cause,
         because reason: String
@@ -96,7 +82,6 @@ public struct ClusterAction: Structure {
         self.reason = reason
     }
 
-    /// The fields.
     public static let fields: [Field<ClusterAction>] = [
         Field("type", \.type, "The type of the change."),
         Field("cause", \.cause, "What the change is made for, such as Size, Version or Repair."),

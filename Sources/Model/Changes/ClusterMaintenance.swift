@@ -15,10 +15,8 @@ public struct ClusterMaintenance: Structure {
     /// Which revisions are removed; nil to leave compaction to etcd and its clients.
     public var compaction: CompactionRule?
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ClusterMaintenance>] = [
         Field(
             "windows", \.windows, "The times at which maintenance may start; at any time if there are none.",
@@ -37,13 +35,10 @@ public struct ClusterMaintenance: Structure {
 public struct MaintenanceWindow: Structure {
     /// The start of the window, as a cron line of five fields in UTC.
     public var schedule = ""
-    /// The length of the window.
     public var duration = Duration.seconds(3600)
 
-    /// Creates an empty window.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<MaintenanceWindow>] = [
         Field(
             "schedule", \.schedule, "The start of the window, as a cron line of five fields in UTC.", required: true,
@@ -60,10 +55,8 @@ public struct DefragmentationRule: Structure {
     /// The least size that is not in use.
     public var freeSize = ByteCount.mebibytes(100)
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<DefragmentationRule>] = [
         Field(
             "freePercent", \.freePercent, "The least part of the database file that is not in use, in percent.",
@@ -74,15 +67,12 @@ public struct DefragmentationRule: Structure {
 
 /// Which revisions are removed.
 public struct CompactionRule: Structure {
-    /// How long the history of a key is kept.
     public var keep = Duration.seconds(3600)
     /// The part of the quota in percent from which on revisions are removed outside the windows too.
     public var emergencyPercent = 90
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<CompactionRule>] = [
         Field(
             "keep", \.keep, "How long old revisions are kept.", .between(.seconds(60), .seconds(366 * 86400))),

@@ -1,28 +1,21 @@
 /// The compaction and the defragmentation of a cluster's databases.
 public struct ClusterMaintenanceStatus: Structure {
-    /// When the last maintenance began.
     public var startTime: Timestamp?
-    /// When it ended.
     public var completionTime: Timestamp?
     /// The raft term in which it runs; another term means that the leader changed.
     public var raftTerm: Int64?
     /// Why it was stopped early, in one word; empty if it was not.
     public var stopReason = ""
-    /// The progress or the result.
     public var message = ""
-    /// The revision up to which Lodestone last removed old ones.
     public var compactedRevision: Int64?
-    /// When Lodestone last removed old revisions.
     public var compactionTime: Timestamp?
     /// The revisions of the cluster at earlier times, the oldest first.
     public var revisions: [RevisionSample] = []
     /// The largest database file since the alarm NOSPACE was raised, if the quota is unknown.
     public var sizeAtAlarm: ByteCount?
 
-    /// Creates an empty status.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ClusterMaintenanceStatus>] = [
         Field("startTime", \.startTime, "When the last maintenance began."),
         Field("completionTime", \.completionTime, "When the last maintenance ended."),
@@ -40,21 +33,16 @@ public struct ClusterMaintenanceStatus: Structure {
 
 /// The revision of a cluster at a time.
 public struct RevisionSample: Structure {
-    /// The time.
     public var time: Timestamp?
-    /// The newest revision at this time.
     public var revision: Int64 = 0
 
-    /// Creates an empty sample.
     public init() {}
 
-    /// Creates a sample.
     public init(_ revision: Int64, at time: Timestamp) {
         self.revision = revision
         self.time = time.wholeSeconds
     }
 
-    /// The fields.
     public static let fields: [Field<RevisionSample>] = [
         Field("time", \.time, "The time."),
         Field("revision", \.revision, "The newest revision at this time."),

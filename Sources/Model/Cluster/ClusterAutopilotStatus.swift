@@ -1,10 +1,8 @@
 /// What the autopilot of a cluster has decided and advises.
 public struct ClusterAutopilotStatus: Structure {
-    /// The values that the members get instead of those in the spec.
     public var settings: AutopilotSettings = AutopilotSettings()
     /// The values in the spec when the autopilot last read it; a field that differs now was edited.
     public var declared: AutopilotSettings = AutopilotSettings()
-    /// When the autopilot began, or last found one of these values edited.
     public var editTime: Timestamp?
     /// Whether the members are getting a value that cannot wait.
     public var isUrgent: Bool = false
@@ -12,17 +10,13 @@ public struct ClusterAutopilotStatus: Structure {
     public var decisions: [AutopilotDecision] = []
     /// The advice that the autopilot does not apply.
     public var advice: [Advice] = []
-    /// When the advice was last renewed.
     public var adviceTime: Timestamp?
     /// What keeps the autopilot from a change that the cluster needs, in one word; empty if nothing does.
     public var obstacle: String = ""
-    /// What the autopilot waits for, or what keeps it from a change.
     public var message: String = ""
 
-    /// The number of decisions that are kept.
     public static let keptDecisions: Int = 20
 
-    /// Creates an empty status.
     public init() {}
 
     /// Documents have the field only if it is true.
@@ -31,7 +25,6 @@ public struct ClusterAutopilotStatus: Structure {
         set { isUrgent = newValue ?? false }
     }
 
-    /// The fields.
     public static let fields: [Field<ClusterAutopilotStatus>] = [
         Field("settings", \.settings, "The values that the members get instead of those in the spec."),
         Field("declared", \.declared, "The values in the spec; an edit of one ends the autopilot's value for it."),
@@ -47,22 +40,17 @@ public struct ClusterAutopilotStatus: Structure {
 
 /// The values of a spec that the autopilot can change.
 public struct AutopilotSettings: Structure {
-    /// The quota.
     public var quota: ByteCount?
-    /// The memory of a member.
     public var memory: ByteCount?
-    /// The CPU of a member.
     public var cpu: CPUCount?
 
     /// Creates settings without values.
     public init() {}
 
-    /// Reads the values of a spec.
     public init(of spec: EtcdClusterSpec) {
         (quota, memory, cpu) = (spec.storage.quota, spec.resources?.memory, spec.resources?.cpu)
     }
 
-    /// The fields.
     public static let fields: [Field<AutopilotSettings>] = [
         Field("quota", \.quota, "The quota."),
         Field("memory", \.memory, "The memory of a member."),
@@ -72,23 +60,15 @@ public struct AutopilotSettings: Structure {
 
 /// One change that the autopilot has made, or has given up.
 public struct AutopilotDecision: Structure {
-    /// When it was decided.
     public var time: Timestamp = Timestamp(secondsSinceEpoch: 0)
-    /// What was changed.
     public var subject: Advice.Subject = .quota
-    /// The value before.
     public var from: String = ""
-    /// The value after.
     public var to: String = ""
-    /// Why, in one word for programs.
     public var reason: String = ""
-    /// Why, with figures.
     public var message: String = ""
 
-    /// Creates an empty decision.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<AutopilotDecision>] = [
         Field("time", \.time, "When the change was decided."),
         Field("subject", \.subject, "What was changed: Quota, Memory or CPU."),

@@ -3,21 +3,15 @@ public struct ClusterDrillStatus: Structure {
     /// The number of results that are kept.
     public static let kept = 10
 
-    /// The trial restore that is under way.
     public var running: DrillRun?
-    /// The last request for a trial restore that was answered.
     public var request = ""
-    /// When the next scheduled trial restore is due.
     public var nextTime: Timestamp?
-    /// When the last successful trial restore becomes too old to rely on.
     public var staleTime: Timestamp?
     /// The results, newest first.
     public var history: [DrillResult] = []
 
-    /// Creates an empty status.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ClusterDrillStatus>] = [
         Field("running", \.running, "The trial restore that is under way."),
         Field("request", \.request, "The last request for a trial restore that was answered."),

@@ -4,20 +4,16 @@ public struct ClusterHistoryStatus: Structure {
     public var clusterID = ""
     /// The highest revision; it does not change while a loss is not accepted.
     public var highestRevision: Int64 = 0
-    /// When the cluster last had that revision.
     public var seenTime: Timestamp?
     /// The lower revision that the cluster served afterwards; nil if there was none, or if a user accepted it.
     public var lowerRevision: Int64?
-    /// When a user last accepted a lower revision.
     public var acceptedTime: Timestamp?
 
     /// Whether the revision went back, and no user has accepted that yet.
     public var wentBack: Bool { lowerRevision != nil }
 
-    /// Creates an empty status.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ClusterHistoryStatus>] = [
         Field("clusterID", \.clusterID, "The ID of the cluster, in hexadecimal."),
         Field("highestRevision", \.highestRevision, "The highest revision that the cluster was seen with."),

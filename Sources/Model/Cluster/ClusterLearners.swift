@@ -1,20 +1,15 @@
 /// The members of a Local cluster that stay learners: they copy all data, but neither vote nor serve clients.
 public struct ClusterLearners: Structure {
-    /// The number of learners.
     public var count: Int = 1
     /// The labels that the machine of a learner must have.
     public var hostSelector: [String: String] = [:]
     /// The pool in which the learners run as Pods; empty for the default.
     public var pool: String = ""
-    /// How old the data of a learner may be before it has a finding.
     public var maxLag: Duration = .seconds(120)
-    /// Whether backups are taken from a learner.
     public var backups: Bool = false
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ClusterLearners>] = [
         Field(
             "count", \.count,
@@ -39,7 +34,6 @@ public struct ClusterLearners: Structure {
                 + "used. A learner sends no snapshot before etcd 3.4.28. The data passes through the controller."),
     ]
 
-    /// The name of a cluster's learner with a number.
     public static func name(_ number: Int, of cluster: String) -> String { "\(cluster)-learner-\(number)" }
 
     /// Whether a name is that of a cluster's learner; the files of a member show it also without a record.

@@ -3,7 +3,6 @@
 /// The request is an annotation (`EtcdCluster.operationKey`). The controller moves it into the status and carries it
 /// out there.
 public struct ClusterOperation: Structure {
-    /// The types of operations.
     public enum Kind: String, Choice {
         /// Restart members, one after the other.
         case restart = "Restart"
@@ -23,11 +22,8 @@ public struct ClusterOperation: Structure {
         case recover = "Recover"
     }
 
-    /// The states of operations.
     public enum State: String, Choice {
-        /// The controller carries it out.
         case running = "Running"
-        /// It was carried out.
         case succeeded = "Succeeded"
         /// It could not be carried out.
         case failed = "Failed"
@@ -35,33 +31,22 @@ public struct ClusterOperation: Structure {
 
     /// The ID that the user's program gave the request.
     public var id = ""
-    /// The type.
     public var type = Kind.restart
-    /// The names of the members that remain to be done.
     public var members: [String] = []
-    /// The names of the members that are done.
     public var done: [String] = []
-    /// The revision up to which old ones are removed.
     public var revision: Int64?
-    /// How long old revisions are kept, instead of `revision`.
     public var keep: Duration?
     /// Whether all old revisions are removed, instead of `revision` and `keep`.
     public var all: Bool?
     /// By how much a recovery increases the revision; 0 keeps it.
     public var revisionBump: Int64?
-    /// The state.
     public var state = State.running
-    /// The progress or the result.
     public var message = ""
-    /// When the operation began.
     public var startTime: Timestamp?
-    /// When it ended.
     public var completionTime: Timestamp?
 
-    /// Creates an empty operation.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ClusterOperation>] = [
         Field("id", \.id, "The ID of the request."),
         Field("type", \.type, "The type of the operation."),
@@ -82,7 +67,6 @@ public struct ClusterOperation: Structure {
 
 /// A request for an operation that cannot be read.
 public struct InvalidRequest: Error, Equatable, CustomStringConvertible {
-    /// The problem and its remedy.
     public let description: String
 }
 

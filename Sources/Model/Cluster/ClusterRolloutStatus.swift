@@ -1,18 +1,13 @@
 /// The change of all members to other settings: another etcd version, other flags, another quota or certificates.
 public struct ClusterRolloutStatus: Structure {
-    /// The etcd version of the cluster before the change.
     public var from = ""
-    /// The etcd version that the spec asks for.
     public var to = ""
     /// The etcd version that the members get now: the next one on the way.
     public var next = ""
-    /// The generation of the spec that asked for the change.
     public var generation: Int64?
     /// The backup that was made and verified before the first member got another version.
     public var backup = ""
-    /// When the change began.
     public var startTime: Timestamp?
-    /// When the last member was restarted with new settings.
     public var memberTime: Timestamp?
     /// The time of a linearizable read before the change, in microseconds.
     public var readMicroseconds: Int64?
@@ -20,15 +15,11 @@ public struct ClusterRolloutStatus: Structure {
     public var stopReason = ""
     /// The certificate authorities with which a member did not serve; empty if that did not happen.
     public var failedTrust = ""
-    /// The progress, or why the change was stopped and what is possible now.
     public var message = ""
-    /// When the change ended.
     public var completionTime: Timestamp?
 
-    /// Creates an empty status.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ClusterRolloutStatus>] = [
         Field("from", \.from, "The etcd version before the change."),
         Field("to", \.to, "The etcd version that the spec asks for."),

@@ -1,6 +1,4 @@
-/// Where members keep their data.
 public enum StorageMedium: String, Choice {
-    /// On the disk of their machine.
     case disk = "Disk"
     /// In the memory of their machine, which loses it when it restarts.
     case memory = "Memory"
@@ -17,7 +15,6 @@ public struct ClusterStorage: Structure {
     /// Whether a cluster in memory may start again without data if no backup exists.
     public var acceptDataLoss: Bool?
 
-    /// Creates the default.
     public init() {}
 
     /// Whether the members keep their data in memory.
@@ -34,7 +31,6 @@ public struct ClusterStorage: Structure {
         min((quota ?? .gibibytes(2)).bytes, 1 << 46) + logSize
     }
 
-    /// The fields.
     public static let fields: [Field<ClusterStorage>] = [
         Field(
             "quota", \.quota,

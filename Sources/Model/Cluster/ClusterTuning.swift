@@ -2,31 +2,22 @@
 public enum FreelistType: String, Choice {
     /// A sorted list, which becomes slow with many free pages.
     case array = "Array"
-    /// A hash map.
     case map = "Map"
 }
 
 /// Settings of etcd that have the same name here for every version.
 public struct ClusterTuning: Structure {
-    /// The longest time for which writes are collected before the database commits them.
     public var batchInterval: Duration?
-    /// The largest number of writes that are collected.
     public var batchLimit: Int?
-    /// The number of revisions that a compaction removes at once.
     public var compactionBatchLimit: Int?
-    /// The pause between two batches of a compaction.
     public var compactionPause: Duration?
-    /// How the free pages of the database are kept.
     public var freelist: FreelistType?
-    /// The time between two heartbeats of the leader.
     public var heartbeatInterval: Duration?
-    /// How long a follower waits for a heartbeat before it starts an election.
     public var electionTimeout: Duration?
 
     /// Creates a value that leaves etcd's defaults.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ClusterTuning>] = [
         Field(
             "batchInterval", \.batchInterval,

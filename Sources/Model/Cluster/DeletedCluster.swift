@@ -1,26 +1,16 @@
 /// A deleted Local cluster whose data is still in quarantine.
 public struct DeletedCluster: Structure {
-    /// The namespace of its record.
     public var namespace = ""
-    /// The name of its record.
     public var name = ""
-    /// The uid of its record, which distinguishes clusters of the same name.
     public var uid = ""
-    /// When it was deleted.
     public var deletionTime: Timestamp?
-    /// Until when its data is kept.
     public var expirationTime: Timestamp?
-    /// The names of the members whose data is there.
     public var members: [String] = []
-    /// The size of all their files.
     public var size = ByteCount(0)
-    /// The record at its deletion.
     public var record: Value = [:]
 
-    /// Creates an empty description.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<DeletedCluster>] = [
         Field("namespace", \.namespace, "The namespace of its record."),
         Field("name", \.name, "The name of its record."),

@@ -1,10 +1,8 @@
 /// One etcd cluster: its desired and its observed state.
 public struct EtcdCluster: SpecifiedResource {
-    /// The description that `kubectl explain` shows.
     public static let summary =
         "One etcd cluster. With provider Local, Lodestone runs its members as processes on the controller's machine; "
         + "with provider Imported, it inspects and backs up a cluster that runs elsewhere."
-    /// The kind.
     public static let kind = Kind("EtcdCluster", plural: "etcdclusters", shortNames: ["ec"], reportsReady: true)
     /// The annotation that accepts another etcd cluster as the one of this record; its value is the cluster ID in
     /// hexadecimal.
@@ -12,35 +10,29 @@ public struct EtcdCluster: SpecifiedResource {
 
     @usableFromInline var parts: RecordParts<EtcdClusterSpec, EtcdClusterStatus> = RecordParts()
 
-    /// Standard object metadata.
     @inlinable public var metadata: ObjectMeta {
         _read { yield parts.metadata.content }
         _modify { yield &parts.metadata.content }
     }
 
-    /// The desired state.
     @inlinable public var spec: EtcdClusterSpec {
         _read { yield parts.spec.content }
         _modify { yield &parts.spec.content }
     }
 
-    /// The observed state, written by the controller.
     @inlinable public var status: EtcdClusterStatus {
         _read { yield parts.status.content }
         _modify { yield &parts.status.content }
     }
 
-    /// Creates an empty record.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EtcdCluster>] = [
         Field("metadata", \.metadata, "Standard object metadata."),
         Field("spec", \.spec, "The desired state of the cluster.", required: true),
         Field("status", \.status, "The observed state of the cluster, written by the controller."),
     ]
 
-    /// The columns of lists.
     public static let columns: [Column<EtcdCluster>] = [
         Column("Phase", "The phase of the cluster.") { record in
             let phase = record.status.shownPhase
@@ -115,13 +107,11 @@ public enum Provider: String, Choice {
 public enum DeletionPolicy: String, Choice {
     /// The data is kept: data directories are quarantined, and backups stay in their storage.
     case retain = "Retain"
-    /// The data is deleted.
     case delete = "Delete"
 }
 
 /// The desired state of a cluster.
 public struct EtcdClusterSpec: Structure {
-    /// How the members are run.
     public var provider = Provider.local
     /// The etcd version to run; Local only.
     public var version: String?
@@ -133,9 +123,7 @@ public struct EtcdClusterSpec: Structure {
     public var endpointMap: [EndpointMapping] = []
     /// URLs at which the members serve `/metrics`, if their client ports do not; Imported only.
     public var metricsURLs: [String] = []
-    /// How connections to the members are encrypted.
     public var tls: ClusterTLS?
-    /// The etcd user for requests and, for Local clusters, all users and roles.
     public var auth: ClusterAuth?
     /// How much data the members keep, and where; Local only.
     public var storage = ClusterStorage()
@@ -149,15 +137,12 @@ public struct EtcdClusterSpec: Structure {
     public var learners: ClusterLearners?
     /// Additional etcd flags by name, without the leading dashes; Local only.
     public var args: [String: String] = [:]
-    /// When backups are made, where they are stored and how many are kept.
     public var backup: BackupPolicy?
     /// The backup that a new cluster is restored from; Local only, cannot be added later.
     public var restore: ClusterRestore?
-    /// The inspections of the cluster, with their intervals and thresholds.
     public var inspections = InspectionSwitches()
     /// Whether damaged members are replaced without a request; Local only.
     public var repair = RepairPolicy.automatic
-    /// When and how the databases of the members are compacted and defragmented.
     public var maintenance: ClusterMaintenance?
     /// Whether the controller advises on the size of the members, or sizes them within bounds.
     public var autopilot: ClusterAutopilot?
@@ -170,10 +155,8 @@ public struct EtcdClusterSpec: Structure {
     /// Whether requests to delete the record are rejected; by default, only for a Local cluster with data.
     public var deletionProtection: Bool?
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EtcdClusterSpec>] = [
         Field(
             "provider", \.provider,
@@ -357,15 +340,11 @@ public struct EtcdClusterSpec: Structure {
 
 /// An advertised client URL and the URL to use instead, as behind address translation.
 public struct EndpointMapping: Structure {
-    /// The client URL that the member advertises in the member list.
     public var advertised = ""
-    /// The URL to connect to instead.
     public var reachable = ""
 
-    /// Creates an empty mapping.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EndpointMapping>] = [
         Field(
             "advertised", \.advertised, "The client URL that the member advertises in the member list.", required: true,

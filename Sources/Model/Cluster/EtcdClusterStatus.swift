@@ -1,4 +1,3 @@
-/// The phase of a cluster.
 public enum ClusterPhase: String, Choice {
     /// The controller has not started work on the record yet.
     case pending = "Pending"
@@ -20,7 +19,6 @@ public enum ClusterPhase: String, Choice {
     case unknown = "Unknown"
     /// The cluster cannot run until the user changes its spec or environment.
     case failed = "Failed"
-    /// The record is being deleted.
     case deleting = "Deleting"
 
     /// Whether every voting member does its work: it serves clients, or follows a source.
@@ -29,9 +27,7 @@ public enum ClusterPhase: String, Choice {
 
 /// The observed state of a cluster.
 public struct EtcdClusterStatus: Structure {
-    /// The phase of the cluster.
     public var phase = ClusterPhase.pending
-    /// The generation of the spec that was last fully applied.
     public var observedGeneration: Int64?
     /// The cluster ID that etcd assigned, in hexadecimal.
     public var clusterID = ""
@@ -41,67 +37,43 @@ public struct EtcdClusterStatus: Structure {
     public var incarnation = ""
     /// The etcd version; the lowest where members differ.
     public var version = ""
-    /// The name of the leader.
     public var leader = ""
-    /// The newest revision observed.
     public var revision: Int64?
-    /// The highest revision seen, and whether the cluster has gone back since.
     public var history: ClusterHistoryStatus?
-    /// The number of voting members that serve linearizable reads.
     public var readyMembers = 0
-    /// The members, by name.
     public var members: [MemberStatus] = []
     /// The members that stay learners, by name; `members` does not contain them.
     public var learners: [MemberStatus] = []
     /// The client ports that members have had, as `MACHINE:PORT` in the order of their first use.
     public var clientPorts: [String] = []
-    /// The active alarms.
     public var alarms: [ClusterAlarm] = []
     /// How often the kernel has killed members for lack of memory, also former ones.
     public var memoryKills: MemoryKills?
-    /// When the members were last observed.
     public var observedTime: Timestamp?
-    /// The state of backups.
     public var backup: ClusterBackupStatus?
     /// The restore that created the cluster, if it was created from a backup or by a migration.
     public var restore: ClusterRestoreStatus?
-    /// What protected the cluster whose data this cluster received.
     public var source: SourceProtection?
-    /// The trial restores of its backups.
     public var drill: ClusterDrillStatus?
-    /// The change to the members that the controller makes now or next.
     public var action: ClusterAction?
-    /// The member that planned work disrupts now, or that waits for the budget of disruption.
     public var disruption: ClusterDisruption?
-    /// The last operation that a user requested.
     public var operation: ClusterOperation?
-    /// The compaction and the defragmentation of the databases.
     public var maintenance: ClusterMaintenanceStatus?
-    /// What the autopilot has decided and advises.
     public var autopilot: ClusterAutopilotStatus?
-    /// The certificates of a Local cluster with TLS.
     public var tls: ClusterTLSStatus?
-    /// The last change of all members to other settings, such as an upgrade.
     public var rollout: ClusterRolloutStatus?
     /// The minor version of a downgrade that may be enabled in etcd; nil if there is none.
     public var downgradingTo: String?
-    /// The last recovery from the loss of the quorum.
     public var recovery: ClusterRecoveryStatus?
-    /// What was stored before the members were stopped for hibernation.
     public var hibernation: ClusterHibernationStatus?
-    /// The last verdict of each inspection.
     public var inspections: [InspectionSummary] = []
-    /// The conditions of the cluster.
     public var conditions: [Condition] = []
-    /// The last operation on the cluster.
     public var lastOperation: LastOperation?
     /// The last ten errors, newest first.
     public var lastErrors: [RecordedError] = []
 
-    /// Creates an empty status.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EtcdClusterStatus>] = [
         Field("phase", \.phase, "The phase of the cluster."),
         Field("observedGeneration", \.observedGeneration, "The generation of the spec that was last fully applied."),
@@ -150,21 +122,14 @@ public struct EtcdClusterStatus: Structure {
 
 /// The last result of an inspection, as the cluster's status shows it.
 public struct InspectionSummary: Structure {
-    /// The name of the EtcdInspection.
     public var name = ""
-    /// Its type.
     public var type = InspectionType.health
-    /// The last verdict.
     public var verdict = Verdict.unknown
-    /// When the inspection last ran.
     public var time: Timestamp?
-    /// The reason for the verdict, with figures.
     public var message = ""
 
-    /// Creates an empty summary.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<InspectionSummary>] = [
         Field("name", \.name, "The name of the EtcdInspection."),
         Field("type", \.type, "The type of the inspection."),
@@ -176,19 +141,13 @@ public struct InspectionSummary: Structure {
 
 /// The last operation on a record, finished or not.
 public struct LastOperation: Structure {
-    /// The type: Create, Restart, Delete and others.
     public var type = ""
-    /// The state: Processing, Succeeded or Error.
     public var state = ""
-    /// Details about the operation.
     public var description = ""
-    /// When the state or the description last changed.
     public var lastUpdateTime: Timestamp?
 
-    /// Creates an empty operation.
     public init() {}
 
-    /// Creates an operation.
     public init(type: String, state: String, description: String, at time: Timestamp) {
         self.type = type
         self.state = state
@@ -196,7 +155,6 @@ public struct LastOperation: Structure {
         lastUpdateTime = time.wholeSeconds
     }
 
-    /// The fields.
     public static let fields: [Field<LastOperation>] = [
         Field("type", \.type, "The type of the operation, such as Create, Restart or Delete."),
         Field("state", \.state, "The state: Processing, Succeeded or Error."),
@@ -205,26 +163,19 @@ public struct LastOperation: Structure {
     ]
 }
 
-/// An error in a record's status.
 public struct RecordedError: Structure {
-    /// The type of error, in one word for programs.
     public var code = ""
-    /// The error message.
     public var description = ""
-    /// When the error last occurred.
     public var observedAt: Timestamp?
 
-    /// Creates an empty error.
     public init() {}
 
-    /// Creates an error.
     public init(code: String, description: String, at time: Timestamp) {
         self.code = code
         self.description = description
         observedAt = time.wholeSeconds
     }
 
-    /// The fields.
     public static let fields: [Field<RecordedError>] = [
         Field("code", \.code, "The type of error, in one word for programs."),
         Field("description", \.description, "The error message."),
@@ -244,37 +195,23 @@ extension [RecordedError] {
     }
 }
 
-/// The state of a cluster's backups.
 public struct ClusterBackupStatus: Structure {
-    /// When the newest good backup was completed.
     public var lastSuccessTime: Timestamp?
-    /// The name of the newest good backup.
     public var lastBackup = ""
-    /// The revision of the newest good backup.
     public var revision: Int64?
-    /// The size of the newest good backup.
     public var size: ByteCount?
-    /// When the next backup is due.
     public var nextTime: Timestamp?
-    /// The number of good backups that are kept.
     public var kept = 0
-    /// How many backups failed since the newest good one.
     public var failures = 0
-    /// The error of the last failed backup.
     public var lastError = ""
-    /// The earliest point in time that can be restored: the completion of the oldest good backup.
     public var recoverableFrom: Timestamp?
-    /// The latest point in time that can be restored.
     public var recoverableTo: Timestamp?
-    /// The state of the change log.
     public var log: ChangeLogStatus?
     /// The controllers that do not have the directory with the newest good backup.
     public var notSharedWith: [String] = []
 
-    /// Creates an empty status.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ClusterBackupStatus>] = [
         Field("lastSuccessTime", \.lastSuccessTime, "When the newest good backup was completed."),
         Field("lastBackup", \.lastBackup, "The name of the newest good backup."),

@@ -4,17 +4,14 @@ public struct LearnerLag: Structure {
     public var entries: Int64?
     /// The revisions that it lacks; nil if that is unknown.
     public var revisions: Int64?
-    /// The time up to which it is known to have every write.
     public var syncedTime: Timestamp?
     /// A committed raft index that it has not reached yet.
     public var awaitedIndex: Int64?
-    /// When the voting members had that index.
     public var awaitedTime: Timestamp?
 
     /// Creates an unknown lag.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<LearnerLag>] = [
         Field("entries", \.entries, "The committed raft entries that the learner has not applied; missing if unknown."),
         Field("revisions", \.revisions, "The revisions that the learner lacks; missing if unknown."),

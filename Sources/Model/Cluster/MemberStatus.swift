@@ -1,6 +1,4 @@
-/// The role of a member in its cluster.
 public enum MemberRole: String, Choice {
-    /// The leader.
     case leader = "Leader"
     /// A voting member that follows the leader.
     case follower = "Follower"
@@ -10,7 +8,6 @@ public enum MemberRole: String, Choice {
     case unknown = "Unknown"
 }
 
-/// The phase of a member.
 public enum MemberPhase: String, Choice {
     /// Its process was not started yet.
     case pending = "Pending"
@@ -38,15 +35,10 @@ public struct MemberStatus: Structure {
     public var id = ""
     /// `id` with its type; nil until etcd has assigned one.
     public var knownID: MemberID? { MemberID(text: id) }
-    /// Its role in the cluster.
     public var role = MemberRole.unknown
-    /// Its phase.
     public var phase = MemberPhase.pending
-    /// Its etcd version.
     public var version = ""
-    /// The client URL that the controller connects to.
     public var endpoint = ""
-    /// Its peer URL.
     public var peerURL = ""
     /// Another peer URL at which it listens while the cluster changes between connections with and without TLS.
     public var otherPeerURL = ""
@@ -54,7 +46,6 @@ public struct MemberStatus: Structure {
     public var host = ""
     /// The node of Kubernetes on which its Pod runs; empty on a machine, or while the Pod has none.
     public var node: String = ""
-    /// The settings with which Lodestone runs the member.
     public var settings: MemberSettings?
     /// The settings before the last change; nil once the member serves with the new ones.
     public var formerSettings: MemberSettings?
@@ -62,25 +53,16 @@ public struct MemberStatus: Structure {
     public var joiningFor: ClusterAction.Cause?
     /// The process ID, if Lodestone runs the member.
     public var pid: Int64?
-    /// The size of its database file.
     public var dbSize: ByteCount?
-    /// The part of its database file that is in use.
     public var dbSizeInUse: ByteCount?
-    /// When Lodestone last defragmented its database.
     public var defragmentationTime: Timestamp?
-    /// Its revision when last observed.
     public var revision: Int64?
-    /// Its raft term when last observed.
     public var raftTerm: Int64?
-    /// Its committed raft index when last observed.
     public var raftIndex: Int64?
-    /// Its applied raft index when last observed.
     public var raftAppliedIndex: Int64?
     /// How far it is behind, if it stays a learner.
     public var lag: LearnerLag?
-    /// How many times its process was restarted after it ended unexpectedly.
     public var restarts: Int64 = 0
-    /// How often the kernel has killed its process for lack of memory.
     public var memoryKills: MemoryKills?
     /// What its machine confirms about its limits; nil if it has none, or does not run.
     public var resources: MemberResourceStatus?
@@ -90,7 +72,6 @@ public struct MemberStatus: Structure {
     public var servingTime: Timestamp?
     /// Since when its process runs but does not serve.
     public var unhealthyTime: Timestamp?
-    /// The reason for the phase.
     public var message = ""
 
     /// Whether the member still has to join the running cluster.
@@ -99,10 +80,8 @@ public struct MemberStatus: Structure {
     /// Whether the member counts for the quorum.
     public var isVoter: Bool { role != .learner && !isJoining }
 
-    /// Creates an empty status.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<MemberStatus>] = [
         Field("name", \.name, "The member's name."),
         Field("id", \.id, "The member ID that etcd assigned, in hexadecimal."),

@@ -1,6 +1,5 @@
 /// One of several controllers that share their records, as the others know it.
 public struct ControllerState: Structure {
-    /// The part of a controller in the elections.
     public enum Part: String, Choice {
         /// It runs the clusters.
         case leader = "Leader"
@@ -20,27 +19,21 @@ public struct ControllerState: Structure {
         case recordsBehind = "RecordsBehind"
     }
 
-    /// The name, unique among the controllers.
     public var name: String = ""
-    /// The URL of its API.
     public var url: String = ""
     /// Its version of Lodestone; empty if it does not report one.
     public var version: String = ""
-    /// Its part in the elections.
     public var role: Part = .follower
     /// What keeps it from working; nil if nothing does.
     public var obstacle: Obstacle?
-    /// The cause of the obstacle.
     public var message: String = ""
     /// Since when it holds no lease.
     public var missingSince: Timestamp?
     /// The marks that it finds in directories with backups, by path; a directory without a mark has an empty one.
     public var directories: [String: String] = [:]
 
-    /// Creates an empty state.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ControllerState>] = [
         Field("name", \.name, "The name, unique among the controllers."),
         Field("url", \.url, "The URL of its API."),

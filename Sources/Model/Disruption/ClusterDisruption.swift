@@ -13,26 +13,20 @@ public struct ClusterDisruption: Structure {
     /// The reason of the condition Progressing while a change waits for its turn.
     public static let waitReason: String = "WaitingForBudget"
 
-    /// Whether the work may be done.
     public var state: State = .waiting
-    /// What the work is for.
     public var cause: ClusterAction.Cause = .settings
-    /// The name of the member.
     public var member: String = ""
     /// The member's host, and the target of a move; empty for a member that others run.
     public var hosts: [String] = []
-    /// The zones of these hosts.
     public var zones: [String] = []
     /// When the change asked for its first turn; the oldest request is served first.
     public var requestTime: Timestamp?
     /// The generation of the spec that the turn is for; the change of a later one asks again.
     public var generation: Int64?
-    /// When this turn began.
     public var startTime: Timestamp?
     /// What the work waits for; it names no other cluster.
     public var message: String = ""
 
-    /// Creates an empty value.
     public init() {}
 
     /// Creates a request for a turn.
@@ -48,7 +42,6 @@ public struct ClusterDisruption: Structure {
         Set(hosts).sorted().map(DisruptionScope.host) + Set(zones).sorted().map(DisruptionScope.zone) + [.fleet]
     }
 
-    /// The fields.
     public static let fields: [Field<ClusterDisruption>] = [
         Field("state", \.state, "Waiting while the budget has no room, Active while the work counts against it."),
         Field("cause", \.cause, "What the work is for, such as Version, Placement or Maintenance."),

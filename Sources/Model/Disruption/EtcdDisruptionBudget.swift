@@ -1,35 +1,26 @@
 /// How many members of all clusters planned work may disrupt at once.
 public struct EtcdDisruptionBudget: Resource {
-    /// The description that `kubectl explain` shows.
     public static let summary: String =
         "How many members of all clusters may be restarted with new settings, moved or defragmented at once. There is "
         + "one budget, named \"default\"; without it, there is no limit. Repairs and urgent work never wait."
-    /// The kind.
     public static let kind: Kind = Kind(
         group: Kind.lodestoneGroup, version: "v1alpha1", name: "EtcdDisruptionBudget", plural: "etcddisruptionbudgets",
         shortNames: ["edb"], isNamespaced: false, hasStatus: false)
-    /// The name of the only budget.
     public static let onlyName: String = "default"
-    /// Standard object metadata.
     public var metadata: ObjectMeta = ObjectMeta()
-    /// The limits.
     public var spec: DisruptionLimits = DisruptionLimits()
 
-    /// Creates an empty record.
     public init() {}
 
-    /// Creates the budget.
     public init(_ limits: DisruptionLimits) {
         (metadata, spec) = (ObjectMeta(name: Self.onlyName, namespace: ""), limits)
     }
 
-    /// The fields.
     public static let fields: [Field<EtcdDisruptionBudget>] = [
         Field("metadata", \.metadata, "Standard object metadata."),
         Field("spec", \.spec, "The limits. `lodestone budget` shows their use."),
     ]
 
-    /// The columns of lists.
     public static let columns: [Column<EtcdDisruptionBudget>] = [
         Column("Per Host", "The limit on each machine.") { record in cell(record.spec.perHost) },
         Column("Per Zone", "The limit in each zone.") { record in cell(record.spec.perZone) },
@@ -60,7 +51,6 @@ public struct DisruptionLimits: Structure {
     /// Creates limits that hold nothing up.
     public init() {}
 
-    /// Creates limits.
     public init(perHost: Int?, perZone: Int? = nil, total: Int? = nil) {
         (self.perHost, self.perZone, self.total) = (perHost, perZone, total)
     }
@@ -77,7 +67,6 @@ public struct DisruptionLimits: Structure {
     /// Whether no work ever waits.
     package var isUnlimited: Bool { perHost == nil && perZone == nil && total == nil }
 
-    /// The fields.
     public static let fields: [Field<DisruptionLimits>] = [
         Field(
             "perHost", \.perHost,

@@ -1,16 +1,12 @@
 /// When trial restores (`drill`) of a cluster's newest backup are made.
 public struct DrillPolicy: Structure {
-    /// The interval between trial restores, counted from the end of the last one.
     public var interval: Duration?
     /// The times of trial restores, as a cron line of five fields in UTC.
     public var schedule: String?
-    /// Whether scheduled trial restores are suspended.
     public var suspend = false
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<DrillPolicy>] = [
         Field(
             "interval", \.interval, "The interval between trial restores, counted from the end of the last one.",

@@ -10,43 +10,27 @@ public enum DrillVerdict: String, Choice {
 
 /// The result of a trial restore.
 public struct DrillResult: Structure {
-    /// The EtcdBackup that was restored.
     public var backup = ""
-    /// The verdict.
     public var verdict = DrillVerdict.unknown
-    /// The reason for the verdict, in one word for programs.
     public var reason = ""
-    /// The reason for the verdict, with figures.
     public var message = ""
-    /// When the trial restore started.
     public var startTime: Timestamp?
-    /// When the trial restore ended.
     public var completionTime: Timestamp?
-    /// How long the restore took, from the creation of the new cluster's record to the last verification.
     public var recoveryTime: Duration?
-    /// How long each phase of the restore took, by phase.
     public var phases: [String: Duration] = [:]
     /// The revision of the backup, if later changes were added from the change log.
     public var backupRevision: Int64?
-    /// The restored revision.
     public var revision: Int64?
-    /// The number of restored live keys.
     public var keys: Int64?
-    /// The number of restored leases.
     public var leases: Int64?
-    /// The HashKV of the restored data.
     public var hashKV: Int64?
-    /// The size of the restored database.
     public var size: ByteCount?
-    /// The etcd version that the backup was restored with.
     public var version = ""
     /// The newest request that this trial restore answers; empty if it was scheduled.
     public var request = ""
 
-    /// Creates an empty result.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<DrillResult>] = [
         Field("backup", \.backup, "The EtcdBackup that was restored."),
         Field("verdict", \.verdict, "The verdict: Passed, Failed, or Unknown if the trial restore gave no result."),

@@ -10,35 +10,26 @@ public enum DrillRunStep: String, Choice {
 
 /// A trial restore that is under way.
 public struct DrillRun: Structure {
-    /// The temporary EtcdCluster, which is deleted at the end.
     public var cluster = ""
-    /// The EtcdBackup that is being restored.
     public var backup = ""
     /// The revision up to which changes from the change log are added; nil if only the backup is restored.
     public var revision: Int64?
     /// The newest request that this trial restore answers; empty if it was scheduled.
     public var request = ""
-    /// The present step.
     public var step = DrillRunStep.preparing
-    /// Details about the step.
     public var message = ""
     /// The progress of the whole trial restore, in percent.
     public var progress: Int64 = 0
-    /// When the trial restore started.
     public var startTime: Timestamp?
-    /// The etcd version that the backup is restored with.
     public var version = ""
     /// When the record of the temporary cluster was created, to the millisecond.
     public var recordTime: Timestamp?
     /// When each phase of the restore was first observed, to the millisecond, by phase.
     public var phases: [String: Timestamp] = [:]
-    /// Since when an error has blocked the trial restore.
     public var troubleTime: Timestamp?
 
-    /// Creates an empty run.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<DrillRun>] = [
         Field("cluster", \.cluster, "The temporary EtcdCluster, which is deleted at the end."),
         Field("backup", \.backup, "The EtcdBackup that is being restored."),

@@ -1,8 +1,6 @@
 /// The state while a record is decoded from a document: the present position and the problems found so far.
 public struct Decoding: Sendable {
-    /// The path of the value that is being decoded.
     public private(set) var path = FieldPath()
-    /// The problems found so far.
     public private(set) var problems: [FieldProblem] = []
 
     /// Whether unknown fields are left out, as between programs whose versions can differ.

@@ -1,6 +1,5 @@
 /// The path of a field in a record, in the format of Kubernetes: `spec.members[0].name`.
 public struct FieldPath: Sendable, Hashable, CustomStringConvertible, ExpressibleByStringLiteral {
-    /// One step of a path.
     public enum Step: Sendable, Hashable {
         /// Into the member of an object.
         case member(String)
@@ -11,7 +10,6 @@ public struct FieldPath: Sendable, Hashable, CustomStringConvertible, Expressibl
     /// The steps from the root of the record.
     public var steps: [Step]
 
-    /// Creates a path from its steps.
     public init(_ steps: [Step] = []) {
         self.steps = steps
     }
@@ -31,7 +29,6 @@ public struct FieldPath: Sendable, Hashable, CustomStringConvertible, Expressibl
         FieldPath(steps + [.element(index)])
     }
 
-    /// The path as text.
     public var description: String {
         var text = ""
         for step in steps {
@@ -49,17 +46,14 @@ public struct FieldPath: Sendable, Hashable, CustomStringConvertible, Expressibl
     }
 }
 
-/// One problem of one field of a record.
 public struct FieldProblem: Sendable, Hashable, CustomStringConvertible {
     /// The types of problems, by the names of Kubernetes for the causes of an invalid object.
     public enum Reason: String, Sendable, Hashable {
         /// The field does not exist in this kind.
         case unknown = "FieldValueUnknown"
-        /// The field is required.
         case required = "FieldValueRequired"
         /// The value has the wrong type or is out of range.
         case invalid = "FieldValueInvalid"
-        /// The value is not one of the supported values.
         case unsupported = "FieldValueNotSupported"
         /// The value may not be set or changed here.
         case forbidden = "FieldValueForbidden"
@@ -69,25 +63,20 @@ public struct FieldProblem: Sendable, Hashable, CustomStringConvertible {
         case duplicate = "FieldValueDuplicate"
     }
 
-    /// The field.
     public let path: FieldPath
-    /// The type of problem.
     public let reason: Reason
     /// The problem and its remedy, without the path.
     public let message: String
 
-    /// Creates a problem.
     public init(_ path: FieldPath, _ reason: Reason, _ message: String) {
         self.path = path
         self.reason = reason
         self.message = message
     }
 
-    /// The path and the message.
     public var description: String { "\(path): \(message)" }
 }
 
-/// An invalid record, with all its problems.
 public struct InvalidRecord: Error, Sendable, Equatable, CustomStringConvertible {
     /// The kind in the record, as far as it could be read.
     public let kind: String
@@ -96,7 +85,6 @@ public struct InvalidRecord: Error, Sendable, Equatable, CustomStringConvertible
     /// The problems, in the order of the fields.
     public let problems: [FieldProblem]
 
-    /// Creates the error.
     public init(kind: String, name: String, problems: [FieldProblem]) {
         self.kind = kind
         self.name = name

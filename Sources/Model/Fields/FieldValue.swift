@@ -6,12 +6,10 @@ public protocol FieldValue: Sendable, Equatable {
     /// Decodes a value; if that fails, adds at least one problem to `decoding` and returns nil.
     static func decode(_ value: Value, _ decoding: inout Decoding) -> Self?
 
-    /// The value as a document.
     var encoded: Value { get }
 }
 
 extension String: FieldValue {
-    /// Text.
     public static var schema: Schema { Schema(.string(oneOf: [], format: nil)) }
 
     /// Decodes text; rejects numbers and Booleans, because a version such as `3.10` would be read as the number 3.1.
@@ -25,27 +23,22 @@ extension String: FieldValue {
         return nil
     }
 
-    /// The text.
     public var encoded: Value { .string(self) }
 }
 
 extension Bool: FieldValue {
-    /// A Boolean.
     public static var schema: Schema { Schema(.boolean) }
 
-    /// Decodes a Boolean.
     public static func decode(_ value: Value, _ decoding: inout Decoding) -> Bool? {
         if case .bool(let flag) = value { return flag }
         decoding.mismatch(expected: "true or false", found: value)
         return nil
     }
 
-    /// The Boolean.
     public var encoded: Value { .bool(self) }
 }
 
 extension FieldValue where Self: FixedWidthInteger {
-    /// A whole number.
     public static var schema: Schema { Schema(.integer) }
 
     /// Decodes a whole number in the range of the type.
@@ -64,7 +57,6 @@ extension FieldValue where Self: FixedWidthInteger {
         return fitting
     }
 
-    /// The number.
     public var encoded: Value { .integer(Int64(clamping: self)) }
 }
 
@@ -72,10 +64,8 @@ extension Int: FieldValue {}
 extension Int64: FieldValue {}
 
 extension Double: FieldValue {
-    /// Any number.
     public static var schema: Schema { Schema(.number) }
 
-    /// Decodes any number.
     public static func decode(_ value: Value, _ decoding: inout Decoding) -> Double? {
         switch value {
         case .integer(let number): return Double(number)
@@ -86,7 +76,6 @@ extension Double: FieldValue {
         }
     }
 
-    /// The number.
     public var encoded: Value { .double(self) }
 }
 
@@ -107,7 +96,6 @@ extension Array: FieldValue where Element: FieldValue {
         return result.count == elements.count ? result : nil
     }
 
-    /// The list.
     public var encoded: Value { .array(map(\.encoded)) }
 }
 
@@ -139,13 +127,10 @@ extension Dictionary: FieldValue where Key == String, Value: FieldValue {
 }
 
 extension Value: FieldValue {
-    /// Any value.
     public static var schema: Schema { Schema(.any) }
 
-    /// Returns the value unchanged.
     public static func decode(_ value: Value, _ decoding: inout Decoding) -> Value? { value }
 
-    /// The value itself.
     public var encoded: Value { self }
 }
 
@@ -156,7 +141,6 @@ extension Choice {
     /// Text that is one of the words.
     public static var schema: Schema { Schema(.string(oneOf: allCases.map(\.rawValue), format: nil)) }
 
-    /// Decodes one of the words.
     public static func decode(_ value: Value, _ decoding: inout Decoding) -> Self? {
         guard case .string(let text) = value else {
             decoding.mismatch(expected: "a string", found: value)
@@ -168,7 +152,6 @@ extension Choice {
         return nil
     }
 
-    /// The word.
     public var encoded: Value { .string(rawValue) }
 }
 
@@ -179,17 +162,13 @@ public protocol OpenName: FieldValue, RawRepresentable<String>, ExpressibleByStr
 }
 
 extension OpenName {
-    /// Text.
     public static var schema: Schema { String.schema }
 
-    /// Creates a name from a literal.
     public init(stringLiteral value: String) { self.init(rawValue: value) }
 
-    /// Decodes any text.
     public static func decode(_ value: Value, _ decoding: inout Decoding) -> Self? {
         String.decode(value, &decoding).map { Self(rawValue: $0) }
     }
 
-    /// The text.
     public var encoded: Value { .string(rawValue) }
 }

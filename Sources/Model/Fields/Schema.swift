@@ -1,20 +1,15 @@
 /// The schema of a value in the terms of OpenAPI, generated from the field declarations of the Swift types.
 public struct Schema: Sendable, Equatable {
-    /// The types of values.
     public indirect enum Shape: Sendable, Equatable {
         /// Text; optionally one of a fixed set, or in a named format such as `date-time`.
         case string(oneOf: [String], format: String?)
-        /// A whole number.
         case integer
-        /// Any number.
         case number
-        /// A Boolean.
         case boolean
         /// A list whose elements have one schema.
         case array(of: Schema)
         /// An object with any member names, whose values have one schema.
         case map(of: Schema)
-        /// An object with declared fields.
         case object(fields: [Property])
         /// Any value; it is stored unchanged.
         case any
@@ -22,13 +17,9 @@ public struct Schema: Sendable, Equatable {
 
     /// One declared field of an object.
     public struct Property: Sendable, Equatable {
-        /// The field's name.
         public let name: String
-        /// The schema of the field.
         public let schema: Schema
-        /// The description of the field.
         public let description: String
-        /// Whether the field is required.
         public let isRequired: Bool
     }
 
@@ -42,7 +33,6 @@ public struct Schema: Sendable, Equatable {
         case map(keys: [String])
     }
 
-    /// The type of the value.
     public var shape: Shape
     /// How clients own the elements of a list.
     public var listType = ListType.atomic
@@ -55,7 +45,6 @@ public struct Schema: Sendable, Equatable {
     /// The value of the field if it is not given.
     public var defaultValue: Value?
 
-    /// Creates a schema of a type of value.
     public init(_ shape: Shape, example: String? = nil) {
         self.shape = shape
         self.example = example

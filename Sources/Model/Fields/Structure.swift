@@ -125,13 +125,9 @@ extension Rule where Content: RangeReplaceableCollection, Content.Element: Field
 
 /// One field of a structure: its name, description and schema, and how it is decoded and encoded.
 public struct Field<Root: Sendable>: Sendable {
-    /// The name in documents.
     public let name: String
-    /// The description of the field.
     public let description: String
-    /// The schema of the field.
     public let schema: Schema
-    /// Whether the field is required.
     public let isRequired: Bool
     let decode: @Sendable (Value?, inout Root, inout Decoding) -> Void
     let encode: @Sendable (Root) -> Value?

@@ -1,43 +1,35 @@
 /// One address in front of a cluster: its desired and its observed state.
 public struct EtcdGateway: SpecifiedResource {
-    /// The description that `kubectl explain` shows.
     public static let summary: String =
         "A stable address in front of one cluster. Its instances run on Lodestone's machines, outlive the controller, "
         + "and hide restarts, replacements and migrations from clients."
-    /// The kind.
     public static let kind: Kind = Kind("EtcdGateway", plural: "etcdgateways", shortNames: ["eg"], reportsReady: true)
 
     @usableFromInline var parts: RecordParts<EtcdGatewaySpec, EtcdGatewayStatus> = RecordParts()
 
-    /// Standard object metadata.
     @inlinable public var metadata: ObjectMeta {
         _read { yield parts.metadata.content }
         _modify { yield &parts.metadata.content }
     }
 
-    /// The desired state.
     @inlinable public var spec: EtcdGatewaySpec {
         _read { yield parts.spec.content }
         _modify { yield &parts.spec.content }
     }
 
-    /// The observed state, written by the controller.
     @inlinable public var status: EtcdGatewayStatus {
         _read { yield parts.status.content }
         _modify { yield &parts.status.content }
     }
 
-    /// Creates an empty record.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EtcdGateway>] = [
         Field("metadata", \.metadata, "Standard object metadata."),
         Field("spec", \.spec, "The desired state of the gateway.", required: true),
         Field("status", \.status, "The observed state of the gateway, written by the controller."),
     ]
 
-    /// The columns of lists.
     public static let columns: [Column<EtcdGateway>] = [
         Column("Cluster", "The cluster that gets the requests.") { record in .string(record.clusterName) },
         Column("State", "The reason of the condition Ready; Unknown if the status is old.") { record, now in
@@ -138,31 +130,21 @@ public struct EtcdGateway: SpecifiedResource {
 
 /// The desired state of a gateway.
 public struct EtcdGatewaySpec: Structure {
-    /// The cluster behind the gateway.
     public var clusterRef: LocalReference = LocalReference()
     /// The port of all instances; nil for one from the range of members.
     public var port: Int?
-    /// The number of instances.
     public var replicas: Int = 1
-    /// Which members get requests.
     public var routing: GatewayRouting = .leader
-    /// The limits of a hold.
     public var hold: GatewayHoldLimits = GatewayHoldLimits()
-    /// How the traffic is analysed.
     public var analysis: TrafficAnalysis = TrafficAnalysis()
-    /// On which machines the instances run.
     public var placement: GatewayPlacement?
-    /// The requests and limits of each instance's Pod.
     public var resources: GatewayResources?
     /// The URLs for clients, if they reach the instances through a name or a load balancer.
     public var advertisedURLs: [String] = []
-    /// Certificates that the cluster's authority cannot give.
     public var tls: GatewayTLS?
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EtcdGatewaySpec>] = [
         Field(
             "clusterRef", \.clusterRef,
@@ -203,10 +185,8 @@ public struct GatewayPlacement: Structure {
     /// How long a machine may be away before its instance moves; nil if instances keep their addresses.
     public var replaceAfter: Duration?
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<GatewayPlacement>] = [
         Field("hostSelector", \.hostSelector, "The labels that a machine must have to run an instance."),
         Field(
@@ -223,21 +203,14 @@ public struct GatewayPlacement: Structure {
 
 /// The certificates of a gateway that its cluster's authority cannot give.
 public struct GatewayTLS: Structure {
-    /// A Secret with the certificate that clients see.
     public var secretRef: LocalReference?
-    /// More names and addresses for the certificate that Lodestone issues.
     public var hosts: [String] = []
-    /// A Secret with the authorities that verify clients.
     public var clientCASecretRef: LocalReference?
-    /// More common names with which clients log in.
     public var users: [String] = []
-    /// Secrets with the certificates with which the gateway connects to members.
     public var clientSecretRefs: [LocalReference] = []
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<GatewayTLS>] = [
         Field(
             "secretRef", \.secretRef,

@@ -1,28 +1,19 @@
 /// The observed state of a gateway.
 public struct EtcdGatewayStatus: Structure {
-    /// The generation of the spec that was last fully applied.
     public var observedGeneration: Int64?
     /// The cluster that gets the requests; nil until it has served once.
     public var route: GatewayRoute?
-    /// The URLs for clients.
     public var endpoints: [String] = []
-    /// The number of instances that serve.
     public var readyInstances: Int = 0
-    /// The instances.
     public var instances: [GatewayInstanceStatus] = []
-    /// When the instances were last asked.
     public var observedTime: Timestamp?
     /// When the first of the gateway's certificates expires.
     public var certificateExpires: Timestamp?
-    /// The problems of the gateway and of its traffic.
     public var findings: [Finding] = []
-    /// The conditions of the gateway.
     public var conditions: [Condition] = []
 
-    /// Creates an empty status.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EtcdGatewayStatus>] = [
         Field("observedGeneration", \.observedGeneration, "The generation of the spec that was last fully applied."),
         Field("route", \.route, "The cluster that gets the requests, and those that the gateway has left."),
@@ -38,7 +29,6 @@ public struct EtcdGatewayStatus: Structure {
 
 /// The observed state of one instance of a gateway.
 public struct GatewayInstanceStatus: Structure {
-    /// The phase of an instance.
     public enum Phase: String, Choice {
         /// It has a machine and a port, but has not answered yet.
         case pending = "Pending"
@@ -52,23 +42,17 @@ public struct GatewayInstanceStatus: Structure {
         case unknown = "Unknown"
     }
 
-    /// The name: that of the gateway with the number.
     public var name: String = ""
     /// The number, which no other present instance has.
     public var number: Int = 0
     /// The machine; `local` is the controller's.
     public var host: String = ""
-    /// The IP address at which it listens.
     public var address: String = ""
-    /// The port at which it listens.
     public var port: Int = 0
-    /// Its URL.
     public var endpoint: String = ""
-    /// Its phase.
     public var phase: Phase = .pending
     /// Why it is being removed; empty if it stays.
     public var leaving: String = ""
-    /// The version of `lodestone` that runs it.
     public var version: String = ""
     /// When its process started; nil if it has never answered.
     public var startTime: Timestamp?
@@ -78,13 +62,10 @@ public struct GatewayInstanceStatus: Structure {
     public var connections: Int?
     /// The number of watches; nil if it is unknown.
     public var watches: Int?
-    /// The reason for the phase.
     public var message: String = ""
 
-    /// Creates an empty status.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<GatewayInstanceStatus>] = [
         Field("name", \.name, "The name of the instance."),
         Field("number", \.number, "The number of the instance."),

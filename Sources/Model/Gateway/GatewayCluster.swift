@@ -1,6 +1,4 @@
-/// The cluster behind a gateway.
 public struct GatewayCluster: Structure {
-    /// The name of its record.
     public var name: String = ""
     /// Its ID in hexadecimal; a member that answers with another one gets no requests.
     ///
@@ -12,33 +10,26 @@ public struct GatewayCluster: Structure {
     public var epoch: Int64 = 0
     /// Whether the cluster has the revisions of the one before; if not, watches end as compacted at the change.
     public var continuesHistory: Bool = false
-    /// The voting members.
     public var members: [GatewayMember] = []
     /// The certificate for clients without a user of their own; it has no common name.
     ///
     /// Nil without TLS.
     public var tls: GatewayCertificate?
-    /// The certificates for clients that etcd knows by the common name of theirs, by that name.
     public var users: [String: GatewayCertificate] = [:]
     /// The host name in the members' certificates; empty if it is the host of their URLs.
     public var serverName: String = ""
-    /// Whether any certificate of a member is accepted.
     public var skipsVerification: Bool = false
     /// The certificate with which an instance asks members for their status; no call of a client uses it.
     public var probe: GatewayCertificate?
     /// The user with which an instance asks members for their status; empty if it does not log in.
     public var probeUser: String = ""
-    /// The password of that user.
     public var probePassword: String = ""
-    /// Whether etcd's authentication is enabled.
     public var hasUsers: Bool = false
     /// The quota of the database; nil if it is not known.
     public var quota: ByteCount?
 
-    /// Creates an empty value.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<GatewayCluster>] = [
         Field("name", \.name, "The name of the cluster's record."),
         Field("clusterID", \.clusterID, "The ID of the cluster."),
@@ -57,20 +48,15 @@ public struct GatewayCluster: Structure {
     ]
 }
 
-/// A member behind a gateway.
 public struct GatewayMember: Structure {
-    /// The name of the member.
     public var name: String = ""
     /// Its client URL; the host may be a DNS name.
     public var endpoint: String = ""
 
-    /// Creates an empty value.
     public init() {}
 
-    /// Creates a member.
     public init(name: String, endpoint: String) { (self.name, self.endpoint) = (name, endpoint) }
 
-    /// The fields.
     public static let fields: [Field<GatewayMember>] = [
         Field("name", \.name, "The name of the member."),
         Field("endpoint", \.endpoint, "The client URL of the member.", required: true),

@@ -4,11 +4,8 @@
 public struct GatewayConfiguration: Structure {
     /// The name of the instance on its host: the uid of the record, a hyphen and the number of the replica.
     public var instance: String = ""
-    /// The record as `namespace/name`.
     public var gateway: String = ""
-    /// The IP address at which the instance listens.
     public var address: String = "127.0.0.1"
-    /// The port at which the instance listens.
     public var port: Int = 0
     /// The client URLs of all instances; they replace those of the members in answers.
     public var endpoints: [String] = []
@@ -16,23 +13,16 @@ public struct GatewayConfiguration: Structure {
     public var tls: GatewayCertificate?
     /// Whether a client must show a certificate.
     public var requiresClientCertificate: Bool = true
-    /// Which members get requests.
     public var routing: GatewayRouting = .leader
-    /// The rules of the gateway's traffic policies.
     public var limits: GatewayLimits = GatewayLimits()
-    /// How the traffic is analysed.
     public var analysis: TrafficAnalysis = TrafficAnalysis()
-    /// The limits of a hold.
     public var hold: GatewayHoldLimits = GatewayHoldLimits()
-    /// The cluster behind the gateway.
     public var cluster: GatewayCluster = GatewayCluster()
     /// The name of the hold that is sealed; only the instance sets it.
     public var seal: String?
 
-    /// Creates an empty configuration.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<GatewayConfiguration>] = [
         Field("instance", \.instance, "The name of the instance on its host.", required: true),
         Field("gateway", \.gateway, "The record as namespace/name."),
@@ -60,15 +50,11 @@ public enum GatewayRouting: String, Choice {
 
 /// How long and how many requests wait in a gateway while it cannot send them.
 public struct GatewayHoldLimits: Structure {
-    /// The longest time that one request waits.
     public var maxWait: Duration = .seconds(10)
-    /// The size of all requests that wait.
     public var maxBytes: ByteCount = ByteCount(64 << 20)
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<GatewayHoldLimits>] = [
         Field(
             "maxWait", \.maxWait, "The longest time that a request waits for a leader or for the end of a cut-over.",
@@ -83,13 +69,10 @@ public struct GatewayCertificate: Structure {
     public var authorities: String = ""
     /// The own certificate; empty if there is none.
     public var certificate: String = ""
-    /// The key of the certificate.
     public var key: String = ""
 
-    /// Creates an empty value.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<GatewayCertificate>] = [
         Field("authorities", \.authorities, "The authorities of the other side."),
         Field("certificate", \.certificate, "The own certificate."),

@@ -3,13 +3,11 @@ public struct GatewayLimits: Structure {
     /// The rules; of those with the same priority, the first wins.
     public var rules: [GatewayRule] = []
 
-    /// Creates limits.
     public init(rules: [GatewayRule]) { self.rules = rules }
 
     /// Creates limits without rules.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<GatewayLimits>] = [
         Field("rules", \.rules, "The rules; of those with the same priority, the first wins.")
     ]
@@ -17,25 +15,19 @@ public struct GatewayLimits: Structure {
 
 /// A rule of a policy with everything that an instance needs to apply it.
 public struct GatewayRule: Structure {
-    /// The name of the policy.
     public var policy: String = ""
-    /// The generation of the policy's spec.
     public var generation: Int64 = 0
     /// Whether the rule limits or only counts.
     public var mode: TrafficMode = .observe
     /// The sets of keys that the rule never limits.
     public var exempt: [TrafficExemption] = []
-    /// Which requests the rule matches.
     public var rule: TrafficRule = TrafficRule()
-    /// The limits of the rule, for all instances together.
     public var limits: TrafficClass = TrafficClass()
     /// The part of the limits that this instance gets, from 0 to 1.
     public var share: Double = 1
 
-    /// Creates an empty rule.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<GatewayRule>] = [
         Field("policy", \.policy, "The name of the policy."),
         Field("generation", \.generation, "The generation of the policy's spec."),
@@ -49,21 +41,14 @@ public struct GatewayRule: Structure {
 
 /// What one rule has done in one instance, since the instance started or the rule changed.
 public struct TrafficRuleCount: Structure {
-    /// The name of the policy.
     public var policy: String = ""
-    /// The generation of the policy's spec that the instance applies.
     public var generation: Int64 = 0
-    /// The name of the rule.
     public var rule: String = ""
     /// Whether requests were really delayed and rejected, or only would have been.
     public var mode: TrafficMode = .observe
-    /// The number of requests that the rule applied to.
     public var matched: Int64 = 0
-    /// The number of requests that passed after a wait.
     public var delayed: Int64 = 0
-    /// The number of rejected requests.
     public var rejected: Int64 = 0
-    /// The number of requests that wait now.
     public var waiting: Int64 = 0
     /// The matching requests per second, in the last seconds.
     public var demand: Double = 0
@@ -74,10 +59,8 @@ public struct TrafficRuleCount: Structure {
     /// Whether the rule cannot match, because the instance does not know the used quota.
     public var lacksQuota: Bool = false
 
-    /// Creates empty counts.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<TrafficRuleCount>] = [
         Field("policy", \.policy, "The name of the policy."),
         Field("generation", \.generation, "The generation of the policy's spec that the instance applies."),

@@ -2,7 +2,6 @@
 ///
 /// Every order can be repeated, and is answered with a report.
 public struct GatewayOrder: Structure {
-    /// The kinds of orders.
     public enum Action: String, Choice {
         /// Changes nothing.
         case report = "Report"
@@ -30,32 +29,22 @@ public struct GatewayOrder: Structure {
         case release = "Release"
     }
 
-    /// What the instance does.
     public var action: Action = .report
-    /// Names a drain or a hold.
     public var id: String = ""
-    /// The time after which a drain or a hold ends by itself.
     public var duration: Duration?
-    /// The longest time that the answer waits until a drain or a hold is complete.
     public var patience: Duration = .seconds(5)
-    /// The names of the members of a drain.
     public var members: [String] = []
     /// Whether writes wait during a drain, as they must while the leader changes.
     public var holdsWrites: Bool = false
-    /// The new configuration.
     public var configuration: GatewayConfiguration?
-    /// The reads that an earlier process or other instances have seen.
     public var reads: TrafficReads?
-    /// The cluster that follows after a cut-over.
     public var cluster: GatewayCluster?
 
     /// Creates the order for a report.
     public init() {}
 
-    /// Creates an order.
     public init(_ action: Action, id: String = "") { (self.action, self.id) = (action, id) }
 
-    /// The fields.
     public static let fields: [Field<GatewayOrder>] = [
         Field("action", \.action, "What the instance does.", required: true),
         Field("id", \.id, "Names a drain or a hold."),

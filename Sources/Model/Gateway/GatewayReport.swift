@@ -2,41 +2,30 @@
 public struct GatewayReport: Structure {
     /// Why the order was not performed; empty if it was.
     public var refusal: String = ""
-    /// The version of `lodestone` that runs the instance.
     public var version: String = ""
-    /// When its process started.
     public var startTime: Timestamp?
     /// The ID of its process; nil if its host does not report it.
     public var pid: Int64?
-    /// The name of the cluster that gets the requests.
     public var cluster: String = ""
-    /// The epoch of that cluster.
     public var epoch: Int64 = 0
     /// The name of the leader; empty if the instance reaches none.
     public var leader: String = ""
-    /// The names of the members that answer.
     public var reachable: [String] = []
     /// Why a member does not answer, by its name.
     public var problems: [String: String] = [:]
-    /// The number of clients' connections.
     public var connections: Int = 0
-    /// The number of watches.
     public var watches: Int = 0
-    /// The number of open calls and streams.
     public var calls: Int = 0
     /// The number of calls and streams that wait for a member or for the end of a hold.
     public var waiting: Int = 0
     /// The bytes of requests and answers in the memory of the instance.
     public var bufferedBytes: Int = 0
-    /// What each rule of the traffic policies has done.
     public var limits: [TrafficRuleCount] = []
     /// Who does what; only after the order `traffic`.
     public var traffic: TrafficReport?
     /// When each prefix was last read; only after the order `reads`.
     public var reads: TrafficReads?
-    /// The last hold.
     public var hold: GatewayPause?
-    /// The last drain.
     public var drain: GatewayPause?
 
     /// Whether calls reach the leader.
@@ -46,10 +35,8 @@ public struct GatewayReport: Structure {
         !leader.isEmpty || !reachable.isEmpty && reachable.allSatisfy { problems[$0] == nil }
     }
 
-    /// Creates an empty report.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<GatewayReport>] = [
         Field("refusal", \.refusal, "Why the order was not performed."),
         Field("version", \.version, "The version of lodestone that runs the instance."),
@@ -75,7 +62,6 @@ public struct GatewayReport: Structure {
 
 /// A hold or a drain in one instance of a gateway.
 public struct GatewayPause: Structure {
-    /// How far it is.
     public enum Phase: String, Choice {
         /// Calls that were sent before are still under way.
         case beginning = "Beginning"
@@ -89,17 +75,12 @@ public struct GatewayPause: Structure {
         case expired = "Expired"
     }
 
-    /// The name that the controller gave it.
     public var id: String = ""
-    /// How far it is.
     public var phase: Phase = .beginning
-    /// The number of requests that wait.
     public var waiting: Int = 0
 
-    /// Creates an empty value.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<GatewayPause>] = [
         Field("id", \.id, "The name that the controller gave it."),
         Field("phase", \.phase, "How far it is."),

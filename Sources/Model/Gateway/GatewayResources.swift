@@ -13,7 +13,6 @@ public struct GatewayResources: Structure {
     /// Creates a value without limits.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<GatewayResources>] = [
         Field("cpu", \.cpu, "The processor time in cores, such as 1 or 500m."),
         Field("memory", \.memory, "The memory, such as 512Mi. It must be at least 32Mi more than spec.hold.maxBytes."),

@@ -8,24 +8,18 @@ public struct GatewayRoute: Structure {
     /// The cause of a switch that a user has asked for.
     public static let byUser: String = "a user's request"
 
-    /// The name of the cluster.
     public var cluster: String = ""
     /// Identifies the data of the cluster, which a restore replaces; empty until the controller has seen it.
     public var history: String = ""
-    /// Counts the switches.
     public var epoch: Int64 = 0
-    /// Whether the cluster has the revisions of the one before.
     public var continuesHistory: Bool = false
     /// The clusters that the gateway has left, the latest last.
     public var formerClusters: [String] = []
-    /// Why the gateway was last switched.
     public var cause: String = ""
-    /// When the controller took this route.
     public var time: Timestamp?
     /// The uid of the gateway's record; only in the annotation.
     public var gatewayUID: String = ""
 
-    /// Creates an empty route.
     public init() {}
 
     /// Reads the value of the annotation; nil if it is invalid.
@@ -35,7 +29,6 @@ public struct GatewayRoute: Structure {
         self = route
     }
 
-    /// The fields.
     public static let fields: [Field<GatewayRoute>] = [
         Field("cluster", \.cluster, "The cluster that gets the requests.", required: true, .nonEmpty),
         Field("history", \.history, "Identifies the data of the cluster; a restore changes it."),
@@ -49,7 +42,6 @@ public struct GatewayRoute: Structure {
         Field("gatewayUID", \.gatewayUID, "The uid of the gateway's record; only in the annotation."),
     ]
 
-    /// The route that follows this one.
     public func next(to cluster: String, continuesHistory: Bool, cause: String) -> GatewayRoute {
         var next = GatewayRoute()
         (next.cluster, next.epoch, next.continuesHistory, next.cause) = (cluster, epoch + 1, continuesHistory, cause)

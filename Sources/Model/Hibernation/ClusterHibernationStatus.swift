@@ -1,18 +1,13 @@
 /// The members of a hibernated cluster are stopped; this is what was stored before.
 public struct ClusterHibernationStatus: Structure {
-    /// The backup that was made and verified before the members were stopped.
     public var backup = ""
-    /// When the members were stopped.
     public var time: Timestamp?
-    /// The revision at which they were stopped.
     public var revision: Int64?
     /// Why the members still run; empty once they are stopped.
     public var message = ""
 
-    /// Creates an empty status.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ClusterHibernationStatus>] = [
         Field("backup", \.backup, "The verified backup that was made before the members were stopped."),
         Field("time", \.time, "When the members were stopped."),

@@ -1,10 +1,8 @@
 /// A machine that runs members of Local clusters.
 public struct EtcdHost: SpecifiedResource {
-    /// The description that `kubectl explain` shows.
     public static let summary =
         "A machine that runs members of Local clusters. The controller's own machine is \"local\"; every other one runs "
         + "`lodestone host` and joins by an invitation."
-    /// The kind.
     public static let kind = Kind(
         group: Kind.lodestoneGroup, version: "v1alpha1", name: "EtcdHost", plural: "etcdhosts", shortNames: ["eh"],
         categories: ["etcd"], isNamespaced: false, hasStatus: true, reportsReady: true)
@@ -17,29 +15,24 @@ public struct EtcdHost: SpecifiedResource {
         _modify { yield &parts.metadata.content }
     }
 
-    /// How the machine is reached and used.
     @inlinable public var spec: EtcdHostSpec {
         _read { yield parts.spec.content }
         _modify { yield &parts.spec.content }
     }
 
-    /// The observed state, written by the controller.
     @inlinable public var status: EtcdHostStatus {
         _read { yield parts.status.content }
         _modify { yield &parts.status.content }
     }
 
-    /// Creates an empty record.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EtcdHost>] = [
         Field("metadata", \.metadata, "Standard object metadata."),
         Field("spec", \.spec, "How the machine is reached and used."),
         Field("status", \.status, "The observed state of the machine, written by the controller."),
     ]
 
-    /// The columns of lists.
     public static let columns: [Column<EtcdHost>] = [
         Column("Ready", "Whether the machine answers.") { record in
             let ready = record.status.conditions[.ready]?.status ?? .unknown
@@ -88,19 +81,15 @@ public struct EtcdHost: SpecifiedResource {
 public struct EtcdHostSpec: Structure {
     /// The URL of `lodestone host` there; empty for the controller's own machine.
     public var url = ""
-    /// The zone, over which the members of a cluster are spread.
     public var zone = ""
     /// Whether the machine gets no new members.
     public var unschedulable = false
-    /// Whether the members on the machine move to others.
     public var drained = false
     /// The pool and the record for which the machine is a Pod; nil for a machine that has joined.
     public var pod: HostPod?
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EtcdHostSpec>] = [
         Field("url", \.url, "The URL of `lodestone host` there; not given for the controller's own machine."),
         Field("zone", \.zone, "The zone, such as a rack or site; the members of a cluster are spread over zones."),
@@ -112,13 +101,9 @@ public struct EtcdHostSpec: Structure {
 
 /// The observed state of a machine.
 public struct EtcdHostStatus: Structure {
-    /// The address at which the members listen.
     public var address = ""
-    /// The addresses from which the machine's connections can come.
     public var sourceAddresses: [String] = []
-    /// The version of `lodestone` there.
     public var version = ""
-    /// The installed etcd versions.
     public var etcdVersions: [String] = []
     /// The architecture of the machine's processors; empty if its agent is too old to fetch releases.
     public var architecture: String = ""
@@ -126,19 +111,15 @@ public struct EtcdHostStatus: Structure {
     public var fetchableVersions: [String] = []
     /// The SHA-256 of each release that the machine has fetched, by version.
     public var fetchedReleases: [String: String] = [:]
-    /// The number of members.
     public var members: Int64 = 0
     /// Whether the machine is silent, and may have members that no record lists.
     public var membersUnknown: Bool = false
-    /// The file system with the members' data.
     public var disk: HostCapacity?
-    /// The type of the file system with the members' data.
     public var fileSystem: String?
     /// The mount options of that file system, without those that contain paths.
     public var mountOptions: [String] = []
     /// How much the disk of that file system works.
     public var diskLoad: HostDiskLoad?
-    /// The memory.
     public var memory: HostCapacity?
     /// The file system in memory, `/dev/shm`; agents of earlier versions do not report it.
     public var sharedMemory: HostCapacity?
@@ -146,32 +127,23 @@ public struct EtcdHostStatus: Structure {
     public var cpu: CPUCount?
     /// `Enforced`, or why the machine does not enforce `spec.resources`; agents of earlier versions report nothing.
     public var limits: String?
-    /// The sum of the limits of its members.
     public var reserved: ClusterResources?
-    /// The mode of transparent huge pages.
     public var transparentHugePages: String?
-    /// How long the disk takes to store a small write.
     public var fsyncDuration: Duration?
     /// How far the machine's clock is ahead of the controller's, in milliseconds.
     public var clockOffset: Int64?
-    /// When the machine's certificate expires.
     public var certificateExpires: Timestamp?
     /// The state of the Pod, if the machine is one.
     public var pod: HostPodStatus?
-    /// When the machine last answered.
     public var observedTime: Timestamp?
-    /// The generation of the spec that was last applied.
     public var observedGeneration: Int64?
-    /// The conditions of the machine.
     public var conditions: [Condition] = []
 
-    /// Creates an empty status.
     public init() {}
 
     /// The etcd versions that the machine has or can fetch.
     public var usableVersions: [String] { etcdVersions + fetchableVersions.filter { !etcdVersions.contains($0) } }
 
-    /// The fields.
     public static let fields: [Field<EtcdHostStatus>] = [
         Field("address", \.address, "The address at which the members listen."),
         Field("sourceAddresses", \.sourceAddresses, "The addresses from which the machine's connections can come."),
@@ -210,21 +182,16 @@ public struct EtcdHostStatus: Structure {
 
 /// The size of a machine's disk or memory.
 public struct HostCapacity: Structure {
-    /// The whole size.
     public var total = ByteCount(0)
-    /// The free part.
     public var available = ByteCount(0)
 
-    /// Creates an empty value.
     public init() {}
 
-    /// Creates a value.
     public init(total: ByteCount, available: ByteCount) {
         self.total = total
         self.available = available
     }
 
-    /// The fields.
     public static let fields: [Field<HostCapacity>] = [
         Field("total", \.total, "The whole size."),
         Field("available", \.available, "The free part."),
@@ -237,13 +204,10 @@ public struct ClusterPlacement: Structure {
     public var hostSelector: [String: String] = [:]
     /// The pool in which the members run as Pods; empty for machines.
     public var pool: String = ""
-    /// How long a machine may be away before its members are replaced on others.
     public var replaceAfter = Duration.seconds(300)
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ClusterPlacement>] = [
         Field("hostSelector", \.hostSelector, "The labels that a machine must have to get members of the cluster."),
         Field(

@@ -6,7 +6,6 @@ public struct HostDiskLoad: Structure {
     public var time: Timestamp?
     /// The bytes that were read and written since the machine started.
     public var bytes: Int64 = 0
-    /// The reads and writes since the machine started.
     public var operations: Int64 = 0
     /// The time in which the disk had work, in milliseconds.
     public var busyMilliseconds: Int64 = 0
@@ -15,13 +14,10 @@ public struct HostDiskLoad: Structure {
     /// The last periods of about a minute, oldest first.
     public var periods: [Period] = []
 
-    /// The number of periods that are kept.
     public static let keptPeriods: Int = 5
 
-    /// Creates an empty value.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<HostDiskLoad>] = [
         Field("device", \.device, "The name of the block device."),
         Field("time", \.time, "When the counters were read."),
@@ -43,10 +39,8 @@ public struct HostDiskLoad: Structure {
         /// The mean duration of a read or write, in milliseconds.
         public var waitMilliseconds: Int64 = 0
 
-        /// Creates an empty period.
         public init() {}
 
-        /// The fields.
         public static let fields: [Field<Period>] = [
             Field("bytesPerSecond", \.bytesPerSecond, "The bytes that were read and written in a second."),
             Field("operationsPerSecond", \.operationsPerSecond, "The reads and writes in a second."),

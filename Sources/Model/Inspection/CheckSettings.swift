@@ -1,18 +1,15 @@
 /// The checkup of a cluster: one inspection that gathers evidence once and judges it by a catalogue of checks.
 public struct CheckupSwitch: Structure {
-    /// Whether the checkup is enabled.
     public var enabled = true
     /// The interval between two runs; 5 minutes if not given.
     public var interval: Duration? = .seconds(300)
     /// The time limit of one run.
     public var timeout: Duration? = .seconds(20)
-    /// The checks whose settings differ from their defaults, by name.
     public var checks: [String: CheckSettings] = [:]
 
     /// Creates the default: all checks are enabled.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<CheckupSwitch>] = [
         Field("enabled", \.enabled, "Whether the inspection is enabled."),
         Field("interval", \.interval, "The interval between two runs.", .between(.seconds(1), .seconds(86400))),
@@ -22,7 +19,6 @@ public struct CheckupSwitch: Structure {
             .atMost(100)),
     ]
 
-    /// The settings that all inspections have.
     var common: InspectionSwitch {
         var common = InspectionSwitch()
         (common.enabled, common.interval, common.timeout) = (enabled, interval, timeout)
@@ -30,43 +26,32 @@ public struct CheckupSwitch: Structure {
     }
 }
 
-/// The settings of one check of the checkup.
 public struct CheckSettings: Structure {
-    /// Whether the check is enabled.
     public var enabled = true
-    /// The limits that differ from their defaults, by name.
     public var limits: [String: Int64] = [:]
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<CheckSettings>] = [
         Field("enabled", \.enabled, "Whether the check is enabled."),
         Field("limits", \.limits, "The limits that differ from their defaults, by name.", .atMost(100)),
     ]
 }
 
-/// The result of one check of the checkup.
 public struct CheckResult: Structure {
-    /// The name of the check.
     public var name = ""
     /// The verdict: Healthy, Degraded, or Unknown if evidence is missing.
     public var verdict = Verdict.unknown
-    /// The most important figures, or the reason for the verdict.
     public var message = ""
 
-    /// Creates an empty result.
     public init() {}
 
-    /// Creates a result.
     public init(name: String, verdict: Verdict, message: String) {
         self.name = name
         self.verdict = verdict
         self.message = message
     }
 
-    /// The fields.
     public static let fields: [Field<CheckResult>] = [
         Field("name", \.name, "The name of the check."),
         Field("verdict", \.verdict, "The verdict: Healthy, Degraded, or Unknown if evidence is missing."),

@@ -9,7 +9,6 @@ public struct CheckupObservation: Sendable, Equatable {
     /// The client connections of each member; none unless the members run on Lodestone's machines.
     public var connections: [MemberConnections] = []
 
-    /// Creates an observation.
     public init(takenAt: Timestamp, members: [CheckupMember], membershipProblem: EvidenceFailure? = nil) {
         self.takenAt = takenAt
         self.members = members
@@ -17,7 +16,6 @@ public struct CheckupObservation: Sendable, Equatable {
     }
 }
 
-/// The answers of one member in a checkup.
 public struct CheckupMember: Sendable, Equatable {
     /// The name, or the address if the name is unknown.
     public var name: String
@@ -49,20 +47,16 @@ public struct CheckupMember: Sendable, Equatable {
     }
 }
 
-/// An entry of a member list.
 public struct ListedMember: Sendable, Hashable {
-    /// The member ID.
     public var id: MemberID
     /// The name; empty if the member has never started.
     public var name: String
-    /// The URLs for other members.
     public var peerURLs: [String]
     /// The URLs for clients; none if the member has never started.
     public var clientURLs: [String]
     /// Whether the member is a learner, which does not vote.
     public var isLearner: Bool
 
-    /// Creates an entry.
     public init(id: MemberID, name: String, peerURLs: [String], clientURLs: [String], isLearner: Bool) {
         self.id = id
         self.name = name
@@ -79,7 +73,6 @@ public struct ProcessReport: Sendable, Equatable {
     /// The index up to which each member holds the log, by member ID; only the leader knows it.
     public var progress: [MemberID: UInt64]
 
-    /// Creates a report.
     public init(arguments: [String], progress: [MemberID: UInt64] = [:]) {
         self.arguments = arguments
         self.progress = progress
@@ -90,14 +83,12 @@ public struct ProcessReport: Sendable, Equatable {
 public struct ServedCertificate: Sendable, Equatable {
     /// When it becomes valid; nil if that is unknown.
     public var notBefore: Timestamp?
-    /// When it expires.
     public var expires: Timestamp
     /// When the authority below becomes valid.
     public var authorityNotBefore: Timestamp?
     /// When the first authority in the served chain expires; nil if only the certificate itself is served.
     public var authorityExpires: Timestamp?
 
-    /// Creates a certificate.
     public init(
         notBefore: Timestamp? = nil, expires: Timestamp, authorityNotBefore: Timestamp? = nil,
         authorityExpires: Timestamp? = nil

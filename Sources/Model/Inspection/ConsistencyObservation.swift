@@ -22,7 +22,6 @@ public struct ConsistencyObservation: Sendable, Equatable {
     /// The comparisons of users, roles and leases; further ones confirm a difference.
     public var inventories: [InventoryRound] = []
 
-    /// Creates an observation.
     public init(
         takenAt: Timestamp, members: [ConsistencyMember], membershipProblem: EvidenceFailure? = nil,
         brackets: [RevisionBracket] = [], rounds: [ComparisonRound] = [], comparedAt: Timestamp? = nil
@@ -73,7 +72,6 @@ public struct RevisionBracket: Sendable, Equatable {
     /// The linearizable revision after the reads of the members, from the same member as `before`.
     public var after: Evidence<Int64>
 
-    /// Creates a bracket.
     public init(before: Evidence<Int64>, members: [Evidence<Int64>], after: Evidence<Int64>) {
         self.before = before
         self.members = members
@@ -83,7 +81,6 @@ public struct RevisionBracket: Sendable, Equatable {
 
 /// One comparison of key counts and hashes at one revision, read from one member after the other.
 public struct ComparisonRound: Sendable, Equatable {
-    /// The revision that was compared.
     public var revision: Int64
     /// The numbers of live keys, in the order of `ConsistencyObservation.members`.
     public var keys: [Evidence<Int64>]
@@ -92,7 +89,6 @@ public struct ComparisonRound: Sendable, Equatable {
     /// The numbers of live keys of the members of `spec.learners` that answered, by name.
     public var learnerKeys: [String: Int64] = [:]
 
-    /// Creates a round.
     public init(revision: Int64, keys: [Evidence<Int64>], hashes: [Evidence<HashAnswer>]) {
         self.revision = revision
         self.keys = keys
@@ -102,12 +98,10 @@ public struct ComparisonRound: Sendable, Equatable {
 
 /// A member's HashKV.
 public struct HashAnswer: Sendable, Equatable {
-    /// The hash.
     public var hash: UInt32
     /// The compact revision of the member; only hashes with equal compact revisions can be compared.
     public var compactRevision: Int64
 
-    /// Creates an answer.
     public init(hash: UInt32, compactRevision: Int64) {
         self.hash = hash
         self.compactRevision = compactRevision

@@ -1,10 +1,7 @@
 /// The keys in which the data of one member differs from another member at the same revision.
 public struct DataDifference: Structure {
-    /// The member that this one is compared with.
     public var comparedWith = ""
-    /// The revision at which both were read.
     public var revision: Int64 = 0
-    /// The number of keys that differ.
     public var count: Int64 = 0
     /// The first of these keys.
     public var keys: [DifferingKey] = []
@@ -12,10 +9,8 @@ public struct DataDifference: Structure {
     /// The number of keys that a record lists.
     public static let mostKeys = 1000
 
-    /// Creates an empty difference.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<DataDifference>] = [
         Field("comparedWith", \.comparedWith, "The member that this one is compared with."),
         Field("revision", \.revision, "The revision at which both were read."),
@@ -40,17 +35,14 @@ public struct DifferingKey: Structure {
 
     /// The name as text; bytes that are not text are written as `\xNN`.
     public var key = ""
-    /// How the key differs.
     public var difference = Difference.changed
     /// The revision of the last write on this member; nil if the key is missing here.
     public var revision: Int64?
     /// The revision of the last write on the other member; nil if the key is missing there.
     public var otherRevision: Int64?
 
-    /// Creates an empty key.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<DifferingKey>] = [
         Field("key", \.key, #"The name as text; bytes that are not text are written as \xNN."#),
         Field("difference", \.difference, "How the key differs: Missing, Extra, Changed or History."),

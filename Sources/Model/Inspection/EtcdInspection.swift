@@ -1,43 +1,35 @@
 /// A recurring inspection of one cluster: what to check, how often, and the result.
 public struct EtcdInspection: SpecifiedResource {
-    /// The description that `kubectl explain` shows.
     public static let summary =
         "A recurring inspection of a cluster: of the health of its members, of the consistency of their data, or a "
         + "checkup for trouble ahead. Its findings have figures and remedies."
-    /// The kind.
     public static let kind = Kind("EtcdInspection", plural: "etcdinspections", shortNames: ["ei"], reportsReady: true)
 
     @usableFromInline var parts: RecordParts<EtcdInspectionSpec, EtcdInspectionStatus> = RecordParts()
 
-    /// Standard object metadata.
     @inlinable public var metadata: ObjectMeta {
         _read { yield parts.metadata.content }
         _modify { yield &parts.metadata.content }
     }
 
-    /// What to check.
     @inlinable public var spec: EtcdInspectionSpec {
         _read { yield parts.spec.content }
         _modify { yield &parts.spec.content }
     }
 
-    /// The result, written by the controller.
     @inlinable public var status: EtcdInspectionStatus {
         _read { yield parts.status.content }
         _modify { yield &parts.status.content }
     }
 
-    /// Creates an empty record.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EtcdInspection>] = [
         Field("metadata", \.metadata, "Standard object metadata."),
         Field("spec", \.spec, "What to check and how often.", required: true),
         Field("status", \.status, "The result, written by the controller."),
     ]
 
-    /// The columns of lists.
     public static let columns: [Column<EtcdInspection>] = [
         Column("Cluster", "The inspected cluster.") { record in .string(record.spec.clusterRef.name) },
         Column("Type", "The type of the inspection: Health, Consistency or Checkup.") { record in
@@ -62,7 +54,6 @@ public struct EtcdInspection: SpecifiedResource {
     }
 }
 
-/// The type of an inspection.
 public enum InspectionType: String, Choice {
     /// Whether every member serves, and whether the cluster has quorum.
     case health = "Health"
@@ -74,27 +65,19 @@ public enum InspectionType: String, Choice {
 
 /// The desired state of an inspection.
 public struct EtcdInspectionSpec: Structure {
-    /// The cluster to inspect.
     public var clusterRef = LocalReference()
-    /// What to check.
     public var type = InspectionType.health
     /// The interval between two runs; the default depends on the type.
     public var interval: Duration?
     /// The time limit of one run; the default depends on the type.
     public var timeout: Duration?
-    /// The limits beyond which a value is reported as a finding.
     public var thresholds = InspectionThresholds()
-    /// The checks of a checkup whose settings differ from their defaults, by name.
     public var checks: [String: CheckSettings] = [:]
-    /// The number of history entries to keep.
     public var historyLimit = 20
-    /// Whether the inspection is suspended.
     public var suspend = false
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EtcdInspectionSpec>] = [
         Field("clusterRef", \.clusterRef, "The cluster to inspect.", required: true),
         Field("type", \.type, "What to check: Health, Consistency or Checkup.", required: true),
@@ -109,41 +92,28 @@ public struct EtcdInspectionSpec: Structure {
     ]
 }
 
-/// The result of an inspection.
 public struct EtcdInspectionStatus: Structure {
-    /// The verdict.
     public var verdict = Verdict.unknown
-    /// The reason for the verdict, with figures.
     public var message = ""
-    /// The generation of the spec that was last applied.
     public var observedGeneration: Int64?
-    /// When the last run ended.
     public var lastRunTime: Timestamp?
-    /// How long the last run took.
     public var lastDuration: Duration?
-    /// When the next run is due.
     public var nextRunTime: Timestamp?
     /// The findings, most severe first.
     public var findings: [Finding] = []
-    /// The results of the checks of a checkup.
     public var checks: [CheckResult] = []
     /// What fills the database, as a checkup found it last; nil before the first analysis.
     public var keyspace: KeyspaceReport?
     /// Which keys are written, as a checkup found it last; nil before the first watch.
     public var writes: WriteReport?
-    /// The client connections of each member of a Local cluster, as the last run of a checkup found them.
     public var connections: [MemberConnections] = []
-    /// The observation of each member.
     public var evidence: [MemberEvidence] = []
     /// Earlier verdicts, newest first; consecutive runs with the same verdict are one entry.
     public var history: [InspectionHistoryEntry] = []
-    /// The conditions of the inspection.
     public var conditions: [Condition] = []
 
-    /// Creates an empty status.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EtcdInspectionStatus>] = [
         Field("verdict", \.verdict, "The verdict."),
         Field("message", \.message, "The reason for the verdict, with figures."),
@@ -170,19 +140,13 @@ public struct EtcdInspectionStatus: Structure {
 public struct InspectionHistoryEntry: Structure {
     /// When the first of these runs ended.
     public var since = Timestamp(secondsSinceEpoch: 0)
-    /// When the last of these runs ended.
     public var until = Timestamp(secondsSinceEpoch: 0)
-    /// The number of runs.
     public var runs: Int64 = 1
-    /// The verdict.
     public var verdict = Verdict.unknown
-    /// The reason for the verdict of the last run, with figures.
     public var message = ""
 
-    /// Creates an empty entry.
     public init() {}
 
-    /// Creates an entry of one run.
     public init(verdict: Verdict, message: String, at time: Timestamp) {
         self.verdict = verdict
         self.message = message
@@ -190,7 +154,6 @@ public struct InspectionHistoryEntry: Structure {
         until = time.wholeSeconds
     }
 
-    /// The fields.
     public static let fields: [Field<InspectionHistoryEntry>] = [
         Field("since", \.since, "When the first of these runs ended."),
         Field("until", \.until, "When the last of these runs ended."),

@@ -2,9 +2,7 @@
 public enum Evidence<Answer: Sendable & Equatable>: Sendable, Equatable {
     /// The request was not sent, because an earlier one failed or made it unnecessary.
     case notAsked
-    /// The request failed.
     case failed(EvidenceFailure)
-    /// The answer.
     case answered(Answer)
 
     /// The answer, if there is one.
@@ -41,39 +39,30 @@ public struct EvidenceFailure: Error, Sendable, Equatable, CustomStringConvertib
         case noLeader
         /// Access was denied: certificate, user or password.
         case refused
-        /// The requested revision was compacted.
         case compacted
         /// The member has not reached the requested revision yet.
         case futureRevision
         /// The member reports that its data is corrupt.
         case corrupt
-        /// Anything else.
         case other
     }
 
-    /// The class.
     public let failureClass: Class
-    /// The error message.
     public let message: String
 
-    /// Creates a failure.
     public init(_ failureClass: Class, _ message: String) {
         self.failureClass = failureClass
         self.message = message
     }
 
-    /// The error message.
     public var description: String { message }
 }
 
-/// An answer with its duration.
 public struct Timed<Answer: Sendable & Equatable>: Sendable, Equatable {
-    /// The answer.
     public let answer: Answer
     /// The time from the request to the answer.
     public let duration: Duration
 
-    /// Creates a timed answer.
     public init(_ answer: Answer, _ duration: Duration) {
         self.answer = answer
         self.duration = duration

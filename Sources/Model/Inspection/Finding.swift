@@ -1,4 +1,3 @@
-/// The verdict of an inspection.
 public enum Verdict: String, Choice {
     /// Every member serves, or no check found trouble.
     case healthy = "Healthy"
@@ -27,9 +26,7 @@ public enum Verdict: String, Choice {
     }
 }
 
-/// The severity of a finding.
 public enum Severity: String, Choice, Comparable {
-    /// For information.
     case info = "Info"
     /// Needs attention.
     case warning = "Warning"
@@ -54,7 +51,6 @@ public enum Severity: String, Choice, Comparable {
 public struct Finding: Structure {
     /// The type of finding.
     public var code: FindingCode = ""
-    /// The severity.
     public var severity = Severity.info
     /// The names of the affected members; none if the whole cluster is affected.
     public var members: [String] = []
@@ -64,7 +60,6 @@ public struct Finding: Structure {
     public var message = "" {
         didSet { message = Self.plain(message) }
     }
-    /// The remedy as data.
     public var remedySteps: Remedy = Remedy()
     /// Since when the problem has been reported without interruption.
     public var since: Timestamp?
@@ -77,10 +72,8 @@ public struct Finding: Structure {
         set { remedySteps = Remedy(stored: newValue) }
     }
 
-    /// Creates an empty finding.
     public init() {}
 
-    /// Creates a finding.
     public init(_ code: FindingCode, _ severity: Severity, members: [String] = [], _ message: String, remedy: Remedy) {
         self.code = code
         self.severity = severity
@@ -101,7 +94,6 @@ public struct Finding: Structure {
         set { isUnconfirmed = newValue ?? false }
     }
 
-    /// The fields.
     public static let fields: [Field<Finding>] = [
         Field("code", \.code, "The type of finding, for programs; it does not change between versions."),
         Field("severity", \.severity, "The severity: Critical, Warning or Info."),
@@ -130,25 +122,19 @@ extension [Finding] {
 
 /// The observation of one member, as in the status of an inspection.
 public struct MemberEvidence: Structure {
-    /// The name of the member.
     public var member = ""
     /// The ID that etcd assigned to the member, in hexadecimal; empty if it is unknown.
     public var id = ""
-    /// The client URL of the member.
     public var endpoint = ""
-    /// The verdict on the member.
     public var verdict = Verdict.unknown
     /// The measured values as text, by name: `linearizableRead: 1.2ms`, `hash: 3735928559`.
     public var figures: [String: String] = [:]
-    /// The reason for the verdict.
     public var message = ""
     /// The keys in which the member differs from another one; nil unless its data differs.
     public var difference: DataDifference?
 
-    /// Creates empty evidence.
     public init() {}
 
-    /// Creates evidence.
     public init(
         member: String, id: MemberID? = nil, endpoint: String, verdict: Verdict, figures: [String: String],
         message: String
@@ -169,7 +155,6 @@ public struct MemberEvidence: Structure {
         return member == name || !endpoint.isEmpty && self.endpoint == endpoint
     }
 
-    /// The fields.
     public static let fields: [Field<MemberEvidence>] = [
         Field("member", \.member, "The name of the member."),
         Field("id", \.id, "The member ID that etcd assigned, in hexadecimal."),

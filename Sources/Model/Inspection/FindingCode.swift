@@ -2,9 +2,7 @@
 ///
 /// All codes are declared here. `docs/reference.md` is made from this list.
 public struct FindingCode: OpenName {
-    /// The name.
     public let rawValue: String
-    /// Creates a name.
     public init(rawValue: String) { self.rawValue = rawValue }
 
     // MARK: Any inspection

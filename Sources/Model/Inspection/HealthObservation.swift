@@ -27,7 +27,6 @@ public struct HealthObservation: Sendable, Equatable {
     /// The member IDs of freezes by migrations that have a record here; nil if they were not read.
     public var knownFreezes: Set<MemberID>?
 
-    /// Creates an observation.
     public init(
         takenAt: Timestamp, members: [MemberHealth], membershipProblem: EvidenceFailure? = nil,
         quota: ByteCount? = nil, expectedClusterID: ClusterID? = nil, strangers: [ForeignEndpoint] = []
@@ -59,12 +58,10 @@ public struct HealthObservation: Sendable, Equatable {
         return Set(alarms.filter(\.isFreeze).map(\.memberID))
     }
 
-    /// The names of the members that serve.
     public var servingMembers: Set<String> {
         Set(members.filter(\.isServing).map(\.name))
     }
 
-    /// The cluster IDs that the members report.
     public var clusterIDs: Set<ClusterID> { Set(members.compactMap { $0.status.answer?.answer.clusterID }) }
 
     /// Whether a member reports another cluster ID than `clusterID`.
@@ -78,19 +75,16 @@ public struct HealthObservation: Sendable, Equatable {
 
 /// An endpoint that belongs to another cluster than the one its record represents.
 public struct ForeignEndpoint: Sendable, Equatable {
-    /// The URL.
     public var endpoint: String
     /// The cluster that answers there.
     public var clusterID: ClusterID
 
-    /// Creates an endpoint.
     public init(endpoint: String, clusterID: ClusterID) {
         self.endpoint = endpoint
         self.clusterID = clusterID
     }
 }
 
-/// The probes of one member.
 public struct MemberHealth: Sendable, Equatable {
     /// The name, or the address if the name is unknown.
     public var name: String
@@ -138,21 +132,15 @@ public struct MemberHealth: Sendable, Equatable {
 
 /// A member's answer to a Status request (etcd's Maintenance.Status).
 public struct StatusSample: Sendable, Equatable {
-    /// The cluster ID.
     public var clusterID: ClusterID
-    /// The member ID.
     public var memberID: MemberID
-    /// The etcd version.
     public var version: String
     /// The member ID of the leader; 0 if the member knows none.
     public var leader: MemberID
-    /// Its raft term.
     public var raftTerm: UInt64
     /// Its committed raft index.
     public var raftIndex: UInt64
-    /// Its applied raft index.
     public var raftAppliedIndex: UInt64
-    /// Its revision.
     public var revision: Int64
     /// The size of its database file in bytes.
     public var dbSize: Int64
@@ -171,7 +159,6 @@ public struct StatusSample: Sendable, Equatable {
     /// The version to which the cluster is being downgraded; nil without a downgrade, and before etcd 3.6.
     public var downgradeTarget: String?
 
-    /// Creates a sample.
     public init(
         clusterID: ClusterID, memberID: MemberID, version: String, leader: MemberID, raftTerm: UInt64,
         raftIndex: UInt64,
@@ -194,7 +181,6 @@ public struct StatusSample: Sendable, Equatable {
     }
 }
 
-/// An alarm raised in a cluster.
 public struct RaisedAlarm: Sendable, Equatable {
     /// The member ID that all migrations of earlier versions used for a freeze: the letters `lodest` and two bytes.
     public static let commonFreezeTag: MemberID = 0x6c6f_6465_7374_0001
@@ -220,7 +206,6 @@ public struct RaisedAlarm: Sendable, Equatable {
     /// Whether the alarm is the freeze of any migration, not the alarm of a member.
     public var isFreeze: Bool { kind == .corrupt && Self.isFreezeTag(memberID) }
 
-    /// The types of alarms.
     public enum Kind: String, Sendable {
         /// A database reached its quota; the cluster rejects writes.
         case noSpace = "NOSPACE"
@@ -228,12 +213,10 @@ public struct RaisedAlarm: Sendable, Equatable {
         case corrupt = "CORRUPT"
     }
 
-    /// The type.
     public let kind: Kind
     /// The ID of the member that the alarm is about.
     public let memberID: MemberID
 
-    /// Creates an alarm.
     public init(kind: Kind, memberID: MemberID) {
         self.kind = kind
         self.memberID = memberID
@@ -241,7 +224,6 @@ public struct RaisedAlarm: Sendable, Equatable {
 }
 
 extension HealthObservation {
-    /// The active alarms of the cluster.
     public var alarms: [ClusterAlarm] {
         let raised = members.filter { !isForeign($0) }.compactMap { $0.status.answer?.answer.alarms }.joined()
         var alarms: [ClusterAlarm] = []

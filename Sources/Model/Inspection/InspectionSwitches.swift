@@ -1,16 +1,12 @@
 /// The inspections of a cluster; for each enabled one, the controller creates an EtcdInspection that the cluster owns.
 public struct InspectionSwitches: Structure {
-    /// The health inspection.
     public var health = InspectionSwitch(interval: .seconds(10), timeout: .seconds(5))
-    /// The consistency inspection.
     public var consistency = InspectionSwitch(interval: .seconds(600), timeout: .seconds(45))
-    /// The checkup.
     public var checkup = CheckupSwitch()
 
     /// Creates the default: all are enabled.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<InspectionSwitches>] = [
         Field(
             "health", \.health,
@@ -31,7 +27,6 @@ public struct InspectionSwitches: Structure {
                 + "members, most checks rest, for an hour at most."),
     ]
 
-    /// The switch of a type of inspection.
     public subscript(type: InspectionType) -> InspectionSwitch {
         switch type {
         case .health: health
@@ -41,18 +36,14 @@ public struct InspectionSwitches: Structure {
     }
 }
 
-/// The settings of one inspection.
 public struct InspectionSwitch: Structure {
-    /// Whether the inspection is enabled.
     public var enabled = true
     /// The interval between two runs; the inspection's default if not given.
     public var interval: Duration?
     /// The time limit of one run.
     public var timeout: Duration?
-    /// The limits beyond which a value is reported as a finding.
     public var thresholds = InspectionThresholds()
 
-    /// Creates the default.
     public init() {}
 
     init(interval: Duration, timeout: Duration) {
@@ -60,7 +51,6 @@ public struct InspectionSwitch: Structure {
         self.timeout = timeout
     }
 
-    /// The fields.
     public static let fields: [Field<InspectionSwitch>] = [
         Field("enabled", \.enabled, "Whether the inspection is enabled."),
         Field("interval", \.interval, "The interval between two runs.", .between(.seconds(1), .seconds(86400))),
@@ -78,10 +68,8 @@ public struct InspectionThresholds: Structure {
     /// The largest part of the quota that a database may use, in percent; more is a warning.
     public var quotaPercent: Int64 = 80
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<InspectionThresholds>] = [
         Field(
             "slowProbe", \.slowProbe, "The longest time for a probe; slower ones are a warning.",

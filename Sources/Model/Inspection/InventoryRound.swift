@@ -2,21 +2,15 @@
 public enum InventoryItem: Sendable, Hashable, Comparable {
     /// The number of changes to users and roles.
     case authRevision(UInt64)
-    /// A user.
     case user(String)
-    /// A role.
     case role(String)
-    /// A role of a user.
     case grant(user: String, role: String)
     /// A permission of a role, as text that is only compared.
     case permission(role: String, String)
-    /// A lease, by its ID.
     case lease(Int64)
 
-    /// Whether it is an auth revision.
     public var isAuthRevision: Bool { if case .authRevision = self { true } else { false } }
 
-    /// Whether it is a lease.
     public var isLease: Bool { if case .lease = self { true } else { false } }
 }
 

@@ -2,13 +2,11 @@
 public struct KeyspaceNamespace: Structure {
     /// The name; empty for all namespaces that are not listed separately.
     public var name: String = ""
-    /// The number of keys.
     public var keys: Int64 = 0
     /// The size of the keys with their newest values, which a list of all resources reads and sends.
     public var bytes: ByteCount = ByteCount(0)
     /// The size in the previous report; nil if that did not list the namespace.
     public var previousBytes: ByteCount?
-    /// The size of all stored versions.
     public var versionBytes: ByteCount = ByteCount(0)
     /// The number of range requests that return all keys: one for every 500 keys of each resource.
     public var listRequests: Int64 = 0
@@ -17,10 +15,8 @@ public struct KeyspaceNamespace: Structure {
     /// The size of that resource, which a list without pages gets in one response.
     public var largestListBytes: ByteCount = ByteCount(0)
 
-    /// Creates an empty namespace.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<KeyspaceNamespace>] = [
         Field("name", \.name, "The name; empty for all namespaces that are not listed separately."),
         Field("keys", \.keys, "The number of keys."),

@@ -1,6 +1,5 @@
 /// How far the gateways of a cluster know which keys are read.
 public struct KeyspaceReads: Structure {
-    /// When the gateways were asked.
     public var time: Timestamp = Timestamp(secondsSinceEpoch: 0)
     /// The time since which all reads are known; nil if some may be missing now.
     public var since: Timestamp?
@@ -8,13 +7,10 @@ public struct KeyspaceReads: Structure {
     public var coldAfter: Duration = .zero
     /// Why the use of prefixes without a read is unknown; empty if it is known.
     public var message: String = ""
-    /// The last comparison of the reads at the members with those at the gateways.
     public var comparison: ReadComparison?
 
-    /// Creates an empty value.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<KeyspaceReads>] = [
         Field("time", \.time, "When the gateways were asked."),
         Field("since", \.since, "The time since which all reads are known; missing if some may be missing now."),
@@ -27,21 +23,15 @@ public struct KeyspaceReads: Structure {
 
 /// The counters with which clients are found that bypass the gateways.
 public struct ReadComparison: Structure {
-    /// When the counters were read.
     public var time: Timestamp = Timestamp(secondsSinceEpoch: 0)
     /// The time since which no such client was noticed.
     public var since: Timestamp = Timestamp(secondsSinceEpoch: 0)
-    /// When such a client was last noticed.
     public var bypassTime: Timestamp?
-    /// The Range calls that each member has received.
     public var members: [String: Int64] = [:]
-    /// The Range calls that the gateways have passed on.
     public var gateways: Int64 = 0
 
-    /// Creates an empty value.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ReadComparison>] = [
         Field("time", \.time, "When the counters were read."),
         Field("since", \.since, "The time since which no such client was noticed."),

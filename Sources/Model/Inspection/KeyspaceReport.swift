@@ -1,26 +1,17 @@
 /// What fills the database of a cluster, by the names of its keys; values are never part of it.
 public struct KeyspaceReport: Structure {
-    /// When the data was read from a member.
     public var time = Timestamp(secondsSinceEpoch: 0)
-    /// The backup or the member that the figures come from.
     public var source = ""
-    /// The newest revision of the data.
     public var revision: Int64 = 0
-    /// The number of keys.
     public var keys: Int64 = 0
-    /// The size of the keys with their newest values.
     public var bytes = ByteCount(0)
-    /// The number of all stored versions of the keys, with deletions.
     public var versions: Int64 = 0
-    /// The size of all stored versions.
     public var versionBytes = ByteCount(0)
-    /// The figures of the previous report.
     public var previous: KeyspaceMark?
     /// Earlier revisions with their times, oldest first, which show the age of keys.
     public var marks: [KeyspaceMark] = []
     /// The keys without a write for a long time; nil while no old revision is known.
     public var cold: ColdKeys?
-    /// The use of leases.
     public var leases = LeaseUse()
     /// The prefixes with the most data, the largest first: `/registry/pods/`.
     public var prefixes: [KeyspacePrefix] = []
@@ -37,10 +28,8 @@ public struct KeyspaceReport: Structure {
     /// How far the reads of the prefixes are known; nil for a cluster without a gateway.
     public var reads: KeyspaceReads?
 
-    /// Creates an empty report.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<KeyspaceReport>] = [
         Field("time", \.time, "When the data was read from a member."),
         Field("source", \.source, "The backup or the member that the figures come from."),
@@ -67,19 +56,13 @@ public struct KeyspaceReport: Structure {
 
 /// The size of a keyspace at one revision.
 public struct KeyspaceMark: Structure {
-    /// When the data was read.
     public var time = Timestamp(secondsSinceEpoch: 0)
-    /// The newest revision.
     public var revision: Int64 = 0
-    /// The number of keys.
     public var keys: Int64 = 0
-    /// The size of the keys with their newest values.
     public var bytes = ByteCount(0)
 
-    /// Creates an empty mark.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<KeyspaceMark>] = [
         Field("time", \.time, "When the data was read."),
         Field("revision", \.revision, "The newest revision."),
@@ -90,19 +73,13 @@ public struct KeyspaceMark: Structure {
 
 /// The keys that were not written since a time.
 public struct ColdKeys: Structure {
-    /// The time.
     public var since = Timestamp(secondsSinceEpoch: 0)
-    /// The number of keys.
     public var keys: Int64 = 0
-    /// The size of the keys with their values.
     public var bytes = ByteCount(0)
-    /// The prefix with the most of this data.
     public var largestPrefix = ""
 
-    /// Creates an empty value.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ColdKeys>] = [
         Field("since", \.since, "The time since when the keys were not written."),
         Field("keys", \.keys, "The number of keys."),
@@ -111,21 +88,15 @@ public struct ColdKeys: Structure {
     ]
 }
 
-/// How a cluster uses leases.
 public struct LeaseUse: Structure {
-    /// The number of leases.
     public var count: Int64 = 0
-    /// The number of keys that have a lease.
     public var keys: Int64 = 0
     /// The ID, in hexadecimal, of the lease with the most keys.
     public var largest = ""
-    /// The number of keys of that lease.
     public var largestKeys: Int64 = 0
 
-    /// Creates an empty value.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<LeaseUse>] = [
         Field("count", \.count, "The number of leases."),
         Field("keys", \.keys, "The number of keys that have a lease."),
@@ -134,29 +105,21 @@ public struct LeaseUse: Structure {
     ]
 }
 
-/// The keys with one prefix.
 public struct KeyspacePrefix: Structure {
     /// The prefix; empty for all keys that are not listed separately.
     public var prefix = ""
-    /// The number of keys.
     public var keys: Int64 = 0
-    /// The size of the keys with their newest values.
     public var bytes = ByteCount(0)
     /// The size in the previous report; nil if that did not list the prefix.
     public var previousBytes: ByteCount?
-    /// The number of all stored versions of the keys, with deletions.
     public var versions: Int64 = 0
-    /// The size of all stored versions.
     public var versionBytes = ByteCount(0)
     /// How clients use the keys; nil for a cluster without a gateway.
     public var use: PrefixUse?
-    /// The last known read through a gateway.
     public var lastRead: Timestamp?
 
-    /// Creates an empty prefix.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<KeyspacePrefix>] = [
         Field("prefix", \.prefix, "The prefix; empty for all keys that are not listed separately."),
         Field("keys", \.keys, "The number of keys."),
@@ -173,19 +136,14 @@ public struct KeyspacePrefix: Structure {
 public struct KeyspaceKey: Structure {
     /// The name as text; bytes that are not text are written as `\xNN`.
     public var key = ""
-    /// The size of the key with its newest value.
     public var bytes = ByteCount(0)
-    /// The number of writes since its creation.
     public var writes: Int64 = 0
     /// The number of writes in the previous report; nil if that did not list the key.
     public var previousWrites: Int64?
-    /// The revision of its last write.
     public var revision: Int64 = 0
 
-    /// Creates an empty key.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<KeyspaceKey>] = [
         Field("key", \.key, #"The name as text; bytes that are not text are written as \xNN."#),
         Field("bytes", \.bytes, "The size of the key with its newest value."),

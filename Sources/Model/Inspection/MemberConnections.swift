@@ -1,6 +1,5 @@
 /// The open connections to the client port of one member, as the kernel of its machine lists them.
 public struct MemberConnections: Structure {
-    /// The name of the member.
     public var member: String = ""
     /// The number of connections; nil if it is unknown.
     public var connections: Int64?
@@ -17,7 +16,6 @@ public struct MemberConnections: Structure {
     /// Creates a value without numbers.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<MemberConnections>] = [
         Field("member", \.member, "The name of the member."),
         Field("connections", \.connections, "The number of connections to the client port; missing if it is unknown."),
@@ -31,19 +29,15 @@ public struct MemberConnections: Structure {
 public struct ClientConnections: Structure {
     /// The IP address, without a port.
     public var address: String = ""
-    /// The number of connections.
     public var connections: Int64 = 0
 
-    /// Creates an empty value.
     public init() {}
 
-    /// Creates a value.
     public init(address: String, connections: Int64) {
         self.address = address
         self.connections = connections
     }
 
-    /// The fields.
     public static let fields: [Field<ClientConnections>] = [
         Field("address", \.address, "The IP address, without a port."),
         Field("connections", \.connections, "The number of connections."),

@@ -5,7 +5,6 @@ public struct MetricSeries: Sendable, Hashable {
     /// The values that labels may have; labels that are not named may have any value.
     public let labels: [String: Set<String>]
 
-    /// Creates a series.
     public init(_ name: String, _ labels: [String: Set<String>] = [:]) {
         self.name = name
         self.labels = labels

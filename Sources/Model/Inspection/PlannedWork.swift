@@ -3,7 +3,6 @@
 /// The controller begins it only if the other members keep the quorum. So it explains the missing member, but not for
 /// longer than such work takes.
 package struct PlannedWork {
-    /// The name of the member.
     package let member: String
     /// What the controller does, as a sentence.
     package let message: String

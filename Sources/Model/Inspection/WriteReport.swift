@@ -1,20 +1,15 @@
 /// Which keys are written, as a short watch on all of them has seen it; values are never part of it.
 public struct WriteReport: Structure {
-    /// When the watch began.
     public var time = Timestamp(secondsSinceEpoch: 0)
-    /// The member that sent the writes.
     public var source = ""
     /// How long the writes were counted; short if there were very many.
     public var duration = Duration.zero
-    /// The number of writes, including deletions.
     public var writes: Int64 = 0
     /// The prefixes with the most writes, the most written first: `/registry/leases/`.
     public var prefixes: [WrittenPrefix] = []
 
-    /// Creates an empty report.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<WriteReport>] = [
         Field("time", \.time, "When the watch began."),
         Field("source", \.source, "The member that sent the writes."),
@@ -36,17 +31,12 @@ public struct WriteReport: Structure {
 public struct WrittenPrefix: Structure {
     /// The prefix; empty for keys without one.
     public var prefix = ""
-    /// The number of writes, including deletions.
     public var writes: Int64 = 0
-    /// The number of deletions.
     public var deletions: Int64 = 0
-    /// The size of the written keys and values.
     public var bytes = ByteCount(0)
 
-    /// Creates an empty prefix.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<WrittenPrefix>] = [
         Field("prefix", \.prefix, "The prefix; empty for keys without one."),
         Field("writes", \.writes, "The number of writes, including deletions."),

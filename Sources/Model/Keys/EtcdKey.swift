@@ -1,9 +1,7 @@
 /// The bytes of a key in etcd; documents contain them in base64url (RFC 4648, section 5) without padding.
 public struct EtcdKey: FieldValue, Hashable, CustomStringConvertible {
-    /// The bytes.
     public var bytes: [UInt8]
 
-    /// Creates a key from bytes.
     public init(_ bytes: [UInt8] = []) { self.bytes = bytes }
 
     /// Decodes the text of a document; nil if it is not base64url.

@@ -21,19 +21,13 @@ public struct ChangeQuery: Sendable, Equatable {
 
 /// One page of the keys that changed between two states, as the API returns it.
 public struct ChangePage: Structure {
-    /// The state before the changes.
     public var since: PastSource = PastSource()
-    /// The state after the changes.
     public var until: PastSource = PastSource()
-    /// The changed keys, in their order in etcd.
     public var changes: [ChangedKey] = []
-    /// Whether more keys follow.
     public var hasMore: Bool = false
 
-    /// Creates an empty page.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ChangePage>] = [
         Field("since", \.since, "The state before the changes."),
         Field("until", \.until, "The state after the changes."),
@@ -44,7 +38,6 @@ public struct ChangePage: Structure {
 
 /// What happened to one key between two states.
 public struct ChangedKey: Structure {
-    /// The results of all changes of a key.
     public enum Change: String, Choice, Hashable {
         /// The key exists only afterwards.
         case created = "Created"
@@ -58,31 +51,22 @@ public struct ChangedKey: Structure {
         case transient = "Transient"
     }
 
-    /// The key.
     public var key: EtcdKey = EtcdKey()
-    /// The result of its changes.
     public var change: Change = .changed
     /// The number of its writes, without deletions.
     public var writes: Int = 0
-    /// The revision of its last change.
     public var revision: Int64 = 0
-    /// When the controller received its last change.
     public var time: Timestamp?
     /// The resource of a Kubernetes object, such as "pods"; empty for other keys.
     public var kind: String = ""
-    /// The namespace of a Kubernetes object.
     public var namespace: String = ""
-    /// The name of a Kubernetes object.
     public var name: String = ""
     /// The difference of the values as a unified diff; nil if it was not requested.
     public var diff: String?
-    /// Whether values in the diff are masked.
     public var isMasked: Bool = false
 
-    /// Creates an empty change.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ChangedKey>] = [
         Field("key", \.key, "The key in base64url."),
         Field("change", \.change, "The result of its changes.", required: true),
@@ -106,6 +90,5 @@ public struct StoredChanges: Sendable, Equatable {
     /// The values after the changes, if they were requested.
     public var after: [EtcdKey: [UInt8]] = [:]
 
-    /// Creates an empty page.
     public init() {}
 }

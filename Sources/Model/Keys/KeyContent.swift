@@ -1,16 +1,11 @@
 /// The value of a key, as the API returns it: decoded, masked, and at most 64 KiB at a time.
 public struct KeyContent: Structure {
-    /// The key, with its revisions.
     public var entry = KeyEntry()
-    /// The revision at which the value was read.
     public var revision: Int64 = 0
     /// The size of the stored value in bytes.
     public var size = 0
-    /// What the stored value is, such as "Pod (v1), Kubernetes protobuf".
     public var type = ""
-    /// The form of this content.
     public var format = KeyFormat.raw
-    /// Whether values are masked.
     public var isMasked = false
     /// The content as text; nil if it is bytes.
     public var text: String?
@@ -27,10 +22,8 @@ public struct KeyContent: Structure {
     /// The state that was read; nil if the cluster was asked.
     public var source: PastSource?
 
-    /// Creates empty content.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<KeyContent>] = [
         Field("entry", \.entry, "The key, with its revisions."),
         Field("revision", \.revision, "The revision at which the value was read."),
@@ -59,27 +52,20 @@ public enum KeyFormat: String, Choice, Hashable {
     case raw
 }
 
-/// One version of a key.
 public struct KeyVersion: Structure {
-    /// The number of writes since the creation of the key.
     public var version: Int64 = 0
-    /// The revision that wrote it.
     public var modRevision: Int64 = 0
     /// When the controller received it; nil if the change log does not contain it.
     public var time: Timestamp?
-    /// Whether the revision deleted the key.
     public var isDeleted: Bool = false
 
-    /// Creates an empty version.
     public init() {}
 
-    /// Creates a version.
     public init(version: Int64, modRevision: Int64) {
         self.version = version
         self.modRevision = modRevision
     }
 
-    /// The fields.
     public static let fields: [Field<KeyVersion>] = [
         Field("version", \.version, "The number of writes since the creation of the key."),
         Field("modRevision", \.modRevision, "The revision that wrote it."),

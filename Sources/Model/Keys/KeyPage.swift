@@ -2,9 +2,7 @@
 public struct KeyPage: Structure {
     /// The revision at which the keys were read; further pages use the same one.
     public var revision: Int64 = 0
-    /// The keys, in their order in etcd.
     public var keys: [KeyEntry] = []
-    /// Whether more keys follow.
     public var hasMore = false
     /// The directories, if a delimiter was given.
     public var directories: [KeyDirectory] = []
@@ -13,10 +11,8 @@ public struct KeyPage: Structure {
     /// The state that was read; nil if the cluster was asked.
     public var source: PastSource?
 
-    /// Creates an empty page.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<KeyPage>] = [
         Field("revision", \.revision, "The revision at which the keys were read. Use it for further pages."),
         Field("keys", \.keys, "The keys, in their order in etcd."),
@@ -29,15 +25,12 @@ public struct KeyPage: Structure {
 
 /// All keys that are equal up to a delimiter.
 public struct KeyDirectory: Structure {
-    /// The beginning of the keys, including the delimiter.
     public var prefix: EtcdKey = EtcdKey()
     /// The number of the keys; nil if they were not counted.
     public var count: Int?
 
-    /// Creates an empty directory.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<KeyDirectory>] = [
         Field("prefix", \.prefix, "The beginning of the keys, including the delimiter, in base64url."),
         Field("count", \.count, "The number of the keys. It is missing if the cluster was asked."),
@@ -46,21 +39,15 @@ public struct KeyDirectory: Structure {
 
 /// A key without its value.
 public struct KeyEntry: Structure {
-    /// The key.
     public var key = EtcdKey()
-    /// The number of writes since its creation.
     public var version: Int64 = 0
-    /// The revision of its creation.
     public var createRevision: Int64 = 0
-    /// The revision of its last change.
     public var modRevision: Int64 = 0
     /// The ID of its lease in hexadecimal; empty for none.
     public var lease = ""
 
-    /// Creates an empty entry.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<KeyEntry>] = [
         Field("key", \.key, "The key in base64url."),
         Field("version", \.version, "The number of writes since its creation."),

@@ -1,8 +1,6 @@
 /// The keys that a client reads.
 public struct KeyQuery: Sendable, Equatable {
-    /// The namespace of the cluster.
     public var namespace = ""
-    /// The name of the cluster.
     public var cluster = ""
     /// The beginning of the keys; a whole key if one value is read.
     public var prefix: [UInt8] = []
@@ -27,9 +25,7 @@ public struct KeyQuery: Sendable, Equatable {
 
 /// A key with its value, as etcd returned it.
 public struct StoredKey: Sendable, Equatable {
-    /// The key, with its revisions.
     public var entry = KeyEntry()
-    /// The value.
     public var value: [UInt8] = []
     /// The revision at which it was read.
     public var revision: Int64 = 0
@@ -42,7 +38,6 @@ public struct StoredKey: Sendable, Equatable {
     /// The state that was read; nil if the cluster was asked.
     public var source: PastSource?
 
-    /// Creates an empty key.
     public init() {}
 }
 
@@ -52,7 +47,6 @@ public struct KeyReadingError: Error, Equatable {
     public enum Reason: Sendable {
         /// The cluster or the key does not exist.
         case notFound
-        /// The revision was compacted.
         case compacted
         /// The request is not valid.
         case invalid
@@ -62,12 +56,9 @@ public struct KeyReadingError: Error, Equatable {
         case unavailable
     }
 
-    /// The kind of reason.
     public var reason: Reason
-    /// The sentence for people.
     public var message: String
 
-    /// Creates an error.
     public init(_ reason: Reason, _ message: String) {
         self.reason = reason
         self.message = message

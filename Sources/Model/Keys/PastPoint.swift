@@ -4,14 +4,12 @@
 public struct PastPoint: Sendable, Hashable {
     /// The time of the state, by the controller's clock.
     public var time: Timestamp?
-    /// The revision of the state.
     public var revision: Int64?
     /// The backup to start from; nil for the newest one that fits.
     public var backup: String?
     /// The incarnation of the cluster; nil for the present one.
     public var incarnation: String?
 
-    /// Creates a point.
     public init(time: Timestamp? = nil, revision: Int64? = nil, backup: String? = nil, incarnation: String? = nil) {
         (self.time, self.revision, self.backup, self.incarnation) = (time, revision, backup, incarnation)
     }
@@ -19,18 +17,14 @@ public struct PastPoint: Sendable, Hashable {
 
 /// The state from which an answer about the past was read.
 public struct PastSource: Structure {
-    /// The backup from which the state is built.
     public var backup: String = ""
-    /// The incarnation of the cluster.
     public var incarnation: String = ""
-    /// The revision of the state.
     public var revision: Int64 = 0
     /// A time at which the cluster had this state; nil if none is known.
     public var time: Timestamp?
     /// Why the data is in doubt; empty if it is not.
     public var warning: String = ""
 
-    /// Creates an empty source.
     public init() {}
 
     /// The point that names exactly this state again.
@@ -38,7 +32,6 @@ public struct PastSource: Structure {
         PastPoint(revision: revision, backup: backup.isEmpty ? nil : backup, incarnation: incarnation)
     }
 
-    /// The fields.
     public static let fields: [Field<PastSource>] = [
         Field("backup", \.backup, "The backup from which the state is built."),
         Field("incarnation", \.incarnation, "The incarnation of the cluster."),

@@ -1,8 +1,6 @@
 /// The part of the members' logs that a client reads.
 public struct MemberLogSelection: Sendable, Equatable {
-    /// The namespace of the cluster.
     public var namespace = ""
-    /// The name of the cluster.
     public var cluster = ""
     /// The name of the member; nil for all members.
     public var member: String?
@@ -19,7 +17,6 @@ public struct MemberLogSelection: Sendable, Equatable {
     public init() {}
 }
 
-/// The answer to a request for logs.
 public enum MemberLogAnswer: Sendable {
     /// Writes the lines with a function that returns false once the client has left.
     case lines(@Sendable (_ write: @Sendable ([UInt8]) async -> Bool) async -> Void)

@@ -6,22 +6,16 @@ public struct MemberPageQuery: Sendable, Equatable {
     public enum Page: Sendable, Equatable {
         /// The metrics of a member, in the text format of Prometheus.
         case metrics(member: String)
-        /// A new profile of a member.
         case profile(MemberProfile, member: String)
         /// The names of the profiles that the controller has kept, one in each line.
         case keptProfiles
-        /// A profile that the controller has kept.
         case keptProfile(name: String)
     }
 
-    /// The namespace of the cluster.
     public var namespace: String
-    /// The name of the cluster.
     public var cluster: String
-    /// The page.
     public var page: Page
 
-    /// Creates a request.
     public init(_ page: Page, of cluster: String, in namespace: String) {
         (self.page, self.cluster, self.namespace) = (page, cluster, namespace)
     }
@@ -39,9 +33,7 @@ public enum MemberProfile: String, Sendable, CaseIterable {
     case cpu
 }
 
-/// The result of a ``MemberPageQuery``.
 public enum MemberPageAnswer: Sendable, Equatable {
-    /// The page.
     case page([UInt8])
     /// The cluster, the member or the page does not exist; the text has the reason.
     case unknown(String)

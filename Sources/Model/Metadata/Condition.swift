@@ -1,8 +1,6 @@
 /// The type of a condition, such as `Ready`.
 public struct ConditionType: OpenName {
-    /// The name.
     public let rawValue: String
-    /// Creates a name.
     public init(rawValue: String) { self.rawValue = rawValue }
 
     /// The record matches its spec and is in use.
@@ -51,7 +49,6 @@ public struct ConditionType: OpenName {
 
 /// Whether a condition is met; `Unknown` is a status of its own.
 public enum ConditionStatus: String, Choice {
-    /// The condition is met.
     case `true` = "True"
     /// The condition is not met.
     case `false` = "False"
@@ -61,20 +58,13 @@ public enum ConditionStatus: String, Choice {
 
 /// One condition of a record, in the form of Kubernetes' `metav1.Condition`.
 public struct Condition: Structure {
-    /// The type.
     public var type: ConditionType = ""
-    /// The status.
     public var status = ConditionStatus.unknown
-    /// The reason for the status, in one word for programs.
     public var reason = ""
-    /// Details about the status.
     public var message = ""
-    /// When `status` last changed.
     public var lastTransitionTime: Timestamp?
-    /// The generation of the spec that the status is based on.
     public var observedGeneration: Int64?
 
-    /// Creates an empty condition.
     public init() {}
 
     /// Creates a condition; `set` adds the time of its last change.
@@ -85,7 +75,6 @@ public struct Condition: Structure {
         self.message = message
     }
 
-    /// The fields of a condition.
     public static let fields: [Field<Condition>] = [
         Field("type", \.type, "The type of the condition."),
         Field("status", \.status, "The status: True, False or Unknown."),
@@ -97,7 +86,6 @@ public struct Condition: Structure {
 }
 
 extension [Condition] {
-    /// The condition of a type.
     public subscript(type: ConditionType) -> Condition? {
         first { $0.type == type }
     }

@@ -28,7 +28,6 @@ public struct Kind: Sendable, Hashable, CustomStringConvertible {
             categories: ["all", "etcd"], isNamespaced: true, hasStatus: true, reportsReady: reportsReady)
     }
 
-    /// Creates a kind.
     public init(
         group: String, version: String, name: String, plural: String, shortNames: [String], categories: [String] = [],
         isNamespaced: Bool, hasStatus: Bool, isConfidential: Bool = false, reportsReady: Bool = false
@@ -45,7 +44,6 @@ public struct Kind: Sendable, Hashable, CustomStringConvertible {
         self.reportsReady = reportsReady
     }
 
-    /// Lodestone's API group.
     public static let lodestoneGroup = "lodestone.dev"
 
     /// The group and version as in documents: `lodestone.dev/v1alpha1`, `v1`.
@@ -57,6 +55,5 @@ public struct Kind: Sendable, Hashable, CustomStringConvertible {
     /// The plural with the group, as in Kubernetes' messages: `etcdclusters.lodestone.dev`.
     public var qualifiedPlural: String { group.isEmpty ? plural : "\(plural).\(group)" }
 
-    /// The kind's name.
     public var description: String { name }
 }

@@ -1,6 +1,5 @@
 /// The metadata of a record (Kubernetes' `ObjectMeta`).
 public struct ObjectMeta: Structure {
-    /// The name, unique within kind and namespace.
     public var name = ""
     /// A prefix to which the server appends a random suffix when `name` is empty.
     public var generateName: String?
@@ -12,31 +11,25 @@ public struct ObjectMeta: Structure {
     public var resourceVersion = ""
     /// A number that increases when the spec changes, and only then.
     public var generation: Int64?
-    /// When the record was created.
     public var creationTimestamp: Timestamp?
     /// When deletion was requested; the record is deleted when it has no finalizers left.
     public var deletionTimestamp: Timestamp?
-    /// Labels to select by.
     public var labels: [String: String] = [:]
     /// Additional data of users and tools, which selectors do not use.
     public var annotations: [String: String] = [:]
-    /// The owners: the record is deleted with them.
     public var ownerReferences: [OwnerReference] = []
     /// The controllers that must finish their work before the record is deleted.
     public var finalizers: [String] = []
     /// Which client owns which field, in the format of Kubernetes; the API sets it.
     public var managedFields: [Value] = []
 
-    /// Creates empty metadata.
     public init() {}
 
-    /// Creates metadata with a name.
     public init(name: String, namespace: String = "default") {
         self.name = name
         self.namespace = namespace
     }
 
-    /// The fields of metadata.
     public static let fields: [Field<ObjectMeta>] = [
         Field("name", \.name, "The name, unique within kind and namespace."),
         Field(
@@ -63,23 +56,16 @@ public struct ObjectMeta: Structure {
 
 /// A reference from a record to its owner; the record is deleted with its owner.
 public struct OwnerReference: Structure {
-    /// The owner's API group and version.
     public var apiVersion = ""
-    /// The owner's kind.
     public var kind = ""
     /// The owner's name, in the same namespace.
     public var name = ""
-    /// The owner's UID.
     public var uid = ""
-    /// Whether this owner manages the record.
     public var controller: Bool?
-    /// Whether foreground deletion of the owner waits for this record.
     public var blockOwnerDeletion: Bool?
 
-    /// Creates an empty reference.
     public init() {}
 
-    /// Creates a reference to the managing owner.
     public init(to owner: some Resource) {
         apiVersion = type(of: owner).kind.apiVersion
         kind = type(of: owner).kind.name
@@ -88,7 +74,6 @@ public struct OwnerReference: Structure {
         controller = true
     }
 
-    /// The fields of an owner reference.
     public static let fields: [Field<OwnerReference>] = [
         Field("apiVersion", \.apiVersion, "The owner's API group and version.", required: true, .nonEmpty),
         Field("kind", \.kind, "The owner's kind.", required: true, .nonEmpty),
@@ -103,18 +88,14 @@ public struct OwnerReference: Structure {
 
 /// The name of another record in the same namespace.
 public struct LocalReference: Structure, Hashable {
-    /// The record's name.
     public var name = ""
 
-    /// Creates an empty reference.
     public init() {}
 
-    /// Creates a reference.
     public init(name: String) {
         self.name = name
     }
 
-    /// The fields of a reference.
     public static let fields: [Field<LocalReference>] = [
         Field("name", \.name, "The record's name, in the same namespace.", required: true, .nonEmpty)
     ]

@@ -1,8 +1,6 @@
 /// A kind with the operations on its records that need no static type: validate, apply defaults, show in tables.
 public struct RegisteredKind: Sendable {
-    /// The kind.
     public let kind: Kind
-    /// The description of the kind.
     public let summary: String
     /// The schema of its records, without `apiVersion` and `kind`.
     public let schema: Schema
@@ -13,9 +11,7 @@ public struct RegisteredKind: Sendable {
 
     /// A column without its cells.
     public struct Heading: Sendable, Equatable {
-        /// The heading.
         public let name: String
-        /// What the column shows.
         public let description: String
         /// The type of its cells, by its name in Kubernetes.
         public let type: String
@@ -23,7 +19,6 @@ public struct RegisteredKind: Sendable {
         public let isWide: Bool
     }
 
-    /// Registers a type of record.
     public init<Record: Resource>(_ type: Record.Type) {
         kind = Record.kind
         summary = Record.summary

@@ -1,12 +1,10 @@
 /// A record: a structure with a kind and metadata.
 public protocol Resource: Structure {
-    /// The kind.
     static var kind: Kind { get }
 
     /// The description of the kind that `kubectl explain` shows.
     static var summary: String { get }
 
-    /// Standard object metadata.
     var metadata: ObjectMeta { get set }
 
     /// The columns of lists, after the name.
@@ -20,10 +18,8 @@ public protocol Resource: Structure {
 }
 
 extension Resource {
-    /// Sets nothing.
     public mutating func applyDefaults() {}
 
-    /// Reports no problems.
     public func validate() -> [FieldProblem] { [] }
 
     /// The namespace and name, for messages.
@@ -50,23 +46,16 @@ public protocol SpecifiedResource: Resource {
 public struct Column<Record: Sendable>: Sendable {
     /// The types of cells, by their names in Kubernetes.
     public enum CellType: String, Sendable {
-        /// Text.
         case string
-        /// A whole number.
         case integer
-        /// A number.
         case number
-        /// A truth value.
         case boolean
         /// A time, shown as an age.
         case date
     }
 
-    /// The heading.
     public let name: String
-    /// The description of the column.
     public let description: String
-    /// The type of its cells.
     public let type: CellType
     /// Whether it shows only in wide tables.
     public let isWide: Bool
@@ -124,7 +113,6 @@ public struct Column<Record: Sendable>: Sendable {
 }
 
 extension Column where Record: Resource {
-    /// The age of the record.
     public static var age: Column {
         Column("Age", "The time since the record was created.", since: { $0.metadata.creationTimestamp })
     }

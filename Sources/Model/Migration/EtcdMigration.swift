@@ -1,10 +1,8 @@
 /// The migration of a live cluster's data to another cluster: source, destination, method and cut-over.
 public struct EtcdMigration: SpecifiedResource {
-    /// The description that `kubectl explain` shows.
     public static let summary =
         "The migration of a live cluster's data to another cluster: source, destination, method, cut-over, and the "
         + "proof that both hold the same data."
-    /// The kind.
     public static let kind = Kind("EtcdMigration", plural: "etcdmigrations", shortNames: ["em"], reportsReady: true)
     /// The annotation that confirms that a frozen source is lost, so that the migration is deleted without lifting the
     /// freeze.
@@ -12,35 +10,29 @@ public struct EtcdMigration: SpecifiedResource {
 
     @usableFromInline var parts: RecordParts<EtcdMigrationSpec, EtcdMigrationStatus> = RecordParts()
 
-    /// Standard object metadata.
     @inlinable public var metadata: ObjectMeta {
         _read { yield parts.metadata.content }
         _modify { yield &parts.metadata.content }
     }
 
-    /// The desired state.
     @inlinable public var spec: EtcdMigrationSpec {
         _read { yield parts.spec.content }
         _modify { yield &parts.spec.content }
     }
 
-    /// The observed state, written by the controller.
     @inlinable public var status: EtcdMigrationStatus {
         _read { yield parts.status.content }
         _modify { yield &parts.status.content }
     }
 
-    /// Creates an empty record.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EtcdMigration>] = [
         Field("metadata", \.metadata, "Standard object metadata."),
         Field("spec", \.spec, "The source, the destination, the method and the cut-over.", required: true),
         Field("status", \.status, "The observed state of the migration, written by the controller."),
     ]
 
-    /// The columns of lists.
     public static let columns: [Column<EtcdMigration>] = [
         Column("Source", "The cluster that the data comes from.") { record in .string(record.spec.sourceRef.name) },
         Column("Destination", "The cluster that the data goes to.") { record in
@@ -185,7 +177,6 @@ public enum MigrationConflictPolicy: String, Choice {
     case keep = "Keep"
 }
 
-/// The goal of a migration.
 public enum MigrationGoal: String, Choice {
     /// The destination serves all clients.
     case migrated = "Migrated"
@@ -199,27 +190,19 @@ public enum MigrationGoal: String, Choice {
 
 /// The desired state of a migration.
 public struct EtcdMigrationSpec: Structure {
-    /// The cluster that the data comes from.
     public var sourceRef = LocalReference()
-    /// The cluster that the data goes to.
     public var destinationRef = LocalReference()
     /// The destination's settings, if its record does not exist yet.
     public var destination: MigrationDestination?
-    /// The method by which the data is moved.
     public var method = MigrationMethod.exact
     /// The keys to move; all if empty.
     public var selection: [MigrationSelection] = []
     /// Hidden nodes of a v2 store to copy: their names begin with `_`, and listings do not show them.
     public var hiddenPaths: [String] = []
-    /// What happens to keys that already exist at the destination.
     public var conflictPolicy = MigrationConflictPolicy.refuse
-    /// Whether the destination's revision is increased to that of the source.
     public var padRevisions = false
-    /// When and how the clients move to the destination.
     public var cutover = MigrationCutover()
-    /// How source and destination are compared.
     public var verification = MigrationVerification()
-    /// How long after the cut-over the goal `RolledBack` is accepted.
     public var rollbackWindow = Duration.seconds(86400)
     /// Whether the old source follows the destination during the rollback window, so that a rollback keeps all writes.
     public var wayBack: Bool = false
@@ -227,15 +210,12 @@ public struct EtcdMigrationSpec: Structure {
     public var reverses: LocalReference?
     /// By how much a failover increases the revision of the destination; nil leaves it to ``RevisionRaise``.
     public var failoverRevisionBump: Int64?
-    /// The goal.
     public var goal = MigrationGoal.migrated
     /// Whether the migration starts no new phase; changes are still copied.
     public var paused = false
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EtcdMigrationSpec>] = [
         Field("sourceRef", \.sourceRef, "The EtcdCluster that the data comes from.", required: true),
         Field("destinationRef", \.destinationRef, "The EtcdCluster that the data goes to.", required: true),
@@ -311,10 +291,8 @@ public struct MigrationDestination: Structure {
     /// The fields of the source's spec that the destination does not inherit.
     public var without: [String] = []
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<MigrationDestination>] = [
         Field("version", \.version, "The etcd version to run; the source's if not given.", .nonEmpty),
         Field("size", \.size, "The number of members; the source's if not given.", .range(1...7)),
@@ -339,15 +317,12 @@ public struct MigrationDestination: Structure {
 
 /// Keys with a prefix, and their prefix at the destination.
 public struct MigrationSelection: Structure {
-    /// The prefix of the keys.
     public var prefix = ""
     /// The prefix of the keys at the destination; the same if not given.
     public var rewriteTo: String?
 
-    /// Creates an empty selection.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<MigrationSelection>] = [
         Field("prefix", \.prefix, "The prefix of the keys.", required: true, .nonEmpty),
         Field(

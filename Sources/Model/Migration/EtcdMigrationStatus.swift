@@ -21,45 +21,32 @@ public enum MigrationPhase: String, Choice {
     /// After the cut-over, the source accepts writes again.
     case rolledBack = "RolledBack"
 
-    /// Whether the migration has ended.
     public var isOver: Bool { [.completed, .failed, .cancelled, .rolledBack].contains(self) }
 }
 
 /// The observed state of a migration.
 public struct EtcdMigrationStatus: Structure {
-    /// The phase of the migration.
     public var phase = MigrationPhase.preflight
-    /// Details about the phase.
     public var message = ""
     /// The progress of the first copy of the data, in percent.
     public var progress: Int64 = 0
-    /// The generation of the spec that was last applied.
     public var observedGeneration: Int64?
     /// The cluster ID of the source; a cluster with another ID is not the source.
     public var sourceClusterID = ""
-    /// The cluster ID of the destination.
     public var destinationClusterID = ""
-    /// The uid of the destination's record.
     public var destinationUID = ""
-    /// The revision of the source after which every change is recorded for the destination.
     public var recordedAfter: Int64?
     /// How many times the destination was refilled; the number identifies the present copy of the data.
     public var seeding: Int64 = 0
-    /// The reason for the last refill.
     public var reseedReason = ""
-    /// The number of refills since the destination was last up to date for a whole hour.
     public var refills: Int64 = 0
     /// When the last refill started, or when the next one will start; missing if there is no delay.
     public var nextFillTime: Timestamp?
-    /// The revision of the source that the destination has reached.
     public var applied: Int64?
-    /// The last revision that is recorded on the controller's disk.
     public var recorded: Int64?
     /// The last revision that another controller has recorded, while this one and the destination lack it.
     public var recordedElsewhere: Int64?
-    /// The newest revision of the source.
     public var sourceRevision: Int64?
-    /// When the source was last seen at that revision.
     public var sourceTime: Timestamp?
     /// How many revisions the destination is behind; missing while the source's present revision is unknown.
     public var lagRevisions: Int64?
@@ -67,7 +54,6 @@ public struct EtcdMigrationStatus: Structure {
     public var lag: Duration?
     /// How many revisions or keys the destination receives per second.
     public var rate: Int64?
-    /// The number of copied keys.
     public var keys: Int64?
     /// Since when the migration may have frozen the source; stored before the freeze starts.
     public var freezeTime: Timestamp?
@@ -75,15 +61,10 @@ public struct EtcdMigrationStatus: Structure {
     ///
     /// Empty if no alarm freezes the source, and for a freeze from the time when all migrations used one member ID.
     public var freezeTag = ""
-    /// The revision of the source when it was frozen.
     public var frozenRevision: Int64?
-    /// How long neither cluster accepted writes during the cut-over.
     public var pause: Duration?
-    /// How many cut-overs failed and were undone.
     public var cutoverFailures: Int64 = 0
-    /// When the next cut-over is attempted.
     public var nextCutoverTime: Timestamp?
-    /// The last comparison of source and destination.
     public var proof: MigrationProof?
     /// Until when the goal RolledBack is accepted; missing if a rollback is not possible.
     public var rollbackUntil: Timestamp?
@@ -91,7 +72,6 @@ public struct EtcdMigrationStatus: Structure {
     public var wayBack: MigrationWayBack?
     /// When the users and roles of both clusters were last equal; only with method Exact.
     public var users: MigrationUsers?
-    /// The flag that makes a Kubernetes API server use the destination for the moved keys.
     public var apiServerFlag = ""
     /// The writes that clients still made at the source after the cut-over; missing if the source did not change.
     public var lateWrites: MigrationLateWrites?
@@ -99,22 +79,16 @@ public struct EtcdMigrationStatus: Structure {
     public var removedKeys: Int64?
     /// The gateways that the migration sends to another cluster; missing if there are none.
     public var gateways: MigrationGateways?
-    /// When the migration started.
     public var startTime: Timestamp?
-    /// When the migration ended.
     public var completionTime: Timestamp?
-    /// How many times the present phase failed and was retried.
     public var failures: Int64 = 0
-    /// The conditions of the migration.
     public var conditions: [Condition] = []
 
-    /// Creates an empty status.
     public init() {}
 
     /// The revision that the destination can reach without the source and without another controller.
     public var keptRevision: Int64 { max(applied ?? 0, recorded ?? 0) }
 
-    /// The fields.
     public static let fields: [Field<EtcdMigrationStatus>] = [
         Field("phase", \.phase, "The phase of the migration."),
         Field("message", \.message, "Details about the phase."),

@@ -1,4 +1,3 @@
-/// How the cut-over is started.
 public enum MigrationCutoverMode: String, Choice {
     /// A user approves it.
     case manual = "Manual"
@@ -30,11 +29,8 @@ public enum MigrationSourceAfter: String, Choice {
 
 /// When and how the clients move to the destination.
 public struct MigrationCutover: Structure {
-    /// How the cut-over is started.
     public var mode = MigrationCutoverMode.manual
-    /// Whether a user approved the cut-over.
     public var approved = false
-    /// How many revisions the destination may be behind when the cut-over starts.
     public var maxLag: Int64 = 1000
     /// The longest time without writes; a cut-over that takes longer is undone.
     ///
@@ -42,16 +38,13 @@ public struct MigrationCutover: Structure {
     public var maxPause: Duration?
     /// How writes to the source are stopped; `Alarm` if not given, and `None` for v2 keys.
     public var freeze: MigrationFreeze?
-    /// What happens to the source.
     public var source = MigrationSourceAfter.frozen
 
     /// The default of `maxPause`, except with method Snapshot.
     public static let usualPause = Duration.seconds(30)
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<MigrationCutover>] = [
         Field("mode", \.mode, "How the cut-over is started: Manual, Automatic, or Never for a standby."),
         Field("approved", \.approved, "Whether a user approved the cut-over; \"lodestone migrate approve\" sets it."),
@@ -78,17 +71,13 @@ public struct MigrationCutover: Structure {
 
 /// How source and destination are compared.
 public struct MigrationVerification: Structure {
-    /// The interval between comparisons while the destination is a standby.
     public var interval = Duration.seconds(600)
-    /// The key prefix of Kubernetes objects, which are also compared by UID, generation and content.
     public var kubernetesPrefix: String?
     /// The codes of differences that do not block the cut-over.
     public var accept: [String] = []
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<MigrationVerification>] = [
         Field(
             "interval", \.interval, "The interval between comparisons while the destination is a standby.",

@@ -1,17 +1,12 @@
 /// The last switch of gateways by a migration; it is stored before it is made.
 public struct MigrationGateways: Structure {
-    /// The names of the gateways.
     public var names: [String] = []
-    /// The cluster that they leave.
     public var from: String = ""
-    /// The cluster that gets their requests.
     public var to: String = ""
     /// Whether that cluster has all revisions of the former one; otherwise clients must read again.
     public var continuesHistory: Bool = false
-    /// Whether the records of the gateways name that cluster.
     public var isSwitched: Bool = false
 
-    /// Creates an empty value.
     public init() {}
 
     /// What clients notice of the switch.
@@ -20,7 +15,6 @@ public struct MigrationGateways: Structure {
             + (continuesHistory ? "; watches continue" : "; watches end as compacted, so that clients read again")
     }
 
-    /// The fields.
     public static let fields: [Field<MigrationGateways>] = [
         Field("names", \.names, "The names of the gateways."),
         Field("from", \.from, "The cluster that the gateways leave."),

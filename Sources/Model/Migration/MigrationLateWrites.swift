@@ -1,18 +1,13 @@
 /// The writes that clients still made at the source after the cut-over.
 public struct MigrationLateWrites: Structure {
-    /// The revision of the source up to which all changes were handled.
     public var revision: Int64 = 0
-    /// How many writes were copied to the destination.
     public var carried: Int64 = 0
     /// The first keys on which both clusters do not agree.
     public var conflicts: [String] = []
-    /// The number of all such keys.
     public var conflictCount: Int64 = 0
 
-    /// Creates an empty value.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<MigrationLateWrites>] = [
         Field("revision", \.revision, "The revision of the source up to which all changes were handled."),
         Field("carried", \.carried, "How many writes were copied to the destination."),

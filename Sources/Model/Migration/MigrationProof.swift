@@ -1,8 +1,6 @@
 /// The verdict of a comparison of source and destination.
 public enum MigrationVerdict: String, Choice {
-    /// Both hold the same data.
     case equal = "Equal"
-    /// Their data differs.
     case different = "Different"
     /// The comparison was not possible.
     case unknown = "Unknown"
@@ -10,35 +8,24 @@ public enum MigrationVerdict: String, Choice {
 
 /// One comparison of the source and the destination of a migration.
 public struct MigrationProof: Structure {
-    /// The verdict.
     public var verdict = MigrationVerdict.unknown
-    /// The reason for the verdict, with figures.
     public var message = ""
-    /// When the comparison ended.
     public var time: Timestamp?
-    /// How long the comparison took.
     public var duration: Duration?
-    /// The revision of the source that was compared.
     public var revision: Int64?
-    /// The number of keys compared.
     public var keys: Int64?
-    /// The number of leases compared.
     public var leases: Int64?
     /// The HashKV of both clusters, if it was compared.
     public var hashKV: Int64?
     /// The revision of `hashKV`, if later revisions were compared one by one.
     public var hashRevision: Int64?
-    /// How many members took part.
     public var members: Int64?
-    /// The total number of differences.
     public var differenceCount: Int64 = 0
     /// The first differences.
     public var differences: [MigrationDifference] = []
 
-    /// Creates an empty proof.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<MigrationProof>] = [
         Field("verdict", \.verdict, "The verdict: Equal, Different or Unknown."),
         Field("message", \.message, "The reason for the verdict, with figures."),
@@ -59,22 +46,17 @@ public struct MigrationProof: Structure {
 public struct MigrationDifference: Structure {
     /// The type of difference: HashKV, Keys, Leases, Users, Keyspace or Kubernetes.
     public var code = ""
-    /// The key, member or lease that differs.
     public var subject = ""
-    /// The difference.
     public var message = ""
 
-    /// Creates an empty difference.
     public init() {}
 
-    /// Creates a difference.
     public init(code: String, subject: String, message: String) {
         self.code = code
         self.subject = subject
         self.message = message
     }
 
-    /// The fields.
     public static let fields: [Field<MigrationDifference>] = [
         Field("code", \.code, "The type of difference, as used in spec.verification.accept."),
         Field("subject", \.subject, "The key, member or lease that differs."),

@@ -2,15 +2,12 @@
 ///
 /// Both numbers are 0 while the first change is copied.
 public struct MigrationUsers: Structure {
-    /// The auth revision of the source.
     public var sourceRevision: Int64 = 0
-    /// The auth revision of the destination.
     public var destinationRevision: Int64 = 0
 
     /// Creates a value that matches no cluster.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<MigrationUsers>] = [
         Field("sourceRevision", \.sourceRevision, "The auth revision of the source."),
         Field("destinationRevision", \.destinationRevision, "The auth revision of the destination."),

@@ -16,19 +16,14 @@ public enum MigrationWayBackState: String, Choice {
     case ended = "Ended"
 }
 
-/// The way back of a completed migration.
 public struct MigrationWayBack: Structure {
-    /// The state.
     public var state: MigrationWayBackState = .waiting
-    /// Details about the state.
     public var message: String = ""
     /// The name of the EtcdMigration that copies the changes back; empty until it exists.
     public var migration: String = ""
-    /// The revision of the destination that the old source has reached.
     public var applied: Int64?
     /// How many revisions the old source is behind; missing if that is unknown.
     public var lagRevisions: Int64?
-    /// When the old source was checked for writes of clients, after it stopped following.
     public var closeTime: Timestamp?
 
     /// Creates a way back that has not started.
@@ -37,7 +32,6 @@ public struct MigrationWayBack: Structure {
     /// Whether the old source follows the destination, or will follow it.
     public var isActive: Bool { ![.returned, .broken, .ended].contains(state) }
 
-    /// The fields.
     public static let fields: [Field<MigrationWayBack>] = [
         Field("state", \.state, "The state: Waiting, InStep, NotInStep, Returning, Returned, Broken or Ended."),
         Field("message", \.message, "Details about the state."),

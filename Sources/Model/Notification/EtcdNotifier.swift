@@ -1,10 +1,8 @@
 /// A receiver that gets a message when clusters have problems, without Prometheus.
 public struct EtcdNotifier: SpecifiedResource {
-    /// The description that `kubectl explain` shows.
     public static let summary =
         "A receiver that gets a message about problems of clusters: a chat, PagerDuty, an Alertmanager, a webhook or "
         + "e-mail addresses."
-    /// The kind.
     public static let kind = Kind(
         group: Kind.lodestoneGroup, version: "v1alpha1", name: "EtcdNotifier", plural: "etcdnotifiers",
         shortNames: ["en"], categories: ["etcd"], isNamespaced: false, hasStatus: true, reportsReady: true)
@@ -13,35 +11,29 @@ public struct EtcdNotifier: SpecifiedResource {
 
     @usableFromInline var parts: RecordParts<EtcdNotifierSpec, EtcdNotifierStatus> = RecordParts()
 
-    /// Standard object metadata.
     @inlinable public var metadata: ObjectMeta {
         _read { yield parts.metadata.content }
         _modify { yield &parts.metadata.content }
     }
 
-    /// Who gets messages, and about what.
     @inlinable public var spec: EtcdNotifierSpec {
         _read { yield parts.spec.content }
         _modify { yield &parts.spec.content }
     }
 
-    /// What was delivered and what waits, written by the controller.
     @inlinable public var status: EtcdNotifierStatus {
         _read { yield parts.status.content }
         _modify { yield &parts.status.content }
     }
 
-    /// Creates an empty record.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EtcdNotifier>] = [
         Field("metadata", \.metadata, "Standard object metadata."),
         Field("spec", \.spec, "Who gets messages, and about what.", required: true),
         Field("status", \.status, "What was delivered and what waits, written by the controller."),
     ]
 
-    /// The columns of lists.
     public static let columns: [Column<EtcdNotifier>] = [
         Column("Ready", "Whether the last message was delivered.") { record in
             let ready = record.status.conditions[.ready]?.status ?? .unknown
@@ -70,23 +62,14 @@ public struct EtcdNotifier: SpecifiedResource {
 
 /// Who gets messages, and about what.
 public struct EtcdNotifierSpec: Structure {
-    /// The Alertmanager that gets the problems as alerts.
     public var alertmanager: AlertmanagerReceiver?
-    /// The URL that gets the problems as JSON.
     public var webhook: WebhookReceiver?
-    /// The e-mail addresses that get messages.
     public var email: EmailReceiver?
-    /// The Slack channel that gets messages.
     public var slack: ChatReceiver?
-    /// The channel of Microsoft Teams that gets messages.
     public var teams: ChatReceiver?
-    /// The DingTalk group that gets messages.
     public var dingTalk: ChatReceiver?
-    /// The WeCom group that gets messages.
     public var weCom: ChatReceiver?
-    /// The Feishu or Lark group that gets messages.
     public var feishu: ChatReceiver?
-    /// The PagerDuty service that gets an alert for each problem.
     public var pagerDuty: PagerDutyReceiver?
     /// The URL of the dashboard, for links; empty for the URL of the controller.
     public var dashboardURL: String = ""
@@ -94,7 +77,6 @@ public struct EtcdNotifierSpec: Structure {
     public var namespaces: [String] = []
     /// The labels that a cluster must have.
     public var clusterSelector: [String: String] = [:]
-    /// The least severity of a problem.
     public var severity = Severity.warning
     /// The codes of the findings; all if there are none.
     public var codes: [FindingCode] = []
@@ -113,7 +95,6 @@ public struct EtcdNotifierSpec: Structure {
     /// Whether no messages are sent.
     public var suspend = false
 
-    /// Creates the default.
     public init() {}
 
     /// The type of the receiver, as lists show it.
@@ -134,7 +115,6 @@ public struct EtcdNotifierSpec: Structure {
         return all.compactMap { service, receiver in receiver.map { (service, $0) } }
     }
 
-    /// The fields.
     public static let fields: [Field<EtcdNotifierSpec>] = [
         Field("alertmanager", \.alertmanager, "The Alertmanager that gets the problems as alerts."),
         Field("webhook", \.webhook, "The URL that gets the problems as JSON, in the form of Alertmanager's webhooks."),

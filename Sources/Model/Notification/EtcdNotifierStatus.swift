@@ -1,32 +1,20 @@
 /// What a notifier has delivered and what waits.
 public struct EtcdNotifierStatus: Structure {
-    /// The number of open problems that concern the receiver.
     public var open: Int64 = 0
     /// The number of problems whose beginning or end is not delivered yet.
     public var waiting: Int64 = 0
-    /// The number of open problems that are silenced.
     public var silenced: Int64 = 0
-    /// When the last message was delivered.
     public var deliveredTime: Timestamp?
-    /// The subject of the last delivered message.
     public var deliveredMessage = ""
-    /// How many attempts failed since the last delivered message.
     public var failures: Int64 = 0
-    /// When the next attempt is due after a failure.
     public var retryTime: Timestamp?
-    /// The problems that the receiver knows or is to get.
     public var alerts: [NotifierAlert] = []
-    /// The last test message.
     public var test: NotifierTest?
-    /// The generation of the spec that was last applied.
     public var observedGeneration: Int64?
-    /// The conditions of the notifier.
     public var conditions: [Condition] = []
 
-    /// Creates an empty status.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EtcdNotifierStatus>] = [
         Field("open", \.open, "The number of open problems that concern the receiver."),
         Field("waiting", \.waiting, "The number of problems whose beginning or end is not delivered yet."),
@@ -56,11 +44,8 @@ public struct NotifierAlert: Structure {
     public var inspection: String = ""
     /// The check of the checkup that reports the problem; empty for other inspections.
     public var check: String = ""
-    /// The severity that the receiver knows or is to get.
     public var severity = Severity.info
-    /// The severity that the receiver, or a replica of it, still has to replace by the present one.
     public var formerSeverity: Severity?
-    /// When the problem began.
     public var since: Timestamp?
     /// When the problem was first seen, which can be later; nil once the receiver knows it.
     public var seenTime: Timestamp?
@@ -73,10 +58,8 @@ public struct NotifierAlert: Structure {
     /// When the first replicas of an Alertmanager got the end, which others lack; nil if none got it.
     public var endDeliveredTime: Timestamp?
 
-    /// Creates an empty entry.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<NotifierAlert>] = [
         Field("namespace", \.namespace, "The namespace of the cluster; missing for the controller and its machines."),
         Field("cluster", \.cluster, "The name of the cluster; missing for the controller and its machines."),
@@ -105,19 +88,13 @@ public struct NotifierAlert: Structure {
 
 /// The result of a test message.
 public struct NotifierTest: Structure {
-    /// The ID of the request.
     public var id = ""
-    /// When the attempt ended.
     public var completionTime: Timestamp?
-    /// Whether the receiver accepted the message.
     public var isDelivered = false
-    /// The answer of the receiver, or the error.
     public var message = ""
 
-    /// Creates an empty result.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<NotifierTest>] = [
         Field("id", \.id, "The ID of the request."),
         Field("completionTime", \.completionTime, "When the attempt ended."),

@@ -1,39 +1,28 @@
 /// A Secret in any namespace, for records without a namespace.
 public struct SecretReference: Structure, Hashable {
-    /// The namespace of the Secret.
     public var namespace = "default"
-    /// The name of the Secret.
     public var name = ""
 
-    /// Creates an empty reference.
     public init() {}
 
-    /// Creates a reference.
     public init(name: String, namespace: String = "default") {
         self.name = name
         self.namespace = namespace
     }
 
-    /// The fields.
     public static let fields: [Field<SecretReference>] = [
         Field("namespace", \.namespace, "The namespace of the Secret.", .nonEmpty),
         Field("name", \.name, "The name of the Secret.", required: true, .nonEmpty),
     ]
 }
 
-/// An Alertmanager, or all replicas of one.
 public struct AlertmanagerReceiver: Structure {
-    /// The URLs of all replicas.
     public var urls: [String] = []
-    /// A Secret with `token`, or with `username` and `password`.
     public var credentialsSecretRef: SecretReference?
-    /// A Secret with `ca.crt`: the certificate authorities to trust instead of those of the system.
     public var caSecretRef: SecretReference?
 
-    /// Creates an empty receiver.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<AlertmanagerReceiver>] = [
         Field(
             "urls", \.urls, "The URLs of all replicas, such as \"http://10.0.0.9:9093\"; each gets every alert.",
@@ -55,21 +44,14 @@ public struct AlertmanagerReceiver: Structure {
 
 /// A URL that gets each message as JSON.
 public struct WebhookReceiver: Structure {
-    /// The URL.
     public var url = ""
-    /// A Secret with `url`, for a URL that contains a secret.
     public var urlSecretRef: SecretReference?
-    /// A Secret with `key`, which signs each message.
     public var signingSecretRef: SecretReference?
-    /// A Secret with `token`, or with `username` and `password`.
     public var credentialsSecretRef: SecretReference?
-    /// A Secret with `ca.crt`: the certificate authorities to trust instead of those of the system.
     public var caSecretRef: SecretReference?
 
-    /// Creates an empty receiver.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<WebhookReceiver>] = [
         Field("url", \.url, "The URL, such as \"https://hooks.example.com/etcd\"."),
         Field("urlSecretRef", \.urlSecretRef, "A Secret with url, for a URL that contains a secret."),
@@ -94,23 +76,16 @@ public struct WebhookReceiver: Structure {
 
 /// E-mail addresses, and the server that delivers to them.
 public struct EmailReceiver: Structure {
-    /// The URL of the SMTP server.
     public var server = ""
-    /// The address of the sender.
     public var from = ""
-    /// The addresses that get messages.
     public var to: [String] = []
-    /// A Secret with `username` and `password`.
     public var credentialsSecretRef: SecretReference?
-    /// A Secret with `ca.crt`: the certificate authorities to trust instead of those of the system.
     public var caSecretRef: SecretReference?
     /// Whether messages may be sent without encryption.
     public var allowInsecure = false
 
-    /// Creates an empty receiver.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EmailReceiver>] = [
         Field(
             "server", \.server,
@@ -153,18 +128,14 @@ public struct EmailReceiver: Structure {
 
 /// A chat service that takes messages at a webhook; the raw value is its field in the spec of a notifier.
 public enum ChatService: String, Sendable, CaseIterable {
-    /// Slack.
     case slack
-    /// Microsoft Teams.
     case teams
-    /// DingTalk.
     case dingTalk
     /// WeCom, also called WeChat Work.
     case weCom
     /// Feishu, also called Lark.
     case feishu
 
-    /// The name of the service.
     public var title: String { rawValue.prefix(1).uppercased() + rawValue.dropFirst() }
 }
 
@@ -172,15 +143,11 @@ public enum ChatService: String, Sendable, CaseIterable {
 public struct ChatReceiver: Structure {
     /// A Secret with `url`; the URL of a chat's webhook is a credential.
     public var urlSecretRef: SecretReference = SecretReference()
-    /// A Secret with `key`, which signs each message.
     public var signingSecretRef: SecretReference?
-    /// A Secret with `ca.crt`: the certificate authorities to trust instead of those of the system.
     public var caSecretRef: SecretReference?
 
-    /// Creates an empty receiver.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ChatReceiver>] = [
         Field("urlSecretRef", \.urlSecretRef, "A Secret with url: the URL of the webhook.", required: true),
         Field(
@@ -200,17 +167,12 @@ public struct ChatReceiver: Structure {
 
 /// A service of PagerDuty, with an integration of the type Events API v2.
 public struct PagerDutyReceiver: Structure {
-    /// A Secret with `key`: the integration key.
     public var routingKeySecretRef: SecretReference = SecretReference()
-    /// The URL of the Events API.
     public var url: String = "https://events.pagerduty.com/v2/enqueue"
-    /// A Secret with `ca.crt`: the certificate authorities to trust instead of those of the system.
     public var caSecretRef: SecretReference?
 
-    /// Creates an empty receiver.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<PagerDutyReceiver>] = [
         Field(
             "routingKeySecretRef", \.routingKeySecretRef,
@@ -229,7 +191,6 @@ public struct PagerDutyReceiver: Structure {
     }
 }
 
-/// The URLs of receivers.
 enum ReceiverURL {
     /// The problem of an HTTP URL that takes no credentials; nil if there is none.
     static func problem(ofPublic url: String, example: String) -> String? {

@@ -2,21 +2,16 @@
 ///
 /// A problem that is still open afterwards is sent then.
 public struct NotifierSilence: Structure {
-    /// The reason, for other users.
     public var reason = ""
     /// The clusters; all if there are none.
     public var clusters: [String] = []
     /// The codes of the findings; all if there are none.
     public var codes: [FindingCode] = []
-    /// When the silence ends.
     public var until: Timestamp?
-    /// The times of a silence that recurs.
     public var window: MaintenanceWindow?
 
-    /// Creates an empty silence.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<NotifierSilence>] = [
         Field("reason", \.reason, "The reason, for other users."),
         Field(

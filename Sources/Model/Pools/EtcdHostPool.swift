@@ -1,45 +1,37 @@
 /// A namespace of a Kubernetes cluster in which hosts are created on demand, one Pod for each member.
 public struct EtcdHostPool: SpecifiedResource {
-    /// The description that `kubectl explain` shows.
     public static let summary: String =
         "A namespace of a Kubernetes cluster in which members and gateways run as Pods. Each Pod is a machine "
         + "(EtcdHost) that the controller creates and removes. Clusters name the pool in spec.placement.pool."
-    /// The kind.
     public static let kind: Kind = Kind(
         group: Kind.lodestoneGroup, version: "v1alpha1", name: "EtcdHostPool", plural: "etcdhostpools",
         shortNames: ["ehp"], categories: ["etcd"], isNamespaced: false, hasStatus: true, reportsReady: true)
 
     @usableFromInline var parts: RecordParts<EtcdHostPoolSpec, EtcdHostPoolStatus> = RecordParts()
 
-    /// Standard object metadata.
     @inlinable public var metadata: ObjectMeta {
         _read { yield parts.metadata.content }
         _modify { yield &parts.metadata.content }
     }
 
-    /// Where the Pods run, and who may use them.
     @inlinable public var spec: EtcdHostPoolSpec {
         _read { yield parts.spec.content }
         _modify { yield &parts.spec.content }
     }
 
-    /// The observed state, written by the controller.
     @inlinable public var status: EtcdHostPoolStatus {
         _read { yield parts.status.content }
         _modify { yield &parts.status.content }
     }
 
-    /// Creates an empty record.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EtcdHostPool>] = [
         Field("metadata", \.metadata, "Standard object metadata."),
         Field("spec", \.spec, "Where the Pods run, and who may use them."),
         Field("status", \.status, "The observed state of the pool, written by the controller."),
     ]
 
-    /// The columns of lists.
     public static let columns: [Column<EtcdHostPool>] = [
         Column("Ready", "Whether Kubernetes answers and accepts what the pool needs.") { record in
             .string((record.status.conditions[.ready]?.status ?? .unknown).rawValue)
@@ -111,25 +103,17 @@ public struct EtcdHostPool: SpecifiedResource {
 public struct EtcdHostPoolSpec: Structure {
     /// The Secret with the kubeconfig; nil for the service account of the controller.
     public var kubeconfigSecretRef: LocalReference?
-    /// The namespace of Kubernetes.
     public var namespace: String = ""
-    /// The image of Lodestone.
     public var image: String = ""
-    /// The images of etcd, by version.
     public var etcdImages: [String: String] = [:]
     /// The storage class of the claims; empty for the default.
     public var storageClass: String = ""
-    /// The DNS domain of the Kubernetes cluster.
     public var clusterDomain: String = "cluster.local"
-    /// Additions to each Pod.
     public var podTemplate: PodTemplate?
-    /// The namespaces of Lodestone that may use the pool.
     public var namespaces: [String] = []
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EtcdHostPoolSpec>] = [
         Field(
             "kubeconfigSecretRef", \.kubeconfigSecretRef,
@@ -164,7 +148,6 @@ public struct EtcdHostPoolSpec: Structure {
 
 /// Additions to the Pods of a pool.
 public struct PodTemplate: Structure {
-    /// Labels and annotations.
     public var metadata: PodTemplateMetadata = PodTemplateMetadata()
     /// Fields of the Pod's spec, as Kubernetes defines them.
     public var spec: [String: Value] = [:]
@@ -175,10 +158,8 @@ public struct PodTemplate: Structure {
         "restartPolicy", "activeDeadlineSeconds", "terminationGracePeriodSeconds", "enableServiceLinks",
     ]
 
-    /// Creates an empty template.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<PodTemplate>] = [
         Field("metadata", \.metadata, "Labels and annotations of each Pod."),
         Field(
@@ -201,15 +182,11 @@ public struct PodTemplate: Structure {
 
 /// The labels and annotations of the Pods of a pool.
 public struct PodTemplateMetadata: Structure {
-    /// The labels.
     public var labels: [String: String] = [:]
-    /// The annotations.
     public var annotations: [String: String] = [:]
 
-    /// Creates an empty value.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<PodTemplateMetadata>] = [
         Field("labels", \.labels, "More labels."),
         Field("annotations", \.annotations, "More annotations."),
@@ -218,7 +195,6 @@ public struct PodTemplateMetadata: Structure {
 
 /// The observed state of a pool; the numbers are missing while Kubernetes does not answer.
 public struct EtcdHostPoolStatus: Structure {
-    /// The Pods that the pool should have.
     public var pods: Int64?
     /// The Pods whose agent runs.
     public var runningPods: Int64?
@@ -226,17 +202,12 @@ public struct EtcdHostPoolStatus: Structure {
     public var outdatedPods: Int64?
     /// The claims of removed members.
     public var quarantinedClaims: Int64?
-    /// The images of etcd that Pods get, by version.
     public var etcdImages: [String: String] = [:]
-    /// The generation of the spec that was last applied.
     public var observedGeneration: Int64?
-    /// The conditions of the pool.
     public var conditions: [Condition] = []
 
-    /// Creates an empty status.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EtcdHostPoolStatus>] = [
         Field("pods", \.pods, "The number of Pods that the pool should have."),
         Field("runningPods", \.runningPods, "The number of Pods that run."),

@@ -2,11 +2,8 @@
 ///
 /// The record is named without its uid, so a new one with the same name finds the data of the former one.
 public struct HostPod: Structure, Hashable {
-    /// What runs in a Pod.
     public enum Purpose: String, Choice {
-        /// A member of a cluster.
         case member = "Member"
-        /// An instance of a gateway.
         case gateway = "Gateway"
     }
 
@@ -22,27 +19,19 @@ public struct HostPod: Structure, Hashable {
         }
     }
 
-    /// The name of the pool.
     public var pool: String = ""
-    /// What runs in the Pod.
     public var purpose: Purpose = .member
-    /// The namespace of the cluster or gateway.
     public var namespace: String = ""
-    /// The name of the cluster or gateway.
     public var name: String = ""
 
-    /// Creates an empty value.
     public init() {}
 
-    /// Creates the value for a record.
     public init(in pool: String, for purpose: Purpose, of record: ObjectMeta) {
         (self.pool, self.purpose, namespace, name) = (pool, purpose, record.namespace, record.name)
     }
 
-    /// The record that the Pod is for.
     public var owner: Owner { Owner(purpose: purpose, namespace: namespace, name: name) }
 
-    /// The fields.
     public static let fields: [Field<HostPod>] = [
         Field("pool", \.pool, "The EtcdHostPool.", required: true),
         Field("purpose", \.purpose, "Whether the Pod runs a member of a cluster or an instance of a gateway."),
@@ -55,21 +44,16 @@ public struct HostPod: Structure, Hashable {
 public struct HostPodStatus: Structure {
     /// The node; empty until the Pod is scheduled.
     public var node: String = ""
-    /// The present IP address.
     public var ip: String = ""
     /// Why the agent does not run, in the words of Kubernetes; empty if it does.
     public var problem: String = ""
     /// Whether the agent has got SIGTERM.
     public var ending: Bool = false
-    /// The limits of the container.
     public var limits: ClusterResources?
-    /// How often the kernel has killed the container for its memory.
     public var memoryKills: MemoryKills?
 
-    /// Creates an empty status.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<HostPodStatus>] = [
         Field("node", \.node, "The node of Kubernetes."),
         Field("ip", \.ip, "The present IP address of the Pod."),

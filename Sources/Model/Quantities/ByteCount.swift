@@ -8,10 +8,8 @@ public struct ByteCount: Sendable, Hashable, Comparable, CustomStringConvertible
         self.bytes = bytes
     }
 
-    /// A number of mebibytes.
     public static func mebibytes(_ count: Int64) -> ByteCount { ByteCount(count << 20) }
 
-    /// A number of gibibytes.
     public static func gibibytes(_ count: Int64) -> ByteCount { ByteCount(count << 30) }
 
     private static let units: [(suffix: String, bytes: Int64)] = [
@@ -54,7 +52,6 @@ public struct ByteCount: Sendable, Hashable, Comparable, CustomStringConvertible
         return tenths % 10 == 0 ? "\(tenths / 10) \(unit)" : "\(tenths / 10).\(abs(tenths % 10)) \(unit)"
     }
 
-    /// Orders by size.
     public static func < (left: ByteCount, right: ByteCount) -> Bool { left.bytes < right.bytes }
 }
 
@@ -74,6 +71,5 @@ extension ByteCount: FieldValue {
         return nil
     }
 
-    /// The quantity as text.
     public var encoded: Value { .string(description) }
 }

@@ -19,13 +19,11 @@ public struct CPUCount: Sendable, Hashable, Comparable, CustomStringConvertible 
         millicores = Int64(exact.rounded())
     }
 
-    /// The number of cores.
     public var cores: Double { Double(millicores) / 1000 }
 
     /// The quantity in whole cores, or else in thousandths.
     public var description: String { millicores % 1000 == 0 ? "\(millicores / 1000)" : "\(millicores)m" }
 
-    /// Orders by size.
     public static func < (left: CPUCount, right: CPUCount) -> Bool { left.millicores < right.millicores }
 }
 
@@ -49,6 +47,5 @@ extension CPUCount: FieldValue {
         return nil
     }
 
-    /// The quantity as text.
     public var encoded: Value { .string(description) }
 }

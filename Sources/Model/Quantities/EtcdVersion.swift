@@ -1,13 +1,9 @@
 /// An etcd version, ordered like semantic versions.
 public struct EtcdVersion: Sendable, Hashable, Comparable, CustomStringConvertible {
-    /// The major version.
     public let major: Int
-    /// The minor version.
     public let minor: Int
-    /// The patch version.
     public let patch: Int
 
-    /// Creates a version from its numbers.
     public init(_ major: Int, _ minor: Int, _ patch: Int) {
         self.major = major
         self.minor = minor
@@ -24,7 +20,6 @@ public struct EtcdVersion: Sendable, Hashable, Comparable, CustomStringConvertib
         self.init(major, minor, patch)
     }
 
-    /// The version as text.
     public var description: String { "\(major).\(minor).\(patch)" }
 
     /// Orders by number, not by text: 3.4.9 comes before 3.4.23.

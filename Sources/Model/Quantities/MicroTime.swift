@@ -2,10 +2,8 @@
 ///
 /// Kubernetes' clients read no other form, and fail to read a whole list with one such field.
 public struct MicroTime: FieldValue {
-    /// The time.
     public var moment: Timestamp
 
-    /// Creates a value from a time.
     public init(_ moment: Timestamp) {
         self.moment = moment
     }

@@ -33,22 +33,18 @@ public struct Timestamp: Sendable, Hashable, Comparable, CustomStringConvertible
     /// This time without its fraction of a second, as in most times of Kubernetes.
     public var wholeSeconds: Timestamp { Timestamp(secondsSinceEpoch: secondsSinceEpoch) }
 
-    /// The time after a duration.
     public static func + (moment: Timestamp, duration: Duration) -> Timestamp {
         Timestamp(nanosecondsSinceEpoch: moment.nanosecondsSinceEpoch &+ duration.nanoseconds)
     }
 
-    /// The time before a duration.
     public static func - (moment: Timestamp, duration: Duration) -> Timestamp {
         Timestamp(nanosecondsSinceEpoch: moment.nanosecondsSinceEpoch &- duration.nanoseconds)
     }
 
-    /// The duration between two times.
     public static func - (later: Timestamp, earlier: Timestamp) -> Duration {
         .nanoseconds(later.nanosecondsSinceEpoch &- earlier.nanosecondsSinceEpoch)
     }
 
-    /// Orders by time.
     public static func < (left: Timestamp, right: Timestamp) -> Bool {
         left.nanosecondsSinceEpoch < right.nanosecondsSinceEpoch
     }
@@ -143,7 +139,6 @@ extension Timestamp: FieldValue {
 
 /// A date and time of the proleptic Gregorian calendar in UTC.
 public struct CivilDate: Sendable, Hashable {
-    /// The year.
     public var year: Int64
     /// The month, from 1.
     public var month: Int64
@@ -151,9 +146,7 @@ public struct CivilDate: Sendable, Hashable {
     public var day: Int64
     /// The hour, from 0.
     public var hour: Int64
-    /// The minute.
     public var minute: Int64
-    /// The second.
     public var second: Int64
     /// The day of the week, from Sunday, 0.
     public var weekday: Int64
@@ -187,7 +180,6 @@ public struct CivilDate: Sendable, Hashable {
         return era * 146_097 + dayOfEra - 719_468
     }
 
-    /// The number of days in a month.
     public static func days(inMonth month: Int64, of year: Int64) -> Int64 {
         switch month {
         case 2: year % 4 == 0 && (year % 100 != 0 || year % 400 == 0) ? 29 : 28

@@ -5,7 +5,6 @@ public struct AccessProblem: Error, Sendable, Equatable, CustomStringConvertible
     /// The field, the problem and the remedy.
     public let description: String
 
-    /// Creates a problem.
     public init(reason: String, description: String) {
         self.reason = reason
         self.description = description

@@ -2,7 +2,6 @@
 public struct Backoff: Sendable, Equatable {
     /// The delay after the first failure.
     public var first: Duration
-    /// The maximum delay.
     public var cap: Duration
 
     /// Creates a delay that doubles from `first` up to `cap`.

@@ -1,28 +1,18 @@
 /// An event about a record (core/v1 `Event`).
 public struct Event: Resource {
-    /// The description that `kubectl explain` shows.
     public static let summary = "An event about a record, and how often it occurred."
-    /// The kind.
     public static let kind = Kind(
         group: "", version: "v1", name: "Event", plural: "events", shortNames: ["ev"], isNamespaced: true,
         hasStatus: false)
-    /// Standard object metadata.
     public var metadata = ObjectMeta()
-    /// The record that the event is about.
     public var involvedObject = ObjectReference()
-    /// The reason, in one word for programs.
     public var reason = ""
-    /// The description of the event.
     public var message = ""
-    /// The component that reported the event.
     public var source = EventSource()
     /// When the event first occurred.
     public var firstTimestamp: Timestamp?
-    /// When the event last occurred.
     public var lastTimestamp: Timestamp?
-    /// How many times the event occurred.
     public var count: Int64 = 1
-    /// `Normal` or `Warning`.
     public var type = "Normal"
     /// The name of the reporting controller, in the newer event format.
     public var reportingComponent = ""
@@ -37,10 +27,8 @@ public struct Event: Resource {
     /// The repetitions of the event, in the newer event format.
     public var series: EventSeries?
 
-    /// Creates an empty record.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<Event>] = [
         Field("metadata", \.metadata, "Standard object metadata."),
         Field("involvedObject", \.involvedObject, "The record that the event is about."),
@@ -59,7 +47,6 @@ public struct Event: Resource {
         Field("series", \.series, "The repetitions of the event; not set if it occurred once."),
     ]
 
-    /// The columns of lists.
     public static let columns: [Column<Event>] = [
         Column("Last Seen", "The time since the event last occurred.", since: { record in record.lastTimestamp }),
         Column("Type", "Normal or Warning.") { record in .string(record.type) },
@@ -76,25 +63,17 @@ public struct Event: Resource {
 
 /// A reference to the record that an event is about.
 public struct ObjectReference: Structure, Hashable {
-    /// The kind.
     public var kind = ""
-    /// The namespace.
     public var namespace = ""
-    /// The name.
     public var name = ""
-    /// The UID.
     public var uid = ""
-    /// The API group and version.
     public var apiVersion = ""
-    /// The resource version of the record when the event occurred.
     public var resourceVersion = ""
     /// The field, if the event is about one field.
     public var fieldPath = ""
 
-    /// Creates an empty reference.
     public init() {}
 
-    /// Creates a reference to a record.
     public init(to record: some Resource) {
         kind = type(of: record).kind.name
         apiVersion = type(of: record).kind.apiVersion
@@ -103,7 +82,6 @@ public struct ObjectReference: Structure, Hashable {
         uid = record.metadata.uid
     }
 
-    /// The fields.
     public static let fields: [Field<ObjectReference>] = [
         Field("kind", \.kind, "The record's kind."),
         Field("namespace", \.namespace, "The record's namespace."),
@@ -117,35 +95,26 @@ public struct ObjectReference: Structure, Hashable {
 
 /// The component that reported an event.
 public struct EventSource: Structure {
-    /// The controller.
     public var component = ""
-    /// The machine.
     public var host = ""
 
-    /// Creates an empty source.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EventSource>] = [
         Field("component", \.component, "The controller."),
         Field("host", \.host, "The machine."),
     ]
 }
 
-/// The repetitions of an event.
 public struct EventSeries: Structure {
     /// The numbers that clients can read: they use 32 bits, and fail to read a list with a larger number.
     static let counts = Int64(Int32.min)...Int64(Int32.max)
 
-    /// How many times the event occurred.
     public var count: Int64 = 0
-    /// When it last occurred.
     public var lastObservedTime: MicroTime?
 
-    /// Creates an empty series.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EventSeries>] = [
         Field("count", \.count, "How many times the event occurred.", .range(counts)),
         Field("lastObservedTime", \.lastObservedTime, "When the event last occurred, to the microsecond."),

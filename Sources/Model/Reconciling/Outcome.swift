@@ -8,7 +8,6 @@ public enum Outcome: Sendable, Equatable {
 
 /// A failure that a retry cannot solve; the next pass follows when the record changes or is woken.
 public struct TerminalError: Error, Sendable, CustomStringConvertible {
-    /// The message for the log.
     public let description: String
 
     /// Creates a failure with a message.

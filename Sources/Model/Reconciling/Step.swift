@@ -29,7 +29,6 @@ package struct Step<Record: Sendable, Effect: Sendable>: Sendable {
         failure = error
     }
 
-    /// Whether the pass ends with this step.
     package var endsPass: Bool { next != nil || failure != nil }
 
     /// Adds the event of an expected transition.

@@ -1,6 +1,5 @@
 /// What is left of a cluster without quorum, and the recovery from it.
 public struct ClusterRecoveryStatus: Structure {
-    /// The phases of a recovery.
     public enum Phase: String, Choice {
         /// The data that is left is being compared.
         case surveying = "Surveying"
@@ -14,29 +13,20 @@ public struct ClusterRecoveryStatus: Structure {
         case failed = "Failed"
     }
 
-    /// The phase.
     public var phase = Phase.surveying
     /// The possible choices, the one with the least loss first.
     public var choices: [RecoveryChoice] = []
-    /// The name of the approved choice.
     public var approved = ""
-    /// The members that have data, but cannot serve with it.
     public var damagedMembers: [String] = []
     /// By how much the revision is increased; 0 keeps it, and nil is the default for the approved choice.
     public var revisionBump: Int64?
-    /// When the comparison was made.
     public var surveyTime: Timestamp?
-    /// When the recovery began.
     public var startTime: Timestamp?
-    /// When it ended.
     public var completionTime: Timestamp?
-    /// The progress or the result.
     public var message = ""
 
-    /// Creates an empty status.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ClusterRecoveryStatus>] = [
         Field("phase", \.phase, "The phase of the recovery."),
         Field("choices", \.choices, "The possible choices, the one with the least loss first."),
@@ -62,35 +52,24 @@ public struct RecoveryChoice: Structure {
         case unknown = "Unknown"
     }
 
-    /// The name of the member or of the backup.
     public var name = ""
     /// Whether the data is a backup and not a member's directory.
     public var isBackup = false
     /// Whether the member is one of `spec.learners`; nil if it is not.
     public var isLearner: Bool?
-    /// The newest revision in the data.
     public var revision: Int64?
-    /// The last raft index in the member's log.
     public var raftIndex: Int64?
-    /// The raft term of that index.
     public var raftTerm: Int64?
-    /// The number of keys.
     public var keys: Int64?
-    /// The HashKV at its revision.
     public var hashKV: Int64?
     /// What is known about the loss; nil if the data cannot be used.
     public var loss: Loss?
-    /// The newest revision that the cluster is known to have had.
     public var seenRevision: Int64?
-    /// When that revision was seen.
     public var seenTime: Timestamp?
     /// How many revisions this choice loses, compared with the newest data that is known; nil if that is unknown.
     public var lostRevisions: Int64?
-    /// How many keys it loses or sets back.
     public var lostKeys: Int64?
-    /// When the data was last written.
     public var time: Timestamp?
-    /// What is wrong with the data, or what is uncertain about it.
     public var message = ""
 
     /// By how much the revision is increased if the cluster is created from this data; nil if it stays.
@@ -104,10 +83,8 @@ public struct RecoveryChoice: Structure {
         ).amount
     }
 
-    /// Creates an empty choice.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<RecoveryChoice>] = [
         Field("name", \.name, "The name of the member or of the backup."),
         Field("isBackup", \.isBackup, "Whether the data is a backup."),

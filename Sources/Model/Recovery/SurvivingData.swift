@@ -8,14 +8,12 @@ public struct SurvivingData: Sendable, Equatable {
     public var revision: Int64
     /// The revision up to which older ones were compacted; nil if none were.
     public var compactRevision: Int64?
-    /// The number of keys.
     public var keys: Int64
     /// The HashKV of all keys at the last revision.
     public var hashKV: Int64
     /// Whether the write-ahead log is damaged or missing, so that the figures are those of the database alone.
     public var isLogDamaged: Bool = false
 
-    /// Describes data.
     public init(
         term: UInt64, index: UInt64, revision: Int64, compactRevision: Int64? = nil, keys: Int64, hashKV: Int64
     ) {

@@ -1,10 +1,8 @@
 /// A release archive of etcd that the controllers keep, and that machines fetch when they need it.
 public struct EtcdRelease: Resource {
-    /// The description that `kubectl explain` shows.
     public static let summary: String =
         "A release archive of etcd that machines fetch from the controller when they need it. `lodestone etcd add` "
         + "stores the archive and creates the record."
-    /// The kind.
     public static let kind: Kind = Kind(
         group: Kind.lodestoneGroup, version: "v1alpha1", name: "EtcdRelease", plural: "etcdreleases", shortNames: [],
         isNamespaced: false, hasStatus: false)
@@ -15,22 +13,18 @@ public struct EtcdRelease: Resource {
 
     /// Standard object metadata; the name is `VERSION-ARCHITECTURE`.
     public var metadata: ObjectMeta = ObjectMeta()
-    /// The archive.
     public var spec: EtcdReleaseSpec = EtcdReleaseSpec()
 
-    /// Creates an empty record.
     public init() {}
 
     /// Creates the record of an archive.
     public init(_ spec: EtcdReleaseSpec) { (metadata, self.spec) = (ObjectMeta(name: spec.name), spec) }
 
-    /// The fields.
     public static let fields: [Field<EtcdRelease>] = [
         Field("metadata", \.metadata, "Standard object metadata."),
         Field("spec", \.spec, "The archive; it cannot change."),
     ]
 
-    /// The columns of lists.
     public static let columns: [Column<EtcdRelease>] = [
         Column("Version", "The version of etcd.") { record in .string(record.spec.version) },
         Column("Architecture", "The processors that can run it.") { record in .string(record.spec.architecture) },
@@ -64,24 +58,18 @@ public struct EtcdReleaseSpec: Structure {
     /// The architectures for which etcd has releases, by Go's names.
     public static let architectures: [String] = ["amd64", "arm64", "ppc64le", "s390x"]
 
-    /// The version of etcd.
     public var version: String = ""
-    /// The processors that can run it.
     public var architecture: String = ""
     /// The SHA-256 of the archive in lower-case hexadecimal.
     public var sha256: String = ""
-    /// The size of the archive.
     public var size: ByteCount = ByteCount(0)
 
-    /// Creates an empty description.
     public init() {}
 
-    /// Creates a description.
     public init(version: String, architecture: String, sha256: String, size: ByteCount) {
         (self.version, self.architecture, self.sha256, self.size) = (version, architecture, sha256, size)
     }
 
-    /// The name of its record.
     public var name: String { "\(version)-\(architecture)" }
 
     /// Whether a text is a SHA-256 in lower-case hexadecimal.
@@ -89,7 +77,6 @@ public struct EtcdReleaseSpec: Structure {
         text.utf8.count == 64 && text.utf8.allSatisfy("0123456789abcdef".utf8.contains)
     }
 
-    /// The fields.
     public static let fields: [Field<EtcdReleaseSpec>] = [
         Field("version", \.version, "The version of etcd, such as 3.5.30."),
         Field("architecture", \.architecture, "The processors that can run it: amd64, arm64, ppc64le or s390x."),
@@ -103,6 +90,5 @@ public struct ReleaseProblem: Error, Equatable, CustomStringConvertible {
     /// The problem and its remedy, without a full stop.
     public let description: String
 
-    /// Creates a problem.
     public init(_ description: String) { self.description = description }
 }

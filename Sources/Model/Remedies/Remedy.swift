@@ -6,21 +6,17 @@
 public struct Remedy: Equatable, Sendable, ExpressibleByStringInterpolation, CustomStringConvertible {
     /// Text, and the command that follows it.
     public struct Step: Structure {
-        /// The text before the command.
         public var text: String = ""
         /// The program and its arguments; empty if no command follows the text.
         public var command: [String] = []
 
-        /// Creates an empty step.
         public init() {}
 
-        /// The command as one line for a shell.
         private var line: String {
             get { ShellCommand(arguments: command).line }
             set {}
         }
 
-        /// The fields.
         public static let fields: [Field<Step>] = [
             Field("text", \.text, "The text before the command; it is never a command itself."),
             Field("command", \.command, "The program and its arguments; missing if no command follows the text."),
@@ -79,7 +75,6 @@ public struct Remedy: Equatable, Sendable, ExpressibleByStringInterpolation, Cus
         self = interpolation.remedy
     }
 
-    /// Creates a remedy from a literal with values.
     public init(stringInterpolation: StringInterpolation) { self = stringInterpolation.remedy }
 
     /// Reads a remedy from its `description`, as records store it; never use it for text with names in it.
@@ -115,14 +110,12 @@ public struct Remedy: Equatable, Sendable, ExpressibleByStringInterpolation, Cus
         steps.map { $0.command.isEmpty ? $0.text : "\($0.text)\(ShellCommand(arguments: $0.command))" }.joined()
     }
 
-    /// Joins two remedies.
     public static func + (left: Remedy, right: Remedy) -> Remedy {
         var sum = left
         sum += right
         return sum
     }
 
-    /// Appends a remedy.
     public static func += (left: inout Remedy, right: Remedy) {
         for step in right.steps {
             left.append(text: step.text)

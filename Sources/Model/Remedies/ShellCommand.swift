@@ -39,13 +39,11 @@ public struct ShellCommand: Hashable, Sendable, ExpressibleByStringInterpolation
     /// The program and its arguments, without any quoting.
     public var arguments: [String]
 
-    /// Creates a command from the program and its arguments.
     public init(arguments: [String]) { self.arguments = arguments }
 
     /// Creates a command from words that are separated by spaces.
     public init(stringLiteral words: String) { arguments = words.split(separator: " ").map(String.init) }
 
-    /// Creates a command from a literal with values.
     public init(stringInterpolation: StringInterpolation) { arguments = stringInterpolation.arguments }
 
     /// Reads a command from its `line`; nil for any other text, such as a pipeline.

@@ -13,13 +13,11 @@ public struct ClusterResources: Structure {
     /// Creates a value without limits.
     public init() {}
 
-    /// Creates limits.
     public init(cpu: CPUCount?, memory: ByteCount?) { (self.cpu, self.memory) = (cpu, memory) }
 
     /// Whether there is no limit.
     public var isEmpty: Bool { cpu == nil && memory == nil }
 
-    /// The fields.
     public static let fields: [Field<ClusterResources>] = [
         Field(
             "cpu", \.cpu,

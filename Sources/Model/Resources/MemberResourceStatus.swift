@@ -1,17 +1,14 @@
 /// What the machine of a running member confirms about its limits.
 public struct MemberResourceStatus: Structure {
-    /// Whether the kernel enforces the limits.
     public var enforced: Bool = false
     /// Why it does or does not, in one word for programs.
     public var reason: String = ""
-    /// The cause and the remedy.
     public var message: String = ""
     /// The limit of processor time that the kernel enforces.
     public var cpu: CPUCount?
     /// The limit of memory that the kernel enforces.
     public var memory: ByteCount?
 
-    /// Creates an empty status.
     public init() {}
 
     /// Creates the status of limits that the kernel does not enforce.
@@ -22,7 +19,6 @@ public struct MemberResourceStatus: Structure {
         (enforced, reason, cpu, memory) = (true, "Enforced", limits.cpu, limits.memory)
     }
 
-    /// The fields.
     public static let fields: [Field<MemberResourceStatus>] = [
         Field("enforced", \.enforced, "Whether the kernel enforces the limits."),
         Field("reason", \.reason, "Why it does or does not, in one word for programs."),

@@ -1,23 +1,17 @@
 /// How often the kernel has killed members for lack of memory, and the last time that it did.
 public struct MemoryKills: Structure {
-    /// The number of kills.
     public var count: Int64 = 0
-    /// When the last one was detected.
     public var time: Timestamp?
-    /// The member that was killed last.
     public var member: String = ""
     /// The limit that the member had reached then; nil if its machine ran out of memory instead.
     public var limit: ByteCount?
 
-    /// Creates an empty count.
     public init() {}
 
-    /// Creates a count.
     public init(count: Int64, time: Timestamp?, member: String, limit: ByteCount?) {
         (self.count, self.time, self.member, self.limit) = (count, time, member, limit)
     }
 
-    /// The fields.
     public static let fields: [Field<MemoryKills>] = [
         Field("count", \.count, "The number of kills."),
         Field("time", \.time, "When the last kill was detected."),

@@ -2,9 +2,7 @@
 ///
 /// The backup is named in exactly one way. It cannot be changed after the record is created.
 public struct ClusterRestore: Structure {
-    /// An EtcdMigration in the same namespace that copies the data from another cluster.
     public var migrationRef: LocalReference?
-    /// The EtcdBackup to restore, in the same namespace.
     public var backupRef: LocalReference?
     /// A snapshot file, such as `snapshot.db` of etcdctl, that a client sends after it created the record.
     public var snapshot: SentSnapshotSpec?
@@ -12,9 +10,7 @@ public struct ClusterRestore: Structure {
     public var storage: BackupStorageSpec?
     /// The cluster that the backup was made of, by the name of its record; only with `storage`.
     public var cluster: BackedUpCluster?
-    /// The name of the backup in the storage.
     public var backup: String?
-    /// Whether to restore the newest state in the storage: the newest backup, and the change log after it.
     public var latest = false
     /// The revision to restore; needs a change log that starts at an earlier backup.
     public var revision: Int64?
@@ -24,18 +20,14 @@ public struct ClusterRestore: Structure {
     ///
     /// 0 keeps the revision. Without a number, ``RevisionRaise`` decides.
     public var revisionBump: Int64?
-    /// Whether the controller fills the fields that the spec leaves open with the settings of the source.
     public var inherit: Bool?
-    /// The fields of the spec in which the cluster is meant to have less than its source.
     public var without: [String] = []
 
     /// The encryption of the backup; that of the EtcdBackup if not given.
     public var encryption: BackupEncryption?
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ClusterRestore>] = [
         Field(
             "migrationRef", \.migrationRef,
@@ -145,15 +137,12 @@ public struct ClusterRestore: Structure {
 public struct BackedUpCluster: Structure {
     /// The namespace; the new cluster's if not given.
     public var namespace: String?
-    /// The name.
     public var name = ""
     /// The incarnation; required if the storage has backups of several incarnations.
     public var incarnation: String?
 
-    /// Creates an empty name.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<BackedUpCluster>] = [
         Field("namespace", \.namespace, "The namespace; the new cluster's if not given.", .nonEmpty),
         Field("name", \.name, "The name of the cluster.", required: true, .nonEmpty),

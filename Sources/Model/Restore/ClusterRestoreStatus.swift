@@ -20,19 +20,13 @@ public enum RestorePhase: String, Choice {
     case failed = "Failed"
 }
 
-/// The state of the restore that created a cluster.
 public struct ClusterRestoreStatus: Structure {
-    /// The phase of the restore.
     public var phase = RestorePhase.pending
-    /// Details about the phase.
     public var message = ""
     /// The progress of the whole restore, in percent.
     public var progress: Int64 = 0
-    /// The storage of the backup, with all defaults applied.
     public var storage: BackupStorageSpec?
-    /// The cluster that the backup was made of.
     public var cluster: BackedUpCluster?
-    /// The name of the backup in the storage.
     public var backup = ""
     /// The Secret with the encryption keys, if the backup is encrypted.
     public var encryption: BackupEncryption?
@@ -40,41 +34,28 @@ public struct ClusterRestoreStatus: Structure {
     public var fence: [String: String] = [:]
     /// The revision of the backup, if later changes were added from the change log.
     public var backupRevision: Int64?
-    /// By how much the revision of the cluster was increased.
     public var revisionBump: Int64?
     /// The first revision of the cluster.
     public var revision: Int64?
     /// The compact revision: older revisions are not in the cluster.
     public var compactRevision: Int64?
-    /// The number of live keys.
     public var keys: Int64?
-    /// The number of leases.
     public var leases: Int64?
-    /// The HashKV at the revision, equal on every member.
     public var hashKV: Int64?
-    /// The size of the database file.
     public var size: ByteCount?
-    /// The etcd version of the member that the backup was taken from.
     public var etcdVersion = ""
-    /// Whether etcd authentication is enabled.
     public var authEnabled = false
     /// The number of the copy that a migration made; each refill increases it.
     public var seeding: Int64 = 0
     /// Whether the data of the former copy is still in place and is quarantined first.
     public var replacesData = false
-    /// Whether the members run at their final addresses.
     public var isOpen = false
-    /// How many times the present phase failed and was retried.
     public var failures: Int64 = 0
-    /// When the restore started.
     public var startTime: Timestamp?
-    /// When the restore ended.
     public var completionTime: Timestamp?
 
-    /// Creates an empty status.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ClusterRestoreStatus>] = [
         Field("phase", \.phase, "The phase of the restore."),
         Field("message", \.message, "Details about the phase."),

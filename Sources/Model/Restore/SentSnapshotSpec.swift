@@ -1,16 +1,13 @@
 /// A snapshot file that a client sends to the controller after it created the record.
 public struct SentSnapshotSpec: Structure {
-    /// The name of the file, for messages.
     public var name = ""
     /// The size of the plain snapshot in bytes.
     public var size: Int64 = 0
     /// The SHA-256 of the plain snapshot in hexadecimal.
     public var sha256 = ""
 
-    /// Creates an empty description.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<SentSnapshotSpec>] = [
         Field("name", \.name, "The name of the file, for messages."),
         Field(

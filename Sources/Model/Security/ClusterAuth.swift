@@ -1,6 +1,5 @@
 /// The etcd user for requests and, for Local clusters, all users and roles.
 public struct ClusterAuth: Structure {
-    /// A Secret with `username` and `password`.
     public var secretRef = LocalReference()
     /// Whether Lodestone enables etcd's authentication and manages the users and roles below; Local only.
     ///
@@ -11,10 +10,8 @@ public struct ClusterAuth: Structure {
     /// The roles; Local only.
     public var roles: [ClusterRole] = []
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ClusterAuth>] = [
         Field("secretRef", \.secretRef, "A Secret with username and password.", required: true),
         Field(
@@ -58,17 +55,13 @@ public struct ClusterAuth: Structure {
 
 /// An etcd user of a Local cluster.
 public struct ClusterUser: Structure {
-    /// The name.
     public var name = ""
     /// A Secret with the `password`; created if it does not exist.
     public var secretRef: LocalReference?
-    /// The names of the user's roles.
     public var roles: [String] = []
 
-    /// Creates an empty user.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ClusterUser>] = [
         Field("name", \.name, "The name of the user.", required: true, .nonEmpty),
         Field(
@@ -81,15 +74,11 @@ public struct ClusterUser: Structure {
 
 /// An etcd role of a Local cluster.
 public struct ClusterRole: Structure {
-    /// The name.
     public var name = ""
-    /// The keys that users with this role may read or write.
     public var permissions: [ClusterPermission] = []
 
-    /// Creates an empty role.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ClusterRole>] = [
         Field("name", \.name, "The name of the role.", required: true, .nonEmpty),
         Field(
@@ -101,25 +90,19 @@ public struct ClusterRole: Structure {
 public struct ClusterPermission: Structure {
     /// What a role may do with keys.
     public enum Access: String, Choice {
-        /// Read them.
         case read = "Read"
-        /// Write them.
         case write = "Write"
-        /// Read and write them.
         case readWrite = "ReadWrite"
     }
 
-    /// What the role may do.
     public var access = Access.readWrite
     /// The key, if the permission is for one key.
     public var key: String?
     /// The prefix of the keys; empty for all keys.
     public var prefix: String?
 
-    /// Creates an empty permission.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ClusterPermission>] = [
         Field("access", \.access, "Read, Write or ReadWrite."),
         Field("key", \.key, "The key, if the permission is for one key."),

@@ -11,10 +11,8 @@ public struct ClusterTLS: Structure {
     /// Whether any server certificate is accepted; for tests only, Imported only.
     public var insecureSkipVerify = false
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ClusterTLS>] = [
         Field(
             "automatic", \.automatic,
@@ -38,21 +36,17 @@ public struct ClusterTLS: Structure {
 public struct ClusterTLSStatus: Structure {
     /// Whether the cluster has TLS without `spec.tls`, because members run on other machines than the controller's.
     public var required = false
-    /// The Secret with the certificates and addresses that clients need.
     public var clientSecret = ""
     /// The fingerprint of the authorities that members and clients trust; it changes while the authority is replaced.
     public var trust = ""
-    /// When the authority expires.
     public var authorityExpires: Timestamp?
     /// When the first certificate of a member or client expires.
     public var expires: Timestamp?
     /// What prevents the renewal; empty if nothing does.
     public var message = ""
 
-    /// Creates an empty status.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ClusterTLSStatus>] = [
         Field(
             "required", \.required,

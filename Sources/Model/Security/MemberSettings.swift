@@ -13,21 +13,16 @@ public enum MemberTLS: String, Choice {
 /// The spec says what users want for the cluster. These settings are stored for each member, and the controller changes
 /// them for one member at a time. A member that exits is therefore always restarted as it ran before.
 public struct MemberSettings: Structure {
-    /// The etcd version.
     public var version = ""
     /// The database size at which the member rejects writes; nil for etcd's default.
     public var quota: ByteCount?
-    /// Additional flags by name.
     public var args: [String: String] = [:]
-    /// The limits of processor time and memory.
     public var resources: ClusterResources?
-    /// The settings of etcd that have the same name for every version.
     public var tuning: ClusterTuning?
     /// The directory below which the write-ahead log is; nil for the data directory.
     public var walPath: String?
     /// Where the data is; nil for the disk.
     public var medium: StorageMedium?
-    /// Which connections the member accepts.
     public var tls = MemberTLS.off
     /// The fingerprint of the authorities that the member trusts; empty without TLS.
     public var trust = ""
@@ -45,10 +40,8 @@ public struct MemberSettings: Structure {
     /// The size of the member's files in memory at a full database, in bytes; 0 on the disk.
     public var sharedMemory: Int64 { medium == .memory ? ClusterStorage.sharedMemory(for: quota) : 0 }
 
-    /// Creates empty settings.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<MemberSettings>] = [
         Field("version", \.version, "The etcd version."),
         Field("quota", \.quota, "The database size at which the member rejects writes."),

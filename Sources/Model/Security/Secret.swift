@@ -1,29 +1,23 @@
 /// Confidential values that other records refer to (core/v1 `Secret`); documents contain them in base64.
 public struct Secret: Resource {
-    /// The description that `kubectl explain` shows.
     public static let summary =
         "Passwords, certificates and keys that other records refer to. They are stored encrypted."
-    /// The kind.
     public static let kind = Kind(
         group: "", version: "v1", name: "Secret", plural: "secrets", shortNames: [], isNamespaced: true,
         hasStatus: false, isConfidential: true)
     /// The annotation that, set to `false`, allows deletion of a Secret that other records need.
     public static let deletionProtection = "lodestone.dev/deletion-protection"
-    /// Standard object metadata.
     public var metadata = ObjectMeta()
     /// The values, in base64.
     public var data: [String: String] = [:]
     /// Values as plain text; they are encoded and moved into `data` when the record is written.
     public var stringData: [String: String] = [:]
-    /// The type of the Secret, as in Kubernetes.
     public var type = "Opaque"
     /// Whether the values can no longer be changed.
     public var immutable: Bool?
 
-    /// Creates an empty record.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<Secret>] = [
         Field("metadata", \.metadata, "Standard object metadata."),
         Field("data", \.data, "The values, each in base64."),
@@ -34,7 +28,6 @@ public struct Secret: Resource {
         Field("immutable", \.immutable, "Whether the values can no longer be changed."),
     ]
 
-    /// The columns of lists.
     public static let columns: [Column<Secret>] = [
         Column("Type", "The type of the Secret, as in Kubernetes.") { record in .string(record.type) },
         Column("Data", "The number of values.", type: .integer) { record in .integer(Int64(record.data.count)) },

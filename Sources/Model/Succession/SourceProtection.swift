@@ -1,32 +1,22 @@
 /// What protected the cluster whose data a copy has; the copy is compared with it.
 public struct SourceProtection: Structure {
-    /// The name of the source.
     public var name: String = ""
-    /// Whether it required TLS.
     public var tls: Bool = false
-    /// Whether its record named a user.
     public var auth: Bool = false
     /// Its quota; nil for etcd's default.
     public var quota: ByteCount?
-    /// The names of its additional flags.
     public var args: [String] = []
-    /// The labels that its machines had to have.
     public var hostSelector: [String: String] = [:]
     /// A client URL at which other machines reached it; empty if only its own machine did.
     public var networkEndpoint: String = ""
-    /// Whether it had a backup policy.
     public var backup: Bool = false
-    /// Whether its backups were encrypted.
     public var backupEncryption: Bool = false
-    /// Whether `spec.deletionProtection` was true.
     public var deletionProtection: Bool = false
-    /// Whether a migration still fills the copy, which takes the changes of the source's settings when it serves.
     public var isFollowed: Bool = false
 
     /// Creates the description of a source without protections.
     public init() {}
 
-    /// Describes a source.
     public init(_ settings: SourceSettings, named name: String) {
         let spec = settings.spec
         self.name = name
@@ -40,7 +30,6 @@ public struct SourceProtection: Structure {
         deletionProtection = spec.deletionProtection == true
     }
 
-    /// The fields.
     public static let fields: [Field<SourceProtection>] = [
         Field("name", \.name, "The name of the source."),
         Field("tls", \.tls, "Whether it required TLS."),

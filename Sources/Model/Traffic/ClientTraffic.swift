@@ -1,40 +1,29 @@
 /// The traffic of one client: a user or a certificate at one address.
 public struct ClientTraffic: Structure {
-    /// The user, or else the name in the certificate, or else the address.
     public var name: String = ""
-    /// The user who logged in with a password.
     public var user: String = ""
-    /// The common name in the certificate.
     public var certificateName: String = ""
     /// The IP address, without a port.
     public var address: String = ""
     /// The open connections; each counts for its last user.
     public var connections: Int = 0
-    /// The open watch and keep-alive streams.
     public var streams: Int = 0
-    /// The calls that wait for an answer.
     public var calls: Int = 0
     /// The calls among them that read a large or unknown range.
     public var lists: Int = 0
     /// The traffic in a second.
     public var perSecond: TrafficRates = TrafficRates()
-    /// The verb of most requests of the client.
     public var verb: TrafficVerb?
-    /// The prefix of most requests of the client.
     public var prefix: String = ""
     /// The verb that causes most bytes of the client.
     public var heavyVerb: TrafficVerb?
     /// The prefix that causes most bytes of the client.
     public var heavyPrefix: String = ""
-    /// The traffic of about the last minute.
     public var recent: ClientLevel = ClientLevel()
-    /// The traffic of about the last hour, in which abnormal traffic counts little.
     public var usual: ClientLevel = ClientLevel()
 
-    /// Creates an empty value.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ClientTraffic>] = [
         Field("name", \.name, "The user, or else the name in the certificate, or else the address."),
         Field("user", \.user, "The user who logged in with a password."),
@@ -58,15 +47,11 @@ public struct ClientTraffic: Structure {
 
 /// The average traffic of a client in one second.
 public struct ClientLevel: Structure {
-    /// The requests.
     public var requests: Double = 0
-    /// The size of requests, answers and watch events.
     public var bytes: Double = 0
 
-    /// Creates an empty value.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ClientLevel>] = [
         Field("requests", \.requests, "The requests."),
         Field("bytes", \.bytes, "The size of requests, answers and watch events."),

@@ -1,30 +1,21 @@
 /// The traffic at all gateways of a cluster, as the API serves it.
 public struct ClusterTraffic: Structure {
-    /// The name of the cluster.
     public var cluster: String = ""
-    /// The names of its gateways.
     public var gateways: [String] = []
-    /// The number of their instances.
     public var instances: Int = 0
     /// Why an instance did not answer, by its name; its traffic is missing.
     public var silent: [String: String] = [:]
-    /// The open connections of clients.
     public var connections: Int = 0
-    /// The open watches.
     public var watches: Int = 0
     /// Whether the names of keys are left out, because the user may not list keys.
     public var hidesKeys: Bool = false
     /// The traffic at the instances that answered; nil if none did.
     public var traffic: TrafficReport?
-    /// What the rules of the policy have limited since the start of the instances.
     public var limits: [TrafficRuleCount] = []
-    /// The findings of the gateways.
     public var findings: [Finding] = []
 
-    /// Creates an empty value.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<ClusterTraffic>] = [
         Field("cluster", \.cluster, "The name of the cluster."),
         Field("gateways", \.gateways, "The names of its gateways."),

@@ -45,7 +45,6 @@ public enum EtcdMethod: UInt8, CaseIterable, Sendable {
         }
     }
 
-    /// Finds the method of a path.
     public init(path: String) {
         var path = path
         self = path.withUTF8 { EtcdMethod(path: UnsafeRawBufferPointer($0)) }
@@ -62,7 +61,6 @@ public enum EtcdMethod: UInt8, CaseIterable, Sendable {
     /// The label `grpc_method` in etcd's metrics, such as `Range`.
     public var name: String { String(path.split(separator: "/").last ?? "") }
 
-    /// What the method does.
     @inlinable public var verb: TrafficVerb {
         switch self {
         case .range, .rangeStream: .range

@@ -1,43 +1,35 @@
 /// Limits for the requests that pass through a gateway.
 public struct EtcdTrafficPolicy: SpecifiedResource {
-    /// The description that `kubectl explain` shows.
     public static let summary: String =
         "Limits for the requests that pass through an EtcdGateway. By default it only shows what it would limit."
-    /// The kind.
     public static let kind: Kind = Kind(
         "EtcdTrafficPolicy", plural: "etcdtrafficpolicies", shortNames: ["etp"], reportsReady: true)
 
     @usableFromInline var parts: RecordParts<EtcdTrafficPolicySpec, EtcdTrafficPolicyStatus> = RecordParts()
 
-    /// Standard object metadata.
     @inlinable public var metadata: ObjectMeta {
         _read { yield parts.metadata.content }
         _modify { yield &parts.metadata.content }
     }
 
-    /// The gateway, the classes and the rules.
     @inlinable public var spec: EtcdTrafficPolicySpec {
         _read { yield parts.spec.content }
         _modify { yield &parts.spec.content }
     }
 
-    /// What each rule has done, written by the controller.
     @inlinable public var status: EtcdTrafficPolicyStatus {
         _read { yield parts.status.content }
         _modify { yield &parts.status.content }
     }
 
-    /// Creates an empty record.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EtcdTrafficPolicy>] = [
         Field("metadata", \.metadata, "Standard object metadata."),
         Field("spec", \.spec, "The gateway, the classes and the rules.", required: true),
         Field("status", \.status, "What each rule has done, written by the controller."),
     ]
 
-    /// The columns of lists.
     public static let columns: [Column<EtcdTrafficPolicy>] = [
         Column("Ready", "Whether all instances of the gateway apply the policy.") { record in
             .string((record.status.conditions[.ready]?.status ?? .unknown).rawValue)
@@ -94,24 +86,19 @@ public enum TrafficExemption: String, Choice {
 
 /// The gateway, the classes and the rules of a policy.
 public struct EtcdTrafficPolicySpec: Structure {
-    /// The gateway that applies the policy.
     public var gatewayRef: LocalReference = LocalReference()
     /// Whether the policy limits requests or only counts them.
     public var mode: TrafficMode = .observe
     /// The sets of keys that the policy never limits; nil for the default.
     public var exempt: [TrafficExemption]?
-    /// The limits that rules can name.
     public var classes: [TrafficClass] = []
-    /// Which requests get which class.
     public var rules: [TrafficRule] = []
 
-    /// Creates the default.
     public init() {}
 
     /// The sets of keys that the policy never limits.
     public var exemptions: [TrafficExemption] { exempt ?? [.kubernetes] }
 
-    /// The fields.
     public static let fields: [Field<EtcdTrafficPolicySpec>] = [
         Field("gatewayRef", \.gatewayRef, "The EtcdGateway that applies the policy.", required: true),
         Field(
@@ -153,19 +140,13 @@ public struct EtcdTrafficPolicySpec: Structure {
 
 /// What the rules of a policy have done.
 public struct EtcdTrafficPolicyStatus: Structure {
-    /// The counts of each rule.
     public var rules: [TrafficRuleStatus] = []
-    /// When the counts last changed.
     public var countedTime: Timestamp?
-    /// The generation of the spec that the status is based on.
     public var observedGeneration: Int64?
-    /// The conditions of the policy.
     public var conditions: [Condition] = []
 
-    /// Creates an empty status.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EtcdTrafficPolicyStatus>] = [
         Field(
             "rules", \.rules,
@@ -184,9 +165,7 @@ public struct EtcdTrafficPolicyStatus: Structure {
 
 /// What one rule has done in all instances of its gateway.
 public struct TrafficRuleStatus: Structure {
-    /// The name of the rule.
     public var name: String = ""
-    /// The number of requests that the rule applied to.
     public var matched: Int64 = 0
     /// The number of requests that passed after a wait; nil in the mode Observe.
     public var delayed: Int64?
@@ -199,10 +178,8 @@ public struct TrafficRuleStatus: Structure {
     /// The clients whose requests were last limited, at most one for each instance.
     public var lastClients: [String] = []
 
-    /// Creates empty counts.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<TrafficRuleStatus>] = [
         Field("name", \.name, "The name of the rule."),
         Field("matched", \.matched, "The number of requests that the rule applied to."),

@@ -2,19 +2,14 @@
 public struct KeyTraffic: Structure {
     /// The key, the start of the range or the prefix; a long name ends with an ellipsis.
     public var key: String = ""
-    /// Whether the requests name a range that starts at the key.
     public var isRange: Bool = false
-    /// The verb of the requests.
     public var verb: TrafficVerb = .other
-    /// The client that sent most of the requests.
     public var client: String = ""
     /// The traffic in a second.
     public var perSecond: TrafficRates = TrafficRates()
 
-    /// Creates an empty value.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<KeyTraffic>] = [
         Field("key", \.key, "The key, the start of the range or the prefix; a long name ends with an ellipsis."),
         Field("isRange", \.isRange, "Whether the requests name a range that starts at the key."),

@@ -32,7 +32,6 @@ public struct TrafficAddress: Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    /// Whether this is an IPv4 address.
     public var isIPv4: Bool { high == 0 && low >> 32 == 0xffff }
 
     /// The address as text: `10.0.0.7`, `fd00::7`.
@@ -61,15 +60,12 @@ public struct TrafficNetwork: FieldValue {
         bits = 128 - width + length
     }
 
-    /// Whether the address is in the range.
     public func contains(_ address: TrafficAddress) -> Bool {
         (address.high ^ base.high) >> max(0, 64 - bits) == 0 && (address.low ^ base.low) >> (128 - bits) == 0
     }
 
-    /// Text.
     public static var schema: Schema { Schema(.string(oneOf: [], format: nil), example: "10.0.0.0/8") }
 
-    /// Decodes an address or a network.
     public static func decode(_ value: Value, _ decoding: inout Decoding) -> TrafficNetwork? {
         guard let text = String.decode(value, &decoding) else { return nil }
         if let network = TrafficNetwork(text) { return network }
@@ -77,6 +73,5 @@ public struct TrafficNetwork: FieldValue {
         return nil
     }
 
-    /// The text.
     public var encoded: Value { .string(text) }
 }

@@ -2,19 +2,14 @@
 public struct TrafficAnalysis: Structure {
     /// The number of names by which keys are grouped; nil for the resources of Kubernetes, or else two names.
     public var prefixDepth: Int?
-    /// A request that takes this long is listed.
     public var slow: Duration = .milliseconds(100)
-    /// A request or an answer of this size is listed.
     public var large: ByteCount = .mebibytes(1)
     /// A prefix without a read for this time is unread.
     public var coldAfter: Duration = .seconds(168 * 3600)
-    /// When the traffic of a client is a finding.
     public var growth: TrafficGrowthLimits = TrafficGrowthLimits()
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<TrafficAnalysis>] = [
         Field(
             "prefixDepth", \.prefixDepth,
@@ -39,13 +34,10 @@ public struct TrafficGrowthLimits: Structure {
     public var requestsPerSecond: Int = 200
     /// Fewer bytes are no finding.
     public var bytesPerSecond: ByteCount = .mebibytes(10)
-    /// How long a new instance learns the usual traffic.
     public var learnFor: Duration = .seconds(600)
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<TrafficGrowthLimits>] = [
         Field("factor", \.factor, "How many times its usual traffic a client must cause.", .range(2...1_000_000)),
         Field(

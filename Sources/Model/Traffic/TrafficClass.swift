@@ -1,6 +1,5 @@
 /// The limits that each bucket of a rule gets; a class without any lets its requests pass.
 public struct TrafficClass: Structure {
-    /// The name that rules use.
     public var name: String = ""
     /// The requests per second; nil for no limit.
     public var rate: Double?
@@ -10,13 +9,11 @@ public struct TrafficClass: Structure {
     public var maxInFlight: Int?
     /// The bytes of requests and answers per second; nil for no limit.
     public var bytesPerSecond: ByteCount?
-    /// How long a request waits before it is rejected.
     public var maxWait: Duration = .seconds(5)
 
     /// Creates a class without limits.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<TrafficClass>] = [
         Field("name", \.name, "The name that rules use. A class with only a name limits nothing.", required: true),
         Field(

@@ -1,24 +1,16 @@
 /// The traffic in one second, averaged over a window.
 public struct TrafficRates: Structure {
-    /// The requests that arrived, with the messages of streams.
     public var requests: Double = 0
-    /// The calls that ended.
     public var answers: Double = 0
-    /// The calls that ended with an error.
     public var errors: Double = 0
-    /// The size of the requests.
     public var requestBytes: Double = 0
-    /// The size of the answers and of watch events.
     public var responseBytes: Double = 0
-    /// The keys in the ranges that were read or deleted.
     public var scannedKeys: Double = 0
     /// The time that the ended calls took together; divided by answers, their mean latency.
     public var waitSeconds: Double = 0
 
-    /// Creates an empty value.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<TrafficRates>] = [
         Field("requests", \.requests, "The requests that arrived, with the messages of streams."),
         Field("answers", \.answers, "The calls that ended."),
@@ -45,7 +37,6 @@ extension TrafficRates {
     /// a processor, a scanned key 0.3 µs, and a byte 4 ns.
     public var load: Double { requests * 60e-6 + scannedKeys * 0.3e-6 + bytes * 4e-9 }
 
-    /// Adds other traffic.
     public mutating func add(_ other: TrafficRates) {
         requests += other.requests
         answers += other.answers

@@ -2,17 +2,13 @@
 public struct TrafficReads: Structure {
     /// The time since which no read is missing; nil for the reads that other instances have seen.
     public var since: Timestamp?
-    /// The time of the record.
     public var until: Timestamp = Timestamp(secondsSinceEpoch: 0)
-    /// The Range calls that members have answered since the start of the process.
     public var ranges: Int64 = 0
     /// The prefixes, in no order.
     public var prefixes: [PrefixReads] = []
 
-    /// Creates an empty value.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<TrafficReads>] = [
         Field(
             "since", \.since,
@@ -25,19 +21,13 @@ public struct TrafficReads: Structure {
 
 /// The last read of the keys with one prefix.
 public struct PrefixReads: Structure {
-    /// The prefix.
     public var prefix: EtcdKey = EtcdKey()
-    /// Whether the reads also covered all longer prefixes.
     public var isWide: Bool = false
-    /// The last read.
     public var read: Timestamp?
-    /// The last time at which a watch was open.
     public var watched: Timestamp?
 
-    /// Creates an empty value.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<PrefixReads>] = [
         Field("prefix", \.prefix, "The prefix."),
         Field("isWide", \.isWide, "Whether the reads also covered all longer prefixes."),

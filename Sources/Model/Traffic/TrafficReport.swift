@@ -2,13 +2,10 @@
 ///
 /// Names of keys and clients are text in which bytes that are not printable are written as `\xNN`.
 public struct TrafficReport: Structure {
-    /// When the figures were taken.
     public var time: Timestamp = Timestamp(secondsSinceEpoch: 0)
-    /// The time before it over which the rates are averaged.
     public var window: Duration = .zero
     /// The number of names by which resources are grouped; nil for the default grouping.
     public var prefixDepth: Int?
-    /// Whether the instances have run long enough to know the usual traffic of clients.
     public var knowsUsual: Bool = false
     /// The traffic in a second.
     public var perSecond: TrafficRates = TrafficRates()
@@ -16,23 +13,17 @@ public struct TrafficReport: Structure {
     public var clients: [ClientTraffic] = []
     /// The traffic by verb and prefix, what keeps etcd busiest first.
     public var resources: [KeyTraffic] = []
-    /// The keys and ranges with the most reads.
     public var readKeys: [KeyTraffic] = []
-    /// The keys and ranges with the most writes and deletions.
     public var writtenKeys: [KeyTraffic] = []
-    /// The members, by name.
     public var members: [MemberTraffic] = []
     /// The latest slow requests, newest first.
     public var slowRequests: [NotableRequest] = []
     /// The latest large requests and answers, newest first.
     public var largeRequests: [NotableRequest] = []
-    /// The counters since the start of the instances, by verb.
     public var totals: [VerbTotals] = []
 
-    /// Creates an empty value.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<TrafficReport>] = [
         Field("time", \.time, "When the figures were taken."),
         Field("window", \.window, "The time before it over which the rates are averaged."),

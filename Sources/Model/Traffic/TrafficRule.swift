@@ -1,10 +1,7 @@
 /// Which requests get the limits of a class; a request must meet everything that the rule names.
 public struct TrafficRule: Structure {
-    /// The name in the status and in metrics.
     public var name: String = ""
-    /// Of the matching rules, the one with the highest priority applies.
     public var priority: Int = 0
-    /// The name of the class.
     public var className: String = ""
     /// The prefix of the keys; empty for all keys.
     public var prefix: String = ""
@@ -12,15 +9,12 @@ public struct TrafficRule: Structure {
     public var verbs: [TrafficVerb] = []
     /// The clients; empty for all.
     public var clients: TrafficClientSelector = TrafficClientSelector()
-    /// The conditions under which the rule applies.
     public var when: TrafficConditions = TrafficConditions()
-    /// How the requests are divided into buckets.
     public var bucketPer: TrafficBuckets = TrafficBuckets()
 
     /// Creates a rule that matches all reads and writes of keys.
     public init() {}
 
-    /// The verbs that name keys.
     private static let keyVerbs: [TrafficVerb] = [.range, .put, .deleteRange, .txn]
     /// The verbs that a rule can limit; the others keep clients and the cluster alive, or wait without end.
     package static let limitedVerbs: [TrafficVerb] = keyVerbs + [.leaseRead, .leaseRevoke, .authenticate]
@@ -30,7 +24,6 @@ public struct TrafficRule: Structure {
         !verbs.isEmpty ? verbs : when.quotaUsedPercent != nil ? [.put] : Self.keyVerbs
     }
 
-    /// The fields.
     public static let fields: [Field<TrafficRule>] = [
         Field("name", \.name, "The name in the status and in metrics.", required: true),
         Field(
@@ -93,20 +86,15 @@ public struct TrafficRule: Structure {
 
 /// The clients of a rule; a client must be in one of the lists.
 public struct TrafficClientSelector: Structure {
-    /// The etcd users.
     public var users: [String] = []
-    /// The common names of client certificates.
     public var certificateNames: [String] = []
-    /// The addresses and networks.
     public var networks: [TrafficNetwork] = []
 
-    /// Creates a selector of all clients.
     public init() {}
 
     /// Whether all clients are selected.
     public var isEmpty: Bool { users.isEmpty && certificateNames.isEmpty && networks.isEmpty }
 
-    /// The fields.
     public static let fields: [Field<TrafficClientSelector>] = [
         Field(
             "users", \.users, "The etcd users, who log in with a password or a certificate.", .atMost(100), names),
@@ -121,11 +109,8 @@ public struct TrafficClientSelector: Structure {
 
 /// The conditions under which a rule applies.
 public struct TrafficConditions: Structure {
-    /// The range recently had more keys than this.
     public var scannedKeys: Int64?
-    /// A recent answer for the same keys was larger than this.
     public var responseBytes: ByteCount?
-    /// A recent answer for the same keys took longer than this.
     public var latency: Duration?
     /// The database uses at least this part of its quota.
     public var quotaUsedPercent: Int?
@@ -136,7 +121,6 @@ public struct TrafficConditions: Structure {
     /// Whether a condition depends on recent answers.
     public var usesAnswers: Bool { scannedKeys != nil || responseBytes != nil || latency != nil }
 
-    /// The fields.
     public static let fields: [Field<TrafficConditions>] = [
         Field(
             "scannedKeys", \.scannedKeys,
@@ -157,13 +141,10 @@ public struct TrafficConditions: Structure {
 public struct TrafficBuckets: Structure {
     /// The number of a key's first segments that select its bucket; nil if keys select none.
     public var prefixDepth: Int?
-    /// Whether each client has its own buckets.
     public var client: Bool = false
 
-    /// Creates one bucket for all.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<TrafficBuckets>] = [
         Field(
             "prefixDepth", \.prefixDepth,

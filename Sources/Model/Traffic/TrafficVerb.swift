@@ -6,21 +6,15 @@ public enum TrafficVerb: String, Choice {
     case put = "Put"
     /// A deletion of one key or a range.
     case deleteRange = "DeleteRange"
-    /// A transaction.
     case txn = "Txn"
-    /// A watch.
     case watch = "Watch"
     /// A compaction of the history.
     case compact = "Compact"
-    /// The creation of a lease.
     case leaseGrant = "LeaseGrant"
-    /// The revocation of a lease.
     case leaseRevoke = "LeaseRevoke"
-    /// The renewal of a lease.
     case leaseKeepAlive = "LeaseKeepAlive"
     /// A read of one lease or of the list of leases.
     case leaseRead = "LeaseRead"
-    /// A login.
     case authenticate = "Authenticate"
     /// A call about users and roles.
     case auth = "Auth"

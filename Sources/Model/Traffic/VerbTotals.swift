@@ -1,31 +1,21 @@
 /// The counters of one verb since the start of an instance of a gateway.
 public struct VerbTotals: Structure {
-    /// The verb.
     public var verb: TrafficVerb = .other
-    /// The requests, with the messages of streams.
     public var requests: Int64 = 0
-    /// The calls that ended with an error.
     public var errors: Int64 = 0
-    /// The calls among them that ended as Unavailable.
     public var unavailable: Int64 = 0
-    /// The size of the requests.
     public var requestBytes: Int64 = 0
-    /// The size of the answers and of watch events.
     public var responseBytes: Int64 = 0
-    /// The keys in the ranges that were read or deleted.
     public var scannedKeys: Int64 = 0
-    /// The time that the ended calls took together.
     public var waitSeconds: Double = 0
     /// The ended calls that took up to 1, 4, 16, 64, 256, 1024 and 4096 ms, and longer; each counts once.
     public var latencies: [Int64] = []
 
-    /// Creates an empty value.
     public init() {}
 
     /// The upper bounds of `latencies` in seconds; the last count has none.
     public static let latencyBounds: [Double] = [0.001, 0.004, 0.016, 0.064, 0.256, 1.024, 4.096]
 
-    /// The fields.
     public static let fields: [Field<VerbTotals>] = [
         Field("verb", \.verb, "The verb."),
         Field("requests", \.requests, "The requests, with the messages of streams."),

@@ -10,19 +10,14 @@ public struct ClusterTrends: Structure {
         /// The value, in the unit of its metric.
         public var value: Double
 
-        /// Creates a point.
         public init(time: Timestamp, value: Double) { (self.time, self.value) = (time, value) }
     }
 
-    /// The namespace of the cluster.
     public var namespace: String = ""
-    /// The name of the cluster.
     public var cluster: String = ""
     /// When the first step begins.
     public var start: Timestamp = Timestamp(secondsSinceEpoch: 0)
-    /// The time of one value.
     public var step: Duration = .seconds(60)
-    /// The series, by the name of their metric.
     public var series: [String: TrendSeries] = [:]
     /// The changes that the controller made in this time, oldest first.
     public var marks: [TrendMark] = []
@@ -32,13 +27,11 @@ public struct ClusterTrends: Structure {
     /// Creates trends without values.
     public init() {}
 
-    /// Creates trends.
     public init(start: Timestamp, step: Duration, _ series: [TrendMetric: [Double?]], marks: [TrendMark] = []) {
         (self.start, self.step, self.marks) = (start, step, marks)
         for (metric, values) in series { self[metric] = values }
     }
 
-    /// The fields.
     public static let fields: [Field<ClusterTrends>] = [
         Field("namespace", \.namespace, "The namespace of the cluster."),
         Field("cluster", \.cluster, "The name of the cluster."),

@@ -1,23 +1,17 @@
 /// A change that the controller made to a cluster, which may explain a change of its figures.
 public struct TrendMark: Structure {
-    /// When the change began.
     public var time: Timestamp = Timestamp(secondsSinceEpoch: 0)
-    /// When the controller last worked on the change.
     public var end: Timestamp = Timestamp(secondsSinceEpoch: 0)
-    /// What the change was made for: a cause of ``ClusterAction``, `Restore` or `Recovery`.
     public var cause: String = ""
     /// What was changed first.
     public var message: String = ""
 
-    /// Creates an empty mark.
     public init() {}
 
-    /// Creates a mark.
     public init(_ cause: String, _ message: String, at time: Timestamp, until end: Timestamp? = nil) {
         (self.time, self.end, self.cause, self.message) = (time, end ?? time, cause, message)
     }
 
-    /// The fields.
     public static let fields: [Field<TrendMark>] = [
         Field("time", \.time, "When the change began."),
         Field("end", \.end, "When the controller last worked on the change."),

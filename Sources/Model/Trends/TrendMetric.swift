@@ -44,9 +44,7 @@ public enum TrendMetric: String, Choice {
     public enum Combination: Sendable {
         /// The mean of the known values.
         case mean
-        /// The largest known value.
         case largest
-        /// The smallest known value.
         case smallest
         /// The sum of the known values.
         case sum

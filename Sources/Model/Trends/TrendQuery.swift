@@ -5,11 +5,9 @@ public struct TrendQuery: Sendable, Equatable {
     /// How long the values of hours are kept.
     public static let hoursKept: Duration = .seconds(30 * 86400)
 
-    /// The length of the time.
     public let range: Duration
     /// The time of one value: whole minutes, or whole hours for a range of more than a day.
     public let step: Duration
-    /// The metrics.
     public let metrics: [TrendMetric]
 
     /// Creates a query; a range or step that is not available becomes the next one that is.

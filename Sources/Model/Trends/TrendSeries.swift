@@ -3,7 +3,6 @@ public struct TrendSeries: FieldValue {
     /// The values; nil, and `null` in documents, where a value is unknown.
     public var values: [Double?]
 
-    /// Creates a series.
     public init(_ values: [Double?]) { self.values = values }
 
     /// A list of numbers and nulls.

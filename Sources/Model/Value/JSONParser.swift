@@ -7,7 +7,6 @@ public struct JSONError: Error, Sendable, Equatable, CustomStringConvertible {
     /// The byte within the line, from 1.
     public let column: Int
 
-    /// The position and the problem.
     public var description: String { "line \(line), column \(column): \(reason)" }
 }
 

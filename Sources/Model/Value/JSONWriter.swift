@@ -1,4 +1,3 @@
-/// Encodes values as JSON.
 struct JSONWriter {
     private(set) var bytes: [UInt8] = []
     private let isPretty: Bool

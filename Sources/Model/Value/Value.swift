@@ -2,9 +2,7 @@
 ///
 /// Manifests, the store and the API exchange records in this form.
 public enum Value: Sendable, Equatable {
-    /// The JSON literal `null`.
     case null
-    /// A JSON boolean.
     case bool(Bool)
     /// A JSON number without fraction or exponent that fits 64 bits.
     case integer(Int64)
@@ -12,9 +10,7 @@ public enum Value: Sendable, Equatable {
     case double(Double)
     /// A JSON number as it was written; only ``init(exactJSON:)`` creates it.
     case numeral(String)
-    /// A JSON string.
     case string(String)
-    /// A JSON array.
     case array([Value])
     /// A JSON object, its members in the order they were written.
     case object(Members)
@@ -48,7 +44,6 @@ extension Value {
             values = members.map(\.value)
         }
 
-        /// The number of members.
         public var count: Int { keys.count }
 
         /// Whether the object has no members.
@@ -131,15 +126,10 @@ extension Value {
 extension Value: ExpressibleByStringLiteral, ExpressibleByIntegerLiteral, ExpressibleByBooleanLiteral,
     ExpressibleByArrayLiteral, ExpressibleByDictionaryLiteral, ExpressibleByNilLiteral
 {
-    /// Creates a JSON string.
     public init(stringLiteral value: String) { self = .string(value) }
-    /// Creates a JSON number.
     public init(integerLiteral value: Int64) { self = .integer(value) }
-    /// Creates a JSON boolean.
     public init(booleanLiteral value: Bool) { self = .bool(value) }
-    /// Creates a JSON array.
     public init(arrayLiteral elements: Value...) { self = .array(elements) }
-    /// Creates the JSON null.
     public init(nilLiteral: ()) { self = .null }
     /// Creates a JSON object; a name given twice keeps its last value.
     public init(dictionaryLiteral elements: (String, Value)...) {

@@ -5,15 +5,11 @@ public struct ChangeAuthor: Structure {
     /// The value of the annotation with which a user becomes the author.
     public static let takeOver: String = "me"
 
-    /// The user's name.
     public var user: String = ""
-    /// The user's groups.
     public var groups: [String] = []
     /// The name of the user's AccessToken; empty for another credential.
     public var token: String = ""
-    /// The uid of that AccessToken.
     public var tokenUID: String = ""
-    /// When the user's client certificate expires.
     public var expires: Timestamp?
 
     /// Creates an author without a name.
@@ -29,7 +25,6 @@ public struct ChangeAuthor: Structure {
     /// The value of the annotation.
     public var text: String { encoded.json }
 
-    /// The fields.
     public static let fields: [Field<ChangeAuthor>] = [
         Field("user", \.user, "The user's name.", required: true, .nonEmpty),
         Field("groups", \.groups, "The user's groups."),
@@ -41,7 +36,6 @@ public struct ChangeAuthor: Structure {
 
 /// A change of a cluster's spec that passes the same checks as a request of its author.
 package struct AuthoredWrite: Sendable, Equatable {
-    /// The answer of the API.
     package enum Answer: Sendable, Equatable {
         /// The write was made, or would be; with the warnings that a client gets.
         case accepted([String])
@@ -59,9 +53,7 @@ package struct AuthoredWrite: Sendable, Equatable {
         case unavailable(String)
     }
 
-    /// The namespace of the cluster.
     package let namespace: String
-    /// The name of the cluster.
     package let name: String
     /// The uid that the cluster must have.
     package let uid: String
@@ -76,6 +68,5 @@ package struct AuthoredWrite: Sendable, Equatable {
         self.patch = patch
     }
 
-    /// The namespace and the name of the cluster.
     package var cluster: String { "\(namespace)/\(name)" }
 }

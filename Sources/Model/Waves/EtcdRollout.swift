@@ -2,12 +2,10 @@
 ///
 /// ``ClusterRolloutStatus`` is something else: the restart of one cluster's members with other settings.
 public struct EtcdRollout: SpecifiedResource {
-    /// The description that `kubectl explain` shows.
     public static let summary: String =
         "One change of many clusters, in waves: another etcd version, or a patch of the spec. It stops when changed "
         + "clusters get new findings, get slower or fail their clients, and it changes only clusters that its author "
         + "may change."
-    /// The kind.
     public static let kind: Kind = Kind("EtcdRollout", plural: "etcdrollouts", shortNames: ["er"], reportsReady: true)
     /// The label of a cluster with a whole number: waves by percentage take clusters with lower numbers first.
     public static let importanceLabel: String = "lodestone.dev/importance"
@@ -16,35 +14,29 @@ public struct EtcdRollout: SpecifiedResource {
 
     @usableFromInline var parts: RecordParts<EtcdRolloutSpec, EtcdRolloutStatus> = RecordParts()
 
-    /// Standard object metadata.
     @inlinable public var metadata: ObjectMeta {
         _read { yield parts.metadata.content }
         _modify { yield &parts.metadata.content }
     }
 
-    /// The clusters, the change and the waves.
     @inlinable public var spec: EtcdRolloutSpec {
         _read { yield parts.spec.content }
         _modify { yield &parts.spec.content }
     }
 
-    /// The progress, written by the controller.
     @inlinable public var status: EtcdRolloutStatus {
         _read { yield parts.status.content }
         _modify { yield &parts.status.content }
     }
 
-    /// Creates an empty record.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EtcdRollout>] = [
         Field("metadata", \.metadata, "Standard object metadata."),
         Field("spec", \.spec, "The clusters, the change and the waves.", required: true),
         Field("status", \.status, "The progress, written by the controller."),
     ]
 
-    /// The columns of lists.
     public static let columns: [Column<EtcdRollout>] = [
         Column("Phase", "The phase of the rollout.") { .string($0.status.phase.rawValue) },
         Column("Change", "The etcd version, and the fields that the patch changes.") { .string($0.spec.change.gist) },
@@ -96,29 +88,19 @@ public struct EtcdRolloutSpec: Structure {
     public var selector: [String: String] = [:]
     /// The namespaces of the clusters: the rollout's own if there are none, and all for `*`.
     public var namespaces: [String] = []
-    /// What the clusters get.
     public var change: FleetChange = FleetChange()
-    /// The groups of clusters, in their order.
     public var waves: [Wave] = []
-    /// When the rollout stops by itself.
     public var stopWhen: WaveStopRules = WaveStopRules()
-    /// The names of the waves that are approved.
     public var approved: [String] = []
-    /// The clusters that are left out, as `NAME` or `NAMESPACE/NAME`.
     public var skip: [String] = []
-    /// The number of the last stop after which the rollout may continue.
     public var acceptedStop: Int?
     /// Whether no further cluster is changed for now.
     public var paused: Bool = false
-    /// Whether the rollout ends permanently.
     public var aborted: Bool = false
-    /// Whether the changed clusters get their former values back.
     public var revert: Bool = false
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<EtcdRolloutSpec>] = [
         Field(
             "selector", \.selector,

@@ -1,4 +1,3 @@
-/// The phase of an ``EtcdRollout``.
 public enum FleetRolloutPhase: String, Choice {
     /// The controller has not selected the clusters yet.
     case pending = "Pending"
@@ -25,42 +24,29 @@ public enum FleetRolloutPhase: String, Choice {
     public var isFinal: Bool { self == .completed || self == .aborted || self == .reverted }
 }
 
-/// The progress of an ``EtcdRollout``.
 public struct EtcdRolloutStatus: Structure {
-    /// The phase.
     public var phase: FleetRolloutPhase = .pending
-    /// The reason for the phase, in one word.
     public var reason: String = ""
-    /// What the rollout does or waits for.
     public var message: String = ""
-    /// The generation of the spec that the status is based on.
     public var observedGeneration: Int64?
     /// The name of the present wave; empty after the last one.
     public var wave: String = ""
-    /// The numbers of clusters by their state.
     public var counts: WaveCounts = WaveCounts()
-    /// When the clusters were selected.
     public var startTime: Timestamp?
     /// Since when the rollout waits for clusters or evidence without any progress.
     public var stalledTime: Timestamp?
-    /// When the rollout ended.
     public var completionTime: Timestamp?
-    /// The last time that the rollout stopped by itself.
     public var stop: WaveStop?
-    /// The waves with their clusters.
     public var waves: [WaveStatus] = []
     /// The merge patches that undo the change, each once.
     public var formerValues: [Value] = []
-    /// The conditions.
     public var conditions: [Condition] = []
 
-    /// Creates an empty status.
     public init() {}
 
     /// The clusters of all waves, in their order.
     public var clusters: [WaveCluster] { waves.flatMap(\.clusters) }
 
-    /// The fields.
     public static let fields: [Field<EtcdRolloutStatus>] = [
         Field("phase", \.phase, "The phase of the rollout."),
         Field("reason", \.reason, "The reason for the phase, in one word for programs."),
@@ -81,29 +67,18 @@ public struct EtcdRolloutStatus: Structure {
 
 /// The numbers of a rollout's clusters by their state.
 public struct WaveCounts: Structure {
-    /// All selected clusters.
     public var total: Int = 0
-    /// The clusters that wait for their turn.
     public var pending: Int = 0
-    /// The clusters that are being changed or reverted.
     public var changing: Int = 0
-    /// The clusters that the rollout has changed.
     public var changed: Int = 0
-    /// The clusters that had the change already.
     public var unchanged: Int = 0
-    /// The clusters whose change failed.
     public var failed: Int = 0
-    /// The clusters that are left out.
     public var skipped: Int = 0
-    /// The clusters in which a user's edit has won.
     public var edited: Int = 0
-    /// The clusters that have their former values again.
     public var reverted: Int = 0
 
-    /// Creates zeros.
     public init() {}
 
-    /// Counts clusters.
     public init(_ clusters: some Sequence<WaveCluster>) {
         for cluster in clusters {
             total += 1
@@ -134,7 +109,6 @@ public struct WaveCounts: Structure {
             ? "no clusters" : byState.filter { $0.count > 0 }.map { "\($0.count) \($0.state)" }.joined(separator: ", ")
     }
 
-    /// The fields.
     public static let fields: [Field<WaveCounts>] = [
         Field("total", \.total, "All selected clusters."),
         Field("pending", \.pending, "The clusters that wait for their turn."),
@@ -150,23 +124,15 @@ public struct WaveCounts: Structure {
 
 /// Why an ``EtcdRollout`` has stopped by itself.
 public struct WaveStop: Structure {
-    /// How often the rollout has stopped.
     public var number: Int = 0
-    /// When it stopped.
     public var time: Timestamp?
-    /// The reason, in one word.
     public var reason: String = ""
-    /// The cluster that caused the stop, as `NAMESPACE/NAME`.
     public var cluster: String = ""
-    /// What happened to that cluster, with figures.
     public var message: String = ""
-    /// When a user let the rollout continue.
     public var acceptedTime: Timestamp?
 
-    /// Creates an empty stop.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<WaveStop>] = [
         Field("number", \.number, "How often the rollout has stopped; spec.acceptedStop names it to continue."),
         Field("time", \.time, "When the rollout stopped."),

@@ -1,8 +1,6 @@
 /// What an ``EtcdRollout`` changes in the spec of each cluster.
 public struct FleetChange: Structure {
-    /// The etcd version.
     public var version: String?
-    /// A JSON merge patch of the spec.
     public var patch: Value?
 
     /// The fields of a cluster that a patch cannot contain, with the reasons.
@@ -12,10 +10,8 @@ public struct FleetChange: Structure {
         ("hibernated", "a hibernated cluster cannot be observed"),
     ]
 
-    /// Creates an empty change.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<FleetChange>] = [
         Field(
             "version", \.version,

@@ -1,12 +1,9 @@
 /// A group of clusters that an ``EtcdRollout`` changes and observes before it changes the next group.
 public struct Wave: Structure {
-    /// The name.
     public var name: String = ""
-    /// The labels of its clusters.
     public var selector: [String: String] = [:]
     /// The share of the clusters without a wave by label that this wave and the earlier ones cover.
     public var percent: Int?
-    /// How many clusters change at the same time.
     public var atOnce: Int = 1
     /// How long the changed clusters must be observed to be well before the next wave begins.
     public var soak: Duration = .seconds(900)
@@ -24,12 +21,10 @@ public struct Wave: Structure {
     /// Creates a wave with all remaining clusters.
     public init() {}
 
-    /// Creates a wave by percentage.
     public init(name: String, percent: Int?, atOnce: Int) {
         (self.name, self.percent, self.atOnce) = (name, percent, atOnce)
     }
 
-    /// The fields.
     public static let fields: [Field<Wave>] = [
         Field("name", \.name, "The name; wave-1, wave-2 and so on if not given."),
         Field(
@@ -83,7 +78,6 @@ public struct Wave: Structure {
 public struct WaveStopRules: Structure {
     /// How long a changed cluster must be worse than before.
     public var lasting: Duration = .seconds(60)
-    /// The codes of findings that stop nothing.
     public var ignoredFindings: [FindingCode] = []
     /// By how many percent reads must be slower than before.
     public var slowerPercent: Int = 100
@@ -94,10 +88,8 @@ public struct WaveStopRules: Structure {
     /// By how many percent the rate of writes must fall.
     public var fewerWritesPercent: Int = 90
 
-    /// Creates the default.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<WaveStopRules>] = [
         Field(
             "lasting", \.lasting,

@@ -6,13 +6,11 @@ public struct WaveClients: Structure {
     public var failedWritesPercent: Int?
     /// The fewest writes within `window`; nil if clients did not write regularly, or do so again since the change.
     public var writes: Int64?
-    /// A time in which the clients always wrote several times.
     public var window: Duration?
 
     /// Creates a value without figures.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<WaveClients>] = [
         Field("failedReadsPercent", \.failedReadsPercent, "The share of the reads that failed."),
         Field("failedWritesPercent", \.failedWritesPercent, "The share of the writes that failed."),

@@ -1,22 +1,17 @@
 /// The progress of one wave of an ``EtcdRollout``.
 public struct WaveStatus: Structure {
-    /// The name.
     public var name: String = ""
     /// When its first cluster began to change.
     public var startTime: Timestamp?
-    /// How long its changed clusters were observed to be well.
     public var soaked: Duration?
     /// When they were last observed to be well; nil while evidence is missing.
     public var observedTime: Timestamp?
-    /// When the wave passed.
     public var completionTime: Timestamp?
     /// The clusters, the least important first.
     public var clusters: [WaveCluster] = []
 
-    /// Creates an empty status.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<WaveStatus>] = [
         Field("name", \.name, "The name of the wave."),
         Field("startTime", \.startTime, "When the first cluster began to change."),
@@ -39,7 +34,6 @@ public enum WaveClusterState: String, Choice {
     case unchanged = "Unchanged"
     /// Its members could not follow the spec.
     case failed = "Failed"
-    /// It is left out.
     case skipped = "Skipped"
     /// A user changed the same fields after the rollout began, and that edit stays.
     case edited = "Edited"
@@ -51,15 +45,11 @@ public enum WaveClusterState: String, Choice {
 
 /// One cluster of a wave; most fields are empty most of the time, so that a large rollout stays small.
 public struct WaveCluster: Structure {
-    /// The cluster, as `NAMESPACE/NAME`.
     public var name: String = ""
     /// The first eight characters of its uid.
     public var uid: String = ""
-    /// Its state.
     public var state: WaveClusterState = .pending
-    /// Why it waits, is left out or has failed, in one word.
     public var reason: String = ""
-    /// The details of the reason.
     public var message: String = ""
     /// The index of its patch in `formerValues`; a skipped or edited cluster has it only if it had the change.
     public var former: Int?
@@ -67,28 +57,23 @@ public struct WaveCluster: Structure {
     public var generation: Int64?
     /// When it was first seen running with the change.
     public var changedTime: Timestamp?
-    /// The codes of its findings before the change, and of accepted ones.
     public var findings: [FindingCode] = []
     /// The unexpected restarts of its members when it was changed; nil for none.
     public var restarts: Int64?
     /// The time of a linearizable read before the present wave, in microseconds.
     public var readMicroseconds: Int64?
-    /// How its clients were served before the change, until its wave has passed.
     public var clients: WaveClients?
-    /// Since when it is worse than before.
     public var worseTime: Timestamp?
     /// The etcd versions from its present one to the wanted one; only in a dry run.
     public var path: [String] = []
     /// The warnings for its change; only in a dry run.
     public var warnings: [String] = []
 
-    /// Creates an empty entry.
     public init() {}
 
     /// Whether the rollout had changed the cluster before it was skipped or edited, so that a revert leaves it out.
     public var isLeftChanged: Bool { former != nil && (state == .skipped || state == .edited) }
 
-    /// The fields.
     public static let fields: [Field<WaveCluster>] = [
         Field("name", \.name, "The cluster, as NAMESPACE/NAME."),
         Field("uid", \.uid, "The first eight characters of the cluster's uid."),

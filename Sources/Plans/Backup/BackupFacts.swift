@@ -39,7 +39,6 @@ package enum BackupJob: Sendable {
     case removal
 }
 
-/// What is done for a backup.
 package enum BackupEffect: Sendable, Equatable {
     /// Removes the result of a job from its board, so that the job can start again.
     case collect(BackupJob)
@@ -121,7 +120,6 @@ package struct BackupFailure: Error, CustomStringConvertible {
         (self.kind, self.description, self.isRetryable) = (kind, description, isRetryable)
     }
 
-    /// The kind of any error.
     static func kind(of error: any Error) -> Kind { (error as? BackupFailure)?.kind ?? .other }
 
     /// The result of a job that has ended, for which a cancellation is an error too.

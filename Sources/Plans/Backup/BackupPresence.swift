@@ -28,7 +28,6 @@ package enum BackupPresence {
         package init(check: JobState<Never, Found>) { self.check = check }
     }
 
-    /// The result of a check.
     enum Finding: Equatable {
         /// The backup is stored as its record says.
         case there

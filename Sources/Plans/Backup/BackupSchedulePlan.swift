@@ -15,7 +15,6 @@ package struct BackupSchedulePlan: Sendable {
     package let everFailed: [EtcdBackup]
     /// The backups that succeeded but are missing from their storage, newest first.
     let lost: [EtcdBackup]
-    /// Whether a scheduled backup is waiting or running.
     package let isRunning: Bool
     /// The share of the policy's jitter that this cluster waits, from 0 to 1.
     private let share: Double
@@ -108,7 +107,6 @@ package struct BackupSchedulePlan: Sendable {
         return max(time, backup ?? time)
     }
 
-    /// The state of the cluster's backups, for its status.
     package func status(nextTime: Timestamp?) -> ClusterBackupStatus {
         var status = ClusterBackupStatus()
         if let newest = good.first {

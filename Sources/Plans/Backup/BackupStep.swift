@@ -88,7 +88,6 @@ package struct BackupStep: TimedStage {
         backup.spec.storage ?? cluster?.spec.backup?.storage ?? BackupStorageSpec()
     }
 
-    /// The storage of a backup that has begun.
     package static func storage(of backup: EtcdBackup, _ cluster: EtcdCluster?) -> BackupStorageSpec {
         backup.status.storage ?? wantedStorage(of: backup, cluster)
     }

@@ -38,11 +38,9 @@ package struct RetentionFacts: Sendable {
     package var listing: JobState<Never, RetentionListing> = .absent
     /// All clusters, whose restores may read backups; read only if ``RetentionStep/removes(_:now:)``.
     package var clusters: Result<[EtcdCluster], any Error> = .success([])
-    /// The job that prunes the change log.
     package var pruning: JobState<ChangeLogPlan.Progress, Int64> = .absent
 }
 
-/// One action of retention.
 package enum RetentionAction: Sendable, Equatable {
     /// Deletes the record of a failed attempt, which has no stored files.
     case dropFailure(EtcdBackup)

@@ -14,7 +14,6 @@ package struct ScheduleFacts: Sendable {
     package var lacking: [String] = []
     /// What the report says about them.
     package var lackingMessage: String = ""
-    /// The job that records the change log.
     package var recording: JobState<ChangeLogPlan.Progress, Int64> = .absent
 
     package init(_ backups: [EtcdBackup], of cluster: EtcdCluster, defaultDirectory: String, at now: Timestamp) {

@@ -38,7 +38,6 @@ package enum ChangeEffect: Equatable, Sendable {
     case make(ClusterAction)
     /// Drops the result of that job, and all that was observed before: the members have changed, whatever it is.
     case conclude
-    /// Retires the ports of a member that has left.
     case retirePorts(MemberStatus)
     /// Adds an entry to the raft log that changes nothing.
     case proposeNothing

@@ -6,7 +6,6 @@ package import Model
 /// repair, and a repair before everything that the spec asks for. What a missing member or a person holds up does not
 /// hold up the steps that are safe meanwhile.
 package struct ClusterPlan {
-    /// What happens next.
     package enum Decision: Equatable {
         /// The members match the spec.
         case done
@@ -58,10 +57,8 @@ package struct ClusterPlan {
     private var space: SpacePlan { SpacePlan(situation: situation) }
     private var maintenance: MaintenancePlan { MaintenancePlan(situation: situation) }
 
-    /// Creates the plan for a situation.
     package init(situation: ClusterSituation) { self.situation = situation }
 
-    /// The next decision.
     package func next() -> Decision { LearnerPlan(situation: situation).next(besides: nextForVoters()) }
 
     private func nextForVoters() -> Decision {

@@ -2,7 +2,6 @@ package import Model
 
 /// What is known about a formed Local cluster when the next change to its members is decided.
 package struct ClusterSituation {
-    /// The desired state.
     package var spec: EtcdClusterSpec
     /// The generation of the desired state.
     package var generation: Int64?
@@ -28,7 +27,6 @@ package struct ClusterSituation {
     package var placement: Placement?
     /// The name and the namespace of the record, for commands in messages.
     package var metadata: ObjectMeta = ObjectMeta(name: "")
-    /// The current time.
     package var now: Timestamp
 
     package init(

@@ -13,7 +13,6 @@ struct MaintenancePlan {
     /// How long a member that was defragmented is left alone.
     static let defragmentationPause = Duration.seconds(3600)
 
-    /// The next step of the maintenance.
     var next: Decision? {
         guard let rule = situation.spec.maintenance else { return nil }
         let state = situation.status.maintenance ?? ClusterMaintenanceStatus()

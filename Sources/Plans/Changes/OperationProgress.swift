@@ -59,7 +59,6 @@ enum OperationProgress {
         cluster.status.operation = operation
     }
 
-    /// Ends the running operation.
     static func end(
         _ state: ClusterOperation.State, _ message: String, _ step: inout ChangeStep.Result, at now: Timestamp
     ) {

@@ -21,7 +21,6 @@ package enum RolloutStep: Equatable {
     case check
     /// Note the time of reads before the change, in microseconds.
     case measured(Int64)
-    /// Back up the cluster.
     case backUp
     /// Note the backup.
     case backedUp(String)

@@ -12,7 +12,6 @@ package enum ClusterEvidence: Equatable {
     case running
     /// An observation is running, and the recorded one is too old to rely on.
     case tooOld
-    /// A finished observation.
     case seen(HealthObservation)
 
     /// The evidence while an observation is running.

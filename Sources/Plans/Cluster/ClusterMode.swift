@@ -47,7 +47,6 @@ package enum ClusterMode: CaseIterable, Sendable {
     >
     package typealias Changes = Stages<OperationStage, ActionStage, DecisionStage, BudgetStage, ChangeStage>
 
-    /// The stages of all modes.
     package typealias All = Stages<Deleting, Recovering, Imported, Creating, Following, Restoring, Hibernated, Serving>
 
     package init(of cluster: EtcdCluster) {

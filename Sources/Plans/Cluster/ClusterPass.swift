@@ -4,7 +4,6 @@ package import Model
 package struct ClusterPass {
     /// The observation, the processes, the inspections and the obstacle, as far as they are known.
     package var observed: ClusterStatusBuilder
-    /// What ``ClusterPlan`` has decided.
     package internal(set) var decision: ClusterPlan.Decision = .done
     /// The turn that the budget of disruption must grant before the decision is carried out.
     var request: ClusterDisruption?

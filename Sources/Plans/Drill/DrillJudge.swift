@@ -8,9 +8,7 @@ package import Model
 package enum DrillJudge {
     /// The state of a trial restore.
     package enum State: Equatable {
-        /// It is still running.
         case underway
-        /// It has ended.
         case over(DrillVerdict, reason: String, message: String)
     }
 

@@ -79,7 +79,6 @@ package struct GatewayFacts: RoundFacts {
 
 /// How clients connect to a gateway.
 package struct GatewayFront: Equatable, Sendable {
-    /// Whether they use TLS.
     package var hasTLS: Bool
     /// Whether they must show a certificate.
     package var verifiesClients: Bool

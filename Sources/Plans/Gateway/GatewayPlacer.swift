@@ -30,7 +30,6 @@ package struct GatewayPlacer {
     /// The instances that can stay where they are.
     var settled: [GatewayInstanceStatus] { gateway.stayingInstances.filter { reasonToLeave($0) == nil } }
 
-    /// Whether a new instance is needed.
     package var needsInstance: Bool { settled.count < gateway.spec.replicas }
 
     /// The places of all missing instances for which a host fits.

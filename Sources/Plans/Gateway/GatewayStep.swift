@@ -168,7 +168,6 @@ package enum GatewayStep: TimedStage {
 }
 
 extension GatewayInstanceStatus {
-    /// The URL of the instance.
     package func url(hasTLS: Bool) -> String {
         "\(hasTLS ? "https" : "http")://\(address.contains(":") ? "[\(address)]" : address):\(port)"
     }

@@ -2,7 +2,6 @@ package import Model
 
 /// Decides how a Local cluster is hibernated and started again: a pure function of its record and its backup.
 package struct HibernationPlan {
-    /// The next step.
     package enum Step: Equatable {
         /// The cluster runs like any other.
         case none
@@ -10,7 +9,6 @@ package struct HibernationPlan {
         case refuse(String)
         /// The members keep running; this changes without a person.
         case wait(String)
-        /// Make the backup.
         case backUp
         /// Stop the members: the backup is good.
         case stop

@@ -12,15 +12,12 @@ package struct HostFacts: Sendable {
     }
 
     package var answer: Answer
-    /// Whether it is the controller's own host.
     package var isOwn: Bool
     /// Whether the controller has other hosts than its own.
     package var hasChoice: Bool
     /// All clusters; needed only if the host is drained or silent, or has a release that was removed.
     package var clusters: [EtcdCluster]
-    /// What the members on the host reserve.
     package var reserved: ClusterResources = ClusterResources()
-    /// The releases of etcd that were added.
     package var releases: [EtcdReleaseSpec] = []
     /// What Kubernetes says, if the host is a Pod.
     package var pod: PodSighting?
@@ -68,7 +65,6 @@ package enum HostStep: TimedStage {
     /// Leases and certificates depend on the time.
     private static let clockLimit: Int64 = 5000
 
-    /// The step of one pass.
     package static func step(_ record: EtcdHost, _ facts: HostFacts, now: Timestamp) -> Step<EtcdHost, HostEffect> {
         var step = Step<EtcdHost, HostEffect>(record)
         let (old, members) = (record.status, members(on: record.metadata.name, of: facts.clusters))

@@ -2,13 +2,10 @@ package import Model
 
 /// A host, as far as it decides where members run.
 package struct HostView: Equatable, Sendable {
-    /// The name of its record.
     package var name: String
-    /// Whether it is the controller's own host.
     package var isOwn: Bool
     /// The zone; empty if none is set.
     package var zone = ""
-    /// The labels of its record.
     package var labels: [String: String] = [:]
     /// The address at which its members listen.
     package var address: String
@@ -26,7 +23,6 @@ package struct HostView: Equatable, Sendable {
     package var versions: [String] = []
     /// Its architecture: empty if its agent is too old to fetch releases, nil if it has never answered.
     package var architecture: String?
-    /// The number of its members.
     package var members = 0
     /// Whether only its answer shows that it has no members beside those of the records.
     package var mayHideMembers: Bool = false
@@ -45,7 +41,6 @@ package struct HostView: Equatable, Sendable {
 
     /// The pool and the record for which it is a Pod; nil for a machine.
     package var pod: HostPod?
-    /// The state of its Pod.
     package var podStatus: HostPodStatus?
 
     package init(name: String, isOwn: Bool = false, address: String = "") {

@@ -141,13 +141,10 @@ extension Placement {
 
     /// A member that should run on another host.
     package struct Move: Equatable {
-        /// The member that leaves.
         var member: String
-        /// Its host.
         var source: String
         /// The host of the member that replaces it.
         var target: String
-        /// Why it moves.
         var reason: String
     }
 

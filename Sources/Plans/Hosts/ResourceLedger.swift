@@ -17,7 +17,6 @@ package struct ResourceLedger: Sendable {
     private var clusters: [String: [String: Amount]] = [:]
     private var totals: [String: Amount] = [:]
 
-    /// Creates the ledger of these clusters.
     package init(_ clusters: [EtcdCluster] = []) {
         for cluster in clusters { note(cluster) }
     }

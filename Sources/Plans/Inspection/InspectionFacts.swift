@@ -43,12 +43,10 @@ package enum InspectionFacts: Sendable {
     case discarded
 }
 
-/// The facts of one run of an inspection.
 package struct InspectionRun: Sendable {
     let facts: InspectionFacts
     /// The record of the cluster, which remedies name; without it they are less specific.
     let cluster: EtcdCluster?
-    /// When the observation began.
     let began: Timestamp
     let news: MemberNews
 
@@ -57,7 +55,6 @@ package struct InspectionRun: Sendable {
     }
 }
 
-/// What is done for an inspection.
 package enum InspectionEffect: Sendable {
     /// Removes the result of a reading from its board, so that the reading can start again.
     case collect(DataReading.Kind)

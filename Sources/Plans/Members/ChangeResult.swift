@@ -1,4 +1,3 @@
-/// What a change produced.
 package struct ChangeResult: Sendable, Equatable {
     /// The ID that etcd gave a new member, in hexadecimal.
     package var memberID: String

@@ -2,7 +2,6 @@ package import Model
 
 /// The member list of a cluster, which a quorum has just confirmed, and which members serve.
 package struct ConfirmedMembers: Sendable {
-    /// A member in the list.
     package struct Entry: Sendable {
         package var id: MemberID
         package var name: String

@@ -74,7 +74,6 @@ package enum MemberEffect: Equatable, Sendable {
 /// A member in the list that another one gets at its first start.
 package struct MemberPeer: Equatable, Sendable {
     package var name: String
-    /// The URL for other members.
     package var url: String
 
     package init(name: String, url: String) { (self.name, self.url) = (name, url) }

@@ -2,7 +2,6 @@ package import Model
 
 /// What is left of a member whose cluster has no quorum.
 package struct MemberRemains: Equatable, Sendable {
-    /// The name of the member.
     package var name: String
     /// Whether it is one of `spec.learners`, so that it counts for no quorum.
     package var isLearner: Bool = false
@@ -14,7 +13,6 @@ package struct MemberRemains: Equatable, Sendable {
     package var quarantineTime: Timestamp?
     /// Why its process does not run; nil if it runs or was stopped.
     package var trouble: MemberTrouble?
-    /// The reason in words.
     package var message: String = ""
     /// When its database was last written.
     package var lastWrite: Timestamp?

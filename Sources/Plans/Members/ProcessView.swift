@@ -43,7 +43,6 @@ package enum MemberTrouble: Equatable, Sendable {
     case dataLost
     /// The write-ahead log or the database is damaged, or its data differs from that of the other members.
     case dataDamaged
-    /// The member was removed from the cluster.
     case removed
     /// etcd rejected a flag or cannot read data of a newer version, or the place for the data cannot be used.
     case settingsRefused

@@ -2,7 +2,6 @@ package import Model
 
 /// Proves that a quorum survives a change: a pure function of a member list that was just confirmed.
 package enum QuorumGuard {
-    /// A voting member.
     package struct Voter: Equatable, Sendable {
         package var id: MemberID
         package var name: String

@@ -26,7 +26,6 @@ package struct GatewayBallot: Sendable {
     /// When the processes started that confirmed the hold; a restart forgets a hold.
     private var starts: [String: Timestamp?] = [:]
 
-    /// Creates the ballot of an attempt.
     init(_ gateways: [EtcdGateway], id: String) { (self.gateways, self.id) = (gateways, id) }
 
     /// Requires that every instance answers and reaches the next cluster.

@@ -1,6 +1,5 @@
 import Model
 
-/// The conditions of a migration.
 enum MigrationConditions {
     /// Sets the conditions from the status.
     ///

@@ -18,13 +18,11 @@ package enum MigrationEffect: Sendable, Equatable {
     case create(EtcdCluster)
     /// Creates the migration of the way back, or changes its spec if it has a uid.
     case storeWayBack(EtcdMigration)
-    /// Deletes the migration of the way back.
     case deleteWayBack(EtcdMigration)
     /// Adds the migration's finalizer to the source's record, so that a deletion waits until the freeze is lifted.
     case holdSource
     /// Removes that finalizer.
     case releaseSource
-    /// Removes the recorded changes.
     case removeChanges
     /// Quarantines the recorded changes, which may exist nowhere else.
     case quarantineChanges(reason: String)

@@ -19,7 +19,6 @@ package struct MigrationFacts: Sendable {
     var lossOfCopy: String?
     /// The uid of the destination's record; nil if it does not exist, or was created again.
     var destinationUID: String?
-    /// Whether the destination has its record.
     var hasDestination: Bool { destinationUID != nil }
     /// Whether the source's record is being deleted.
     var isSourceLeaving = false
@@ -58,7 +57,6 @@ package struct MigrationFacts: Sendable {
     var freeze: MigrationJobState = .none
     /// Whether any cut-over attempt, including abandoned ones, may still raise the alarm.
     var isFreezing = false
-    /// The cut-over job.
     var cutover: MigrationJobState = .none
     /// The job that looks for writes to the source after the cut-over.
     var lateWrites: MigrationJobState = .none
@@ -153,7 +151,6 @@ package struct MigrationProgress: Sendable, Equatable {
     package var part = 0.0
     /// The source's revision that the destination has reached.
     package var applied: Int64 = 0
-    /// The source's newest revision.
     package var sourceRevision: Int64 = 0
     /// Whether the replication reads that revision from the source now.
     package var hearsSource: Bool = false
@@ -163,7 +160,6 @@ package struct MigrationProgress: Sendable, Equatable {
     package var lag: Duration?
     /// The number of revisions or keys per second.
     package var rate: Int64 = 0
-    /// The number of copied keys.
     package var keys: Int64?
     /// Why the replication is waiting; nil if it is not.
     package var failure: String?

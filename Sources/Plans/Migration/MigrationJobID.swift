@@ -5,7 +5,6 @@ package import Model
 /// The name of the replication job contains the number of the filling and the kind of addresses. So a replication to
 /// former addresses is never mistaken for the current one. The same applies to the renewal of leases.
 package struct MigrationJobID: Sendable, Equatable {
-    /// What a job does.
     package enum Kind: Sendable {
         case check, record, follow, applyRecorded, keepLeases, prove, freeze, cutOver, lateWrites, remove, tidy, thaw,
             checkFreeze, verify, keepSourceLeases
@@ -49,22 +48,16 @@ package struct MigrationJobID: Sendable, Equatable {
     static func freezes(_ name: String) -> Bool { name.hasPrefix("freeze ") || name.hasPrefix("cut over ") }
 }
 
-/// The state of a migration's job.
 package enum MigrationJobState: Sendable, Equatable {
     /// The job does not run.
     case none
-    /// The job is running.
     case underway
-    /// The job has succeeded.
     case done(MigrationResult)
-    /// The job has failed.
     case failed(MigrationFailure)
 
-    /// Whether the job is running.
     var isUnderway: Bool { self == .underway }
 }
 
-/// The result of a migration's job.
 package enum MigrationResult: Sendable, Equatable {
     /// The migration may start; with the cluster IDs of the source and of an existing destination.
     case fit(source: String, destination: String)
@@ -96,11 +89,9 @@ package enum MigrationResult: Sendable, Equatable {
 
 /// Why a job of a migration failed, and what the migration does next.
 package struct MigrationFailure: Error, Sendable, Equatable, CustomStringConvertible {
-    /// What follows a failure.
     package enum Course: Sendable, Equatable {
         /// The job is retried.
         case again
-        /// The destination is refilled.
         case refill
         /// The migration ends.
         case over
@@ -110,7 +101,6 @@ package struct MigrationFailure: Error, Sendable, Equatable, CustomStringConvert
     package var reason: String
     /// What happened, and what to do about it.
     package var description: String
-    /// What follows the failure.
     var course: Course
     /// The comparison that caused the failure, if there was one.
     var proof: MigrationProof?

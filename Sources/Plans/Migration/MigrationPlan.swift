@@ -14,7 +14,6 @@ package enum MigrationPlan {
         case begin(source: String, destination: String)
         /// Record the source's changes.
         case record
-        /// Create the record of the destination.
         case makeDestination
         /// Run the replication.
         case follow
@@ -42,7 +41,6 @@ package enum MigrationPlan {
         case freezeReturned
         /// Store the revision at which the source is frozen.
         case frozen(Int64)
-        /// Cut over.
         case cutOver
         /// Stop a cut-over that is no longer wanted.
         case endCutOver
@@ -76,7 +74,6 @@ package enum MigrationPlan {
         case forgetFreeze
         /// Take a step for the gateways.
         case gateways(GatewayHandover.Decision)
-        /// Refill the destination.
         case refill(String)
         /// Store a failure, and retry after a delay.
         case retry(MigrationFailure)
@@ -88,7 +85,6 @@ package enum MigrationPlan {
         case rest
     }
 
-    /// The next step.
     static func next(_ migration: EtcdMigration, _ facts: MigrationFacts, at now: Timestamp) -> Decision {
         let status = migration.status
         let spec = migration.spec

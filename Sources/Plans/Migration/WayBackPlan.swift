@@ -13,9 +13,7 @@ enum WayBackPlan {
     enum Decision: Equatable {
         /// Create the second migration, or change its spec.
         case store(EtcdMigration)
-        /// Delete it.
         case delete(EtcdMigration)
-        /// Wait for it.
         case wait
         /// Store that the old source serves again.
         case returned(EtcdMigrationStatus)

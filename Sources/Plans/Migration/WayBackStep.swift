@@ -2,7 +2,6 @@ import Model
 
 /// Turns the decisions of ``WayBackPlan`` into the status and the effects of the first migration.
 enum WayBackStep {
-    /// Takes one step.
     static func take(_ decision: WayBackPlan.Decision, _ draft: inout MigrationStep) -> Outcome {
         switch decision {
         case .store(let record):

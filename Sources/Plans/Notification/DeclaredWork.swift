@@ -14,7 +14,6 @@ package struct DeclaredWork: Sendable, Equatable {
         .readsTimeOut, .slowProbe, .memberLags, .notCompared, .membershipUncertain, .memberListsDiffer,
         .frozenByMigration, .learnerMissing,
     ])
-    /// The problems that the work explains.
     private var explained = DeclaredWork.disturbed
 
     /// Whether the work explains a problem; it never explains a critical one.

@@ -2,7 +2,6 @@ package import Model
 
 /// All open problems of the fleet at one time.
 package struct FleetProblems: Sendable, Equatable {
-    /// A cluster.
     package struct Cluster: Hashable, Sendable {
         let namespace: String
         let name: String
@@ -12,7 +11,6 @@ package struct FleetProblems: Sendable, Equatable {
 
     /// When the records were read.
     package var time: Timestamp
-    /// The problems.
     package var problems: [Problem] = []
     /// The clusters whose present state is unknown: a problem that is missing there may still exist.
     package var uncertain: Set<Cluster> = []

@@ -147,7 +147,6 @@ package struct NotifierPlan: Sendable {
         package var new: [NotifierAlert] = []
         /// Open problems that are sent again, and ends that some replicas of an Alertmanager lack.
         package var repeated: [NotifierAlert] = []
-        /// Problems that ended.
         package var ended: [NotifierAlert] = []
         /// The other problems that are open as far as the receiver knows; they are no reason for a message.
         package var standing: [NotifierAlert] = []

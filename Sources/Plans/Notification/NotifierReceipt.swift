@@ -1,6 +1,5 @@
 /// The answer of a receiver that accepted a message, or a part of it.
 package struct NotifierReceipt: Sendable {
-    /// What the receiver answered.
     package var text: String
     /// Whether all its replicas accepted the message.
     package var isFromAll: Bool

@@ -7,7 +7,6 @@ extension NotifierSilence {
         return window?.start(at: now) != nil
     }
 
-    /// Whether the silence concerns a problem.
     func concerns(_ problem: Problem.ID) -> Bool {
         let names = [problem.place, "\(problem.namespace)/\(problem.cluster)"]
         return (clusters.isEmpty || clusters.contains { names.contains($0) })

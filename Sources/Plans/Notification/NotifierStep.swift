@@ -15,7 +15,6 @@ package struct NotifierStep: TimedStage {
 
     package enum Effect: Sendable {
         case sendTest(id: String)
-        /// Sends the batch of the plan.
         case send(NotifierPlan)
     }
 

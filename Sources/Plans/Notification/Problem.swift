@@ -8,7 +8,6 @@ package struct Problem: Sendable, Equatable {
         package var namespace = ""
         /// The name of the cluster; empty for the controller.
         package var cluster = ""
-        /// The code of the finding.
         package var code: FindingCode
         /// The machine or migration that has the problem; empty if the cluster or the controller has it.
         package var object = ""
@@ -18,11 +17,9 @@ package struct Problem: Sendable, Equatable {
         }
     }
 
-    /// What identifies it.
     package var id: ID
     /// The finding; findings of one code are one problem, with all their members, but each machine has its own.
     package var finding: Finding
-    /// The labels of the cluster.
     package var labels: [String: String] = [:]
     /// The declared work that causes it; nil if there is none.
     package var work: String?
@@ -54,7 +51,6 @@ extension Problem.ID {
 }
 
 extension NotifierAlert {
-    /// What identifies the problem.
     package var id: Problem.ID { Problem.ID(namespace: namespace, cluster: cluster, code: code, object: object) }
 
     /// Creates an entry for a new problem.

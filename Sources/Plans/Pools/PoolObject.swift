@@ -38,7 +38,6 @@ package struct PoolObject: Equatable, Sendable {
     package let uid: String
     /// The resource version of a claim in quarantine, which is deleted only if it has not changed.
     package let version: String?
-    /// The uid of the pool that it belongs to.
     package let poolUID: String
     /// The record for which it was created; nil for the Service of the whole pool.
     package let owner: HostPod?
@@ -47,7 +46,6 @@ package struct PoolObject: Equatable, Sendable {
     /// The revision of a Pod's successor that a trial Pod has proved.
     let provedRevision: String?
     package let isDeleting: Bool
-    /// The state of a Pod.
     package let pod: PodState?
     /// The size that a claim requests, once it has a volume.
     let boundSize: ByteCount?

@@ -21,7 +21,6 @@ package struct PoolStep: Sendable {
     private let pool: EtcdHostPool
     private let facts: PoolFacts
     private let now: Timestamp
-    /// The objects of this pool's record.
     private let objects: [PoolObject.Key: PoolObject]
     private let hosts: [EtcdHost]
     /// The names that no new host can get.

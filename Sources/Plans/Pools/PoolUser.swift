@@ -3,7 +3,6 @@ import Model
 /// What a cluster or a gateway needs of one pool.
 struct PoolUser {
     let owner: HostPod
-    /// Whether the record exists.
     private(set) var exists: Bool = false
     /// How many hosts it needs.
     private(set) var demand: Int = 0

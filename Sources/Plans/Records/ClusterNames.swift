@@ -6,7 +6,6 @@ extension EtcdCluster {
     /// The label that selects the records of a cluster.
     package static let label: String = "lodestone.dev/cluster"
 
-    /// The name of the inspection of a type that a cluster owns.
     package static func inspectionName(_ type: InspectionType, of cluster: String) -> String {
         "\(cluster)-\(type.rawValue.lowercased())"
     }

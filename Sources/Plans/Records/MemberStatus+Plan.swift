@@ -19,7 +19,6 @@ extension MemberStatus {
 }
 
 extension MemberSettings {
-    /// The settings that a spec asks for.
     package init(of spec: EtcdClusterSpec) {
         self.init()
         version = spec.version ?? ""

@@ -34,6 +34,5 @@ extension ClusterRestoreStatus {
 }
 
 extension SentSnapshotSpec {
-    /// The name for messages.
     package var title: String { name.isEmpty ? "the snapshot" : name }
 }

@@ -27,7 +27,6 @@ package struct Suspicion {
         }
     }
 
-    /// Whether a member is accused.
     package func accuses(_ member: MemberHealth) -> Bool {
         let id = member.id?.text ?? ""
         return culprits.contains { $0.isAbout(id: id, name: member.name, endpoint: member.endpoint) }

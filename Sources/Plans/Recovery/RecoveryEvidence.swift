@@ -64,7 +64,6 @@ package struct RecoveryEvidence: Equatable, Sendable {
     var unrecorded: [Loss] = []
     /// The hosts that could not be asked.
     var silentHosts: [String] = []
-    /// The number of voting members.
     var voters: Int = 3
     /// The members of `spec.learners`; no write waits for their logs.
     var learners: [MemberStatus] = []

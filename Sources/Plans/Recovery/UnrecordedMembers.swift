@@ -14,7 +14,6 @@ package struct UnrecordedMembers {
         self.found = found.filter(\.isUsed)
     }
 
-    /// All of them.
     package var all: [FoundHome] { found.filter { !isRecorded($0) } }
 
     /// Those that the record has to take over.

@@ -5,7 +5,6 @@ package import Model
 /// It requests what a user of `lodestone recover` would: a survey, and then the choice with the least loss. The recovery
 /// checks itself that no quorum can return, and raises the revision. Fewer lost members are replaced by `RepairPlan`.
 struct MemoryReturn {
-    /// What is done next.
     enum Move: Equatable {
         case wait
         case survey

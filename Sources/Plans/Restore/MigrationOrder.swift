@@ -7,7 +7,6 @@ package import Model
 package enum MigrationOrder: Equatable {
     /// Continue with the stored phase.
     case proceed
-    /// Wait for the migration.
     case wait(String)
     /// Fetch the snapshot for this filling.
     case begin(seeding: Int64)
@@ -25,12 +24,10 @@ package enum MigrationOrder: Equatable {
     case close
     /// Keep the members running at their final addresses, before clients use them.
     case stayOpen
-    /// Serve clients.
     case serve
     /// Stop the members, because the migration has ended.
     case giveUp(String)
 
-    /// The next action.
     package static func next(_ restore: ClusterRestoreStatus, _ migration: EtcdMigration?) -> MigrationOrder {
         guard ![.succeeded, .failed].contains(restore.phase) else { return .proceed }
         guard let migration else {

@@ -24,7 +24,6 @@ package enum RestoreEffect: Equatable, Sendable {
     case endJobs
 }
 
-/// A reading for a restore.
 package enum RestoreQuestion: Equatable, Sendable {
     case migration(String)
     case receivedBytes

@@ -1,10 +1,8 @@
 /// Why a restore failed: a condition's reason, a message with the remedy, and whether the restore is retried.
 package struct RestoreFailure: Error, Equatable, CustomStringConvertible {
-    /// What follows a failure.
     package enum Course: Equatable, Sendable {
         /// The phase is retried; until it succeeds, the cluster's phase is Failed.
         case again
-        /// The backup is fetched again.
         case fetchAgain
         /// The restore ends, and no member is started.
         case over
@@ -14,7 +12,6 @@ package struct RestoreFailure: Error, Equatable, CustomStringConvertible {
     package var reason: String
     /// What happened, and what to do about it.
     package var description: String
-    /// What follows the failure.
     package var course: Course
 
     package init(_ reason: String, _ description: String, _ course: Course) {

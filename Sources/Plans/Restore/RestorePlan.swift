@@ -11,15 +11,12 @@ package enum RestorePlan {
         case none
         /// The work is running, or waits for other restores.
         case underway
-        /// The work has succeeded.
         case done
-        /// The work has failed.
         case failed(RestoreFailure)
         /// The controller is stopping, or the record is being deleted.
         case interrupted
     }
 
-    /// The next action.
     package enum Action: Equatable {
         /// Choose the backup, and store the choice.
         case choose

@@ -4,7 +4,6 @@ package import Model
 package struct RestoreProgress: Sendable, Equatable {
     /// The completed part of the phase, from 0 to 1.
     package var part: Double
-    /// The current activity.
     package var message: String
 
     package init(part: Double, message: String) { (self.part, self.message) = (part, message) }

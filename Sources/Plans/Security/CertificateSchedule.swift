@@ -7,7 +7,6 @@ package import Model
 package struct CertificateSchedule: Equatable {
     /// How long authorities and certificates are valid.
     package struct Lifetimes: Sendable, Equatable {
-        /// The lifetime of an authority.
         package var authority: Duration = .seconds(10 * 365 * 86_400)
         /// The lifetime of the certificates of members and clients; they are renewed in their last third.
         package var certificate: Duration = .seconds(365 * 86_400)

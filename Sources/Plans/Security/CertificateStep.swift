@@ -130,7 +130,6 @@ package enum CertificateStep {
 
     // MARK: What is needed
 
-    /// Whether the cluster needs certificates.
     package static func isEncrypted(_ cluster: EtcdCluster) -> Bool {
         cluster.spec.tls != nil || cluster.hostedMembers.contains(where: \.usesTLS)
     }

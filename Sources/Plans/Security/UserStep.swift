@@ -86,7 +86,6 @@ package enum UserEffect: Equatable, Sendable {
     case forgetObservations
     /// Drops the result of the job, which the step has seen.
     case collect
-    /// Reads all facts again.
     case readAgain
 }
 

@@ -13,11 +13,9 @@ package struct ClusterStatusBuilder {
     package var processes: [String: ProcessView] = [:]
     /// The same for the members of `spec.learners`.
     package var learnerProcesses: [String: ProcessView] = [:]
-    /// The inspections of the cluster.
     package var inspections: [EtcdInspection] = []
     /// What a person must change before the controller can continue, if anything.
     package var obstacle: Obstacle?
-    /// The current time.
     package var now: Timestamp
 
     /// An obstacle, in the form of a condition.

@@ -2,9 +2,7 @@ package import Model
 
 /// The cluster whose data a new cluster receives, as far as its record or its backup describes it.
 package struct CopySource: Equatable, Sendable {
-    /// The name of the source.
     package var name: String
-    /// What the source passes on.
     package var settings: SourceSettings
     /// Its record; nil if it is lost, or is in another namespace than the copy.
     package var record: EtcdCluster?

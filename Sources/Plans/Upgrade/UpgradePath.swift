@@ -9,7 +9,6 @@ package struct UpgradePath: Equatable {
     /// The versions; the last one is the wanted one.
     package let steps: [EtcdVersion]
 
-    /// Creates a path of known steps.
     package init(steps: [EtcdVersion]) { self.steps = steps }
 
     /// Finds the way from the members' versions to the wanted one.

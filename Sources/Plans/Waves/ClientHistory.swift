@@ -18,7 +18,6 @@ package struct ClientHistory: Sendable {
     private var probes: [Probe] = []
     private var checkups: [RequestOutcomes] = []
 
-    /// Creates an empty history.
     package init() {}
 
     /// Adds the newest revision of an observation.

@@ -9,7 +9,6 @@ package struct RecentReads: Sendable {
 
     private var probes: [(time: Timestamp, microseconds: Int64)] = []
 
-    /// Creates an empty list.
     package init() {}
 
     /// Adds the slowest voter of an observation, if all voters serve.

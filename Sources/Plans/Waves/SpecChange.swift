@@ -13,7 +13,6 @@ struct SpecChange {
         return cluster.spec
     }
 
-    /// Whether a spec has the change.
     func isPart(of spec: EtcdClusterSpec) -> Bool { applied(to: spec.encoded) == spec }
 
     /// The patch that undoes the change of a spec.

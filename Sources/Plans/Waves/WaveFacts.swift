@@ -53,18 +53,15 @@ package struct WaveSubject: Sendable {
         /// Whether another run is requested already.
         let isRequested: Bool
 
-        /// Describes a run.
         package init(name: String, type: InspectionType, time: Timestamp?, verdict: Verdict, isRequested: Bool) {
             (self.name, self.type, self.time) = (name, type, time)
             (self.verdict, self.isRequested) = (verdict, isRequested)
         }
     }
 
-    /// The record.
     package var cluster: EtcdCluster
     /// Whether its members were not observed recently.
     package var isStale: Bool = false
-    /// The findings of its report.
     package var findings: [Finding] = []
     /// Its inspections that are not suspended.
     package var runs: [Run] = []

@@ -7,7 +7,6 @@ struct WaveReason: Equatable {
     static let edited: WaveReason = WaveReason(
         "EditedByUser", "a user changed the same fields after the rollout began, and that edit stays")
 
-    /// The word for programs.
     let word: String
     let message: String
 

@@ -1,7 +1,6 @@
 import Model
 import Store
 
-/// The rules for gateways.
 struct GatewayRules {
     let store: RecordStore
 

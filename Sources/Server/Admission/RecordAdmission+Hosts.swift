@@ -2,7 +2,6 @@ import Model
 import Plans
 import Store
 
-/// The rules for machines.
 extension RecordAdmission {
     /// Why the record of a machine may not be deleted; nil if it may.
     func residents(of record: Value) async throws(StoreError) -> String? {

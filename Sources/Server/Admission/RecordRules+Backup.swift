@@ -1,6 +1,5 @@
 import Model
 
-/// The rules for backups.
 extension RecordRules {
     static func problems(ofBackup new: EtcdBackup, replacing old: EtcdBackup?) -> [FieldProblem] {
         var problems: [FieldProblem] = []

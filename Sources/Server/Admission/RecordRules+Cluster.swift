@@ -4,7 +4,6 @@ package import Model
 import Hosts
 import Plans
 
-/// The rules for clusters.
 extension RecordRules {
     package static func problems(ofCluster new: EtcdCluster, replacing old: EtcdCluster?) -> [FieldProblem] {
         var problems = new.spec.args.keys.sorted().compactMap { flag in

@@ -2,7 +2,6 @@ import Inspectors
 import Model
 import Plans
 
-/// The rules for inspections.
 extension RecordRules {
     static func problems(ofInspection new: EtcdInspection, replacing old: EtcdInspection?) -> [FieldProblem] {
         var problems = CheckCatalogue.problems(new.spec.checks, at: "spec.checks")

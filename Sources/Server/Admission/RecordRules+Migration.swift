@@ -2,7 +2,6 @@ import Model
 import Hosts
 import Plans
 
-/// The rules for migrations.
 extension RecordRules {
     private static var removal: FieldProblem {
         FieldProblem(

@@ -1,6 +1,5 @@
 import Model
 
-/// The rules for namespaces.
 extension RecordRules {
     static func problems(ofNamespace new: Namespace, replacing old: Namespace?) -> [FieldProblem] {
         let counted = RegisteredKind.all.filter(\.kind.isNamespaced).map(\.kind.plural) + [Namespace.membersQuota]

@@ -1,7 +1,6 @@
 import Archive
 import Model
 
-/// The rules for notifiers.
 extension RecordRules {
     static func problems(ofNotifier new: EtcdNotifier, replacing _: EtcdNotifier?) -> [FieldProblem] {
         new.spec.silences.enumerated().compactMap { index, silence in

@@ -3,7 +3,6 @@ import Plans
 
 /// The rules for requests of operations.
 extension RecordRules {
-    /// The problem of a new request in the annotations of a cluster.
     static func problem(ofRequestIn new: EtcdCluster, replacing old: EtcdCluster?) -> FieldProblem? {
         let key = EtcdCluster.operationKey
         let former = old?.metadata.annotations[key]

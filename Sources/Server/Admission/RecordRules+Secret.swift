@@ -1,6 +1,5 @@
 import Model
 
-/// The rules for Secrets.
 extension RecordRules {
     static func problems(ofSecret new: Secret, replacing old: Secret?) -> [FieldProblem] {
         guard let old else { return [] }

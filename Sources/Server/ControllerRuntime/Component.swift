@@ -1,6 +1,5 @@
 /// A part of the controller that runs as long as the controller.
 public protocol Component: Sendable {
-    /// The name in logs.
     var name: String { get }
 
     /// Runs until the task is cancelled; an error stops the whole controller.

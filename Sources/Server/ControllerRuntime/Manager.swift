@@ -5,7 +5,6 @@ public struct Manager: Sendable {
     private let components: [any Component]
     private let logger: Logger
 
-    /// Creates a manager of these components.
     public init(_ components: [any Component], logger: Logger) {
         self.components = components
         self.logger = logger

@@ -10,7 +10,6 @@ public import Model
 /// irreversible step, the pass ends with ``Outcome/again(after:because:)`` and a delay of zero. The next pass finds it
 /// stored and takes the step.
 public protocol Reconciler<Object>: Sendable {
-    /// The type of the records.
     associatedtype Object: SpecifiedResource
 
     /// Takes the next step for one record.
@@ -39,9 +38,7 @@ extension Reconciler {
 
 /// The failure of a pass that exceeded its time limit.
 public struct PassTimeout: Error, Sendable, Equatable, CustomStringConvertible {
-    /// The time limit.
     public let limit: Duration
 
-    /// The message for the log.
     public var description: String { "the pass did not end within \(limit) and was cancelled" }
 }

@@ -1,7 +1,6 @@
 public import Store
 public import Telemetry
 
-/// The metrics of the store.
 public enum StoreMetrics {
     /// A collector that reads the figures of the store at each scrape; empty while the store is closed.
     public static func collector(of store: RecordStore) -> MetricsRegistry.Collector {

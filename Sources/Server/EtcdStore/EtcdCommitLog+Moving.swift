@@ -52,7 +52,6 @@ extension EtcdCommitLog: MovableLog {
             ])
     }
 
-    /// Ends the log.
     public func retire(_ number: Int64, at revision: Int64) async throws(CommitLogError) {
         let value: Value = ["number": .integer(number), "retiredAt": .integer(revision)]
         try await change(
@@ -65,7 +64,6 @@ extension EtcdCommitLog: MovableLog {
         }
     }
 
-    /// Returns how the log has ended.
     public func retirement() async throws(CommitLogError) -> (number: Int64, revision: Int64)? {
         guard let bytes = try await get(keys.identity)?.value, let value = try? Value(json: bytes),
             let number = value["number"]?.integer, let revision = value["retiredAt"]?.integer

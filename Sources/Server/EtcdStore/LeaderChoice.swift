@@ -13,7 +13,6 @@ public struct LeaderChoice: Sendable {
 
     private let controllers: [ControllerState]
 
-    /// Creates the choice among all known controllers.
     public init(among controllers: [ControllerState]) {
         self.controllers = controllers
     }

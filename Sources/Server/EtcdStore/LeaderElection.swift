@@ -22,9 +22,7 @@ public final class LeaderElection: Sendable {
     /// The time limit of one call; a member that hangs must leave time to ask another one.
     private static let callLimit = Duration.milliseconds(1500)
 
-    /// The name of this controller.
     public let name: String
-    /// The log of the controllers.
     public let log: EtcdCommitLog
     /// How long this controller may be silent.
     private let life: Duration
@@ -42,7 +40,6 @@ public final class LeaderElection: Sendable {
     /// The newest term that this controller knows, of any leader, for orders to machines.
     public var term: Int64 { newestTerm.load(ordering: .relaxed) }
 
-    /// Whether this controller leads.
     public var isLeading: Bool { leads.load(ordering: .sequentiallyConsistent) }
 
     /// Whether the running controller with this name is this one.

@@ -39,7 +39,6 @@ struct LogKeys: Sendable {
     func state(of name: String) -> [UInt8] { key("states/\(name)") }
     func controller(named name: String) -> [UInt8] { key("controllers/\(name)") }
 
-    /// The key of a record.
     func record(_ change: LoggedChange) -> [UInt8] {
         let kind = change.kind.contains("/") ? change.kind : "core/\(change.kind)"
         return key("log/records/\(kind)/\(change.namespace)/\(change.name)")
@@ -49,7 +48,6 @@ struct LogKeys: Sendable {
 
     // MARK: Values
 
-    /// The value of a record's key.
     static func value(of change: LoggedChange, _ document: [UInt8]) -> [UInt8] {
         Array("\(change.revision)\n".utf8) + document
     }

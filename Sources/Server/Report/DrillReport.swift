@@ -2,34 +2,23 @@ public import Model
 
 /// The trial restores of a cluster's backups in the report.
 public struct DrillReport: Structure {
-    /// Whether scheduled trial restores are enabled.
     public var isScheduled = false
     /// The verdict of the last trial restore that passed or failed; nil if there was no trial restore.
     ///
     /// It is `Unknown` if the last trial restore gave no result, or if the last success is too long ago. A failure
     /// stays until another trial restore passes.
     public var verdict: DrillVerdict?
-    /// The reason for the verdict, with figures.
     public var message = ""
-    /// The backup of the last trial restore that passed or failed.
     public var backup = ""
-    /// When that trial restore ended.
     public var time: Timestamp?
-    /// The time since that trial restore ended.
     public var age: Duration?
-    /// How long the last successful trial restore took.
     public var recoveryTime: Duration?
-    /// Whether the last successful trial restore is too old to rely on.
     public var isStale = false
-    /// The backup that a running trial restore uses.
     public var running = ""
-    /// When the next trial restore is due.
     public var nextTime: Timestamp?
 
-    /// Creates an empty report.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<DrillReport>] = [
         Field("scheduled", \.isScheduled, "Whether scheduled trial restores are enabled."),
         Field("verdict", \.verdict, "The verdict: Passed, Failed or Unknown; missing if there was no trial restore."),

@@ -2,13 +2,11 @@ public import Model
 
 /// The records that a report is built from, read at about the same time.
 public struct FleetRecords: Sendable {
-    /// The clusters to report on.
     public var clusters: [EtcdCluster]
     /// Inspections; the report leaves out those of other clusters.
     public var inspections: [EtcdInspection]
     /// Backups; the report leaves out those of other clusters.
     public var backups: [EtcdBackup]
-    /// Migrations between clusters.
     public var migrations: [EtcdMigration]
     /// Gateways; the report leaves out those of other clusters.
     public var gateways: [EtcdGateway]
@@ -17,7 +15,6 @@ public struct FleetRecords: Sendable {
     /// Findings about the controller and its machine.
     public var findings: [Finding]
 
-    /// Creates a collection of records.
     public init(
         clusters: [EtcdCluster] = [], inspections: [EtcdInspection] = [], backups: [EtcdBackup] = [],
         migrations: [EtcdMigration] = [], gateways: [EtcdGateway] = [], findings: [Finding] = []
@@ -47,7 +44,6 @@ public struct FleetRecords: Sendable {
             findings: findings + alone.flatMap(\.status.findings))
     }
 
-    /// Returns the migrations from or to some clusters.
     public static func between(_ clusters: [EtcdCluster], _ migrations: [EtcdMigration]) -> [EtcdMigration] {
         guard !migrations.isEmpty else { return [] }
         let names = Set(clusters.map { "\($0.metadata.namespace)/\($0.metadata.name)" })
@@ -58,7 +54,6 @@ public struct FleetRecords: Sendable {
         }
     }
 
-    /// Returns the same records with rollouts.
     public func with(_ rollouts: [EtcdRollout]) -> FleetRecords {
         var all = self
         all.rollouts = rollouts

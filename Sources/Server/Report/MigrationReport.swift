@@ -2,32 +2,20 @@ public import Model
 
 /// One migration in the report: one that is under way or needs attention.
 public struct MigrationReport: Structure {
-    /// The namespace.
     public var namespace = ""
-    /// The name.
     public var name = ""
-    /// The cluster that the data comes from.
     public var source = ""
-    /// The cluster that the data goes to.
     public var destination = ""
-    /// The method by which the data is moved.
     public var method = MigrationMethod.exact
-    /// The overall state.
     public var state = ReportState.unknown
-    /// The phase of the migration.
     public var phase = MigrationPhase.preflight
-    /// How many revisions the destination is behind.
     public var lagRevisions: Int64?
-    /// The verdict of the last comparison of source and destination.
     public var verdict: MigrationVerdict?
-    /// When source and destination were last compared.
     public var comparedTime: Timestamp?
-    /// The progress, or what delays it.
     public var message = ""
     /// The problem of the migration; nil if it has none.
     public var finding: ReportedFinding?
 
-    /// Creates an empty report.
     public init() {}
 
     /// Creates the report of a migration for a given time.
@@ -96,7 +84,6 @@ public struct MigrationReport: Structure {
         }
     }
 
-    /// The fields.
     public static let fields: [Field<MigrationReport>] = [
         Field("namespace", \.namespace, "The namespace."),
         Field("name", \.name, "The name."),

@@ -2,20 +2,15 @@ package import Model
 
 /// Which scheduled backups of a cluster the controller keeps under a retention policy, and which it lets go.
 package struct RetentionReport: Structure {
-    /// A backup that stays.
     package struct Kept: Structure {
-        /// The name of the record.
         package var name: String = ""
         /// Why the backup stays, the most important reason first.
         package var reasons: [String] = []
 
-        /// Creates an empty entry.
         package init() {}
 
-        /// Creates an entry.
         package init(_ name: String, _ reasons: [String]) { (self.name, self.reasons) = (name, reasons) }
 
-        /// The fields.
         package static let fields: [Field<Kept>] = [
             Field("name", \.name, "The name of the EtcdBackup."),
             Field("reasons", \.reasons, "Why the backup stays, the most important reason first."),
@@ -27,10 +22,8 @@ package struct RetentionReport: Structure {
     /// The names of the backups that may be deleted, oldest first.
     package var removed: [String] = []
 
-    /// Creates an empty report.
     package init() {}
 
-    /// The fields.
     package static let fields: [Field<RetentionReport>] = [
         Field("kept", \.kept, "The backups that stay, newest first."),
         Field("removed", \.removed, "The names of the backups that may be deleted, oldest first."),

@@ -15,7 +15,6 @@ extension EtcdCluster {
 }
 
 extension EtcdInspection {
-    /// The interval of its runs.
     var interval: Duration { spec.interval ?? InspectionSwitches()[spec.type].interval ?? .seconds(60) }
 
     /// The time between its runs, which is longer than the interval while no member answers.

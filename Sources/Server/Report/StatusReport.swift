@@ -25,21 +25,16 @@ public enum ReportState: String, Choice {
 
 /// The state of the fleet at one time, built from records only.
 public struct StatusReport: Structure {
-    /// The time of the report.
     public var time = Timestamp(secondsSinceEpoch: 0)
-    /// The number of clusters, members and findings by state.
     public var summary = FleetSummary()
     /// Findings about the controller and its machine, which belong to no cluster.
     public var findings: [Finding] = []
     /// The clusters, most severe state first.
     public var clusters: [ClusterReport] = []
-    /// Migrations that are under way or need attention.
     public var migrations: [MigrationReport] = []
 
-    /// Creates an empty report.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<StatusReport>] = [
         Field("time", \.time, "The time of the report."),
         Field("summary", \.summary, "The number of clusters, members and findings by state."),
@@ -61,30 +56,20 @@ public struct StatusReport: Structure {
 
 /// The number of clusters, members and findings by state.
 public struct FleetSummary: Structure {
-    /// The number of clusters.
     public var clusters = 0
-    /// The number of clusters in state OK.
     public var ok = 0
-    /// The number of clusters in state Attention.
     public var attention = 0
-    /// The number of clusters in state Critical.
     public var critical = 0
     /// The number of clusters in state Unknown.
     public var unknown = 0
-    /// The number of clusters in state Hibernated.
     public var hibernated = 0
-    /// The number of voting members.
     public var members = 0
     /// The number of voting members that serve requests; members with a stale status do not count.
     public var serving = 0
-    /// The number of findings that need action now.
     public var criticalFindings = 0
-    /// The number of findings that need attention.
     public var warningFindings = 0
-    /// The number of findings for information.
     public var infoFindings = 0
 
-    /// Creates an empty summary.
     public init() {}
 
     /// Creates the summary of clusters, of migrations and of findings that belong to neither.
@@ -106,7 +91,6 @@ public struct FleetSummary: Structure {
         infoFindings = findings.count { $0.severity == .info }
     }
 
-    /// The fields.
     public static let fields: [Field<FleetSummary>] = [
         Field("clusters", \.clusters, "The number of clusters."),
         Field("ok", \.ok, "The number of clusters in state OK."),

@@ -18,7 +18,6 @@ public struct DeleteOptions: Sendable, Equatable {
     }
 }
 
-/// The outcome of a deletion.
 public enum Deletion: Sendable, Equatable {
     /// The record is deleted; this is its last state, with the revision of its deletion.
     case removed(Record)

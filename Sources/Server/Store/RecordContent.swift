@@ -55,10 +55,8 @@ final class RecordContent: Sendable {
         bytes.capacity - bytes.count < 64 ? bytes : bytes.withUnsafeBufferPointer { Array($0) }
     }
 
-    /// The document.
     var document: Value { state.withLock { $0.finished() } }
 
-    /// The document as JSON.
     var json: [UInt8] {
         state.withLock { state in
             if let json = state.json { return json }

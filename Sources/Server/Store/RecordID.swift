@@ -2,14 +2,12 @@ public import Model
 
 /// The identity of one record: its kind, namespace and name.
 public struct RecordID: Sendable, Hashable, CustomStringConvertible {
-    /// The kind.
     public let kind: Kind
     /// The namespace; empty for kinds without one.
     public let namespace: String
     /// The name, unique within kind and namespace.
     public let name: String
 
-    /// The identity of the record of this kind, namespace and name.
     public init(_ kind: Kind, namespace: String, name: String) {
         self.kind = kind
         self.namespace = kind.isNamespaced ? namespace : ""

@@ -2,7 +2,6 @@ internal import Model
 
 /// Key management of a store that is not open.
 extension RecordStore {
-    /// The key file of a store with these options.
     public static func keyFile(_ options: StoreOptions) -> RecordKeyFile { options.keys }
 
     /// Removes the keys that no row of the store needs; the key that encrypts new records always stays.

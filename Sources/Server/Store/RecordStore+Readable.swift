@@ -4,7 +4,6 @@ public import Model
 public struct UnreadableRecord: Sendable, Equatable {
     /// The kind, namespace and name.
     public let id: RecordID
-    /// What is wrong with it.
     public let reason: String
 }
 

@@ -92,7 +92,6 @@ public final class RecordStore: Sendable {
         await writer.close()
     }
 
-    /// The directory of the store.
     public var directory: String { options.directory }
 
     /// The newest committed revision.

@@ -4,7 +4,6 @@ public import Model
 public enum StoreError: Error, Sendable, Equatable {
     /// The record does not exist.
     case notFound(RecordID)
-    /// A record with this name already exists.
     case alreadyExists(RecordID)
     /// The record is not in the state that the caller expected.
     case conflict(RecordID, reason: String)
@@ -67,7 +66,6 @@ extension StoreError: CustomStringConvertible {
             reason: "the object has been modified; please apply your changes to the latest version and try again")
     }
 
-    /// Maps an SQLite error to a store error.
     init(_ error: SQLiteError, path: String) {
         self =
             switch error.reason {

@@ -24,7 +24,6 @@ public struct StoreOptions: Sendable {
         self.kinds = kinds
     }
 
-    /// The key file.
     var keys: RecordKeyFile { RecordKeyFile(path: keyFile ?? "\(directory)/keys/records.key") }
 
     /// The database file: the records themselves, or a view of the shared ones.

@@ -1,4 +1,3 @@
-/// The directory of `lodestone host`.
 enum HostDirectory {
     /// The directory of the system service.
     static let standard = "/var/lib/lodestone-host"

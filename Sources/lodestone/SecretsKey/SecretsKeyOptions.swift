@@ -6,7 +6,6 @@ struct SecretsKeyOptions: Sendable {
     var dataDirectory = ".lodestone"
     var file: String?
 
-    /// The declarations of the options.
     static let options: [CommandOption<SecretsKeyOptions>] = [
         CommandOption(
             "data-dir", \.dataDirectory, placeholder: "DIRECTORY", environment: "LODESTONE_DATA_DIR",
@@ -15,7 +14,6 @@ struct SecretsKeyOptions: Sendable {
             "file", \.file, placeholder: "FILE", "File with the keys; DATA-DIR/keys/records.key if not given"),
     ]
 
-    /// Returns the options of the store that uses the keys.
     func store(in session: Session) -> StoreOptions {
         let directory =
             dataDirectory.hasPrefix("/") ? dataDirectory : "\(session.workingDirectory)/\(dataDirectory)"

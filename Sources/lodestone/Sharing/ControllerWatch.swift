@@ -124,7 +124,6 @@ final class ControllerWatch: Sendable {
         return controllers
     }
 
-    /// The present state of this controller.
     private var own: ControllerState {
         var own = ControllerState()
         (own.name, own.version, own.directories) = (election.name, Version.current, basis.directories.marks)

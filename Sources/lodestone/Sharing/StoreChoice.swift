@@ -7,7 +7,6 @@ import Transport
 
 /// The options for the place of the records.
 struct StoreChoice: Sendable {
-    /// A place of the records.
     enum Place: String, OptionValue, CaseIterable {
         /// A file in the data directory, for one controller.
         case sqlite

@@ -7,7 +7,6 @@ public struct Browser: Sendable {
     private static let driver = "/usr/bin/chromedriver"
     private static let chromium = "/usr/bin/chromium"
 
-    /// Whether Chromium and its driver are installed.
     public static var isInstalled: Bool { access(driver, X_OK) == 0 && access(chromium, X_OK) == 0 }
 
     private let http: HTTPClient
@@ -66,7 +65,6 @@ public struct Browser: Sendable {
         return session
     }
 
-    /// Opens an address.
     public func open(_ url: String) async throws {
         _ = try await call("POST", "/url", ["url": .string(url)])
     }

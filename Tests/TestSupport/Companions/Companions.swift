@@ -2,7 +2,6 @@ import Glibc
 
 /// The programs that `scripts/fetch-companions` downloads.
 public enum Companions {
-    /// Where they are.
     public static let directory: String =
         "\(Project.root)/.build-companions"
 

@@ -9,7 +9,6 @@ public struct EtcdV2Store: Sendable {
     private let client: HTTPClient
     private let authorization: [(name: String, value: String)]
 
-    /// Names the member.
     public init(engine: HTTPEngine, url: String, user: (name: String, password: String)? = nil) throws {
         client = HTTPClient(engine: engine, endpoint: try Endpoint(url: url))
         authorization =

@@ -104,7 +104,6 @@ extension RealEtcd {
         /// Whether clients must present a certificate.
         public var requiresClientCertificate: Bool
 
-        /// Names the files.
         public init(
             authority: String, certificate: String, key: String, client: (certificate: String, key: String)? = nil,
             requiresClientCertificate: Bool = false
@@ -140,9 +139,7 @@ extension RealEtcd {
         public let clientURL: String
         /// URL that other members dial.
         public let peerURL: String
-        /// Port of `clientURL`.
         public let clientPort: Int
-        /// Port of `peerURL`.
         public let peerPort: Int
         /// Port that serves `/health` and `/metrics` in plaintext: `clientPort`, but for TLS clusters.
         public let healthPort: Int

@@ -78,7 +78,6 @@ public final class RealEtcd: Sendable {
         }
     }
 
-    /// The members as they are now.
     public var members: [Member] { state.withLock { $0 } }
 
     /// The client URLs of all members.
@@ -151,7 +150,6 @@ public final class RealEtcd: Sendable {
         }
     }
 
-    /// Whether a member's process is there.
     public func isRunning(_ index: Int) -> Bool { members[index].process?.isRunning ?? false }
 
     /// Whether a member's `/health` says true now.

@@ -10,15 +10,12 @@ public import Transport
 public final class RealS3: Sendable {
     /// A user who may do everything in buckets of their own.
     public struct User: Sendable {
-        /// The name of the user.
         public let name: String
-        /// The name of the key.
         public let accessKeyID: String
         /// What requests are signed with.
         public let secretAccessKey: String
     }
 
-    /// The port of the gateway.
     public let port: Int
     /// The user that every server has.
     public let user = User(name: "fleet", accessKeyID: "AKFLEETTEST", secretAccessKey: "not-a-secret/+=")
@@ -137,11 +134,9 @@ public final class RealS3: Sendable {
 
     /// Freezes the gateway: connections are taken by the kernel and nothing answers.
     public func pauseGateway() { signal("rgw", SIGSTOP) }
-    /// Resumes the gateway.
     public func resumeGateway() { signal("rgw", SIGCONT) }
     /// Freezes the store behind the gateway: requests are read and never answered.
     public func pauseStore() { signal("osd", SIGSTOP) }
-    /// Resumes the store.
     public func resumeStore() { signal("osd", SIGCONT) }
 
     /// Takes all rights away from the user, or gives them back.

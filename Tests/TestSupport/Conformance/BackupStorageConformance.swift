@@ -30,7 +30,6 @@ public struct BackupStorageConformance: Sendable {
         try require(await storage.list(below: key()).isEmpty, "after everything is deleted the listing is empty")
     }
 
-    /// Writes an object in pieces of a size.
     public func write(_ bytes: [UInt8], to key: ObjectKey, pieces: Int = 1 << 16) async throws {
         let file = try await storage.stage(key)
         defer { file.discard() }

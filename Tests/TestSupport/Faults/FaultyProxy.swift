@@ -3,9 +3,7 @@ import Synchronization
 
 /// A TCP proxy in front of a server, which answers in its place, drops data, breaks connections or lets them hang.
 public final class FaultyProxy: Sendable {
-    /// What goes wrong.
     public enum Fault: Sendable, Equatable {
-        /// Nothing.
         case none
         /// So many requests get this text as their answer, and the server never sees them.
         case answer(String, times: Int)
@@ -37,7 +35,6 @@ public final class FaultyProxy: Sendable {
         var isAnswered = false
     }
 
-    /// The port to connect to.
     public let port: Int
     private let target: Int
     private let listener: Int32

@@ -19,7 +19,6 @@ public struct CallOptions: Sendable {
     /// Time during which a slow reader stops the connection from being read does not count.
     public var idleTimeout: Duration?
 
-    /// Creates options.
     public init(
         timeout: Duration = .seconds(5), metadata: [(name: String, value: String)] = [], isIdempotent: Bool = false,
         lane: Lane = .unary, idleTimeout: Duration? = nil

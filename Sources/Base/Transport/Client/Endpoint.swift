@@ -27,13 +27,11 @@ public struct Endpoint: Sendable, Hashable, CustomStringConvertible {
         }
     }
 
-    /// The scheme of the URL.
     public let scheme: Scheme
     /// A host name or an IP address.
     ///
     /// An IPv6 address has no brackets here.
     public let host: String
-    /// The TCP port.
     public let port: Int
     /// The TLS options; nil with https uses the certificate authorities of the system.
     public let tls: TLSOptions?
@@ -75,7 +73,6 @@ public struct Endpoint: Sendable, Hashable, CustomStringConvertible {
     /// The URL in its standard form: always with a port and never with a path.
     public var url: String { "\(scheme.rawValue)://\(authority(of: host))" }
 
-    /// The URL.
     public var description: String { url }
 
     /// The URL of requests.

@@ -12,7 +12,6 @@ public struct MailServer: Sendable {
     /// Whether messages may be sent without encryption if the server does not offer it.
     public var allowsPlainText: Bool
 
-    /// Creates the address of a server.
     public init(
         url: String, login: (user: String, password: String)? = nil, certificateAuthority: String? = nil,
         allowsPlainText: Bool = false
@@ -27,16 +26,12 @@ public struct MailServer: Sendable {
     var requiresEncryption: Bool { login != nil || !allowsPlainText }
 }
 
-/// An e-mail.
 public struct MailMessage: Sendable {
-    /// The address of the sender.
     public var sender: String
-    /// The addresses of all recipients.
     public var recipients: [String]
     /// Header and text (RFC 5322); lines end with CR and LF.
     public var content: [UInt8]
 
-    /// Creates an e-mail.
     public init(sender: String, recipients: [String], content: [UInt8]) {
         self.sender = sender
         self.recipients = recipients

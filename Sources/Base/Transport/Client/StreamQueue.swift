@@ -51,7 +51,6 @@ final class StreamQueue<Element: Sendable, Failure: Error>: Sendable {
         }
     }
 
-    /// Adds an element.
     func put(_ element: Element, byteCount: Int) {
         let reader = state.withLock { state -> CheckedContinuation<Result<Element?, Failure>, Never>? in
             guard state.end == nil else {

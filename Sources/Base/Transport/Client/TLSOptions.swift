@@ -48,7 +48,6 @@ public struct TLSOptions: Sendable, Hashable, CustomStringConvertible, CustomDeb
         return "TLS(\(parts.joined(separator: ", ")))"
     }
 
-    /// The same as `description`.
     public var debugDescription: String { description }
 
     /// A mirror without children, so that `dump` shows no key.

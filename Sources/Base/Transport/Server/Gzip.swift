@@ -76,7 +76,6 @@ final class GzipStream: Sendable {
 
     private let state = Mutex(State())
 
-    /// Starts a stream.
     init() {
         let isReady = state.withLock { lodestone_gzip_begin($0.stream) }
         precondition(isReady, "zlib fails here only if memory is exhausted")

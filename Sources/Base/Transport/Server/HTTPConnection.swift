@@ -130,7 +130,6 @@ final class HTTPConnection: Sendable {
     }
 }
 
-/// All connections of a server.
 final class HTTPConnections: Sendable {
     private struct State {
         var open: [ObjectIdentifier: HTTPConnection] = [:]

@@ -12,7 +12,6 @@ public struct HTTPRefusedRequest: Sendable {
     public let client: HTTPServerClient
     /// The status code of the answer.
     public let status: Int
-    /// The reason of the rejection.
     public let reason: String
 
     /// Creates a rejected request, also for tests.

@@ -10,7 +10,6 @@ import Glibc
 /// wait.
 /// no thread.
 public final class HTTPServer: Sendable {
-    /// The address of the server.
     public let address: String
     /// The port of the server.
     ///

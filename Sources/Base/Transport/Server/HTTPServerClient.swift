@@ -1,4 +1,3 @@
-/// The client of a connection.
 public struct HTTPServerClient: Sendable {
     /// The IP address as text; empty if it is unknown.
     public let address: String

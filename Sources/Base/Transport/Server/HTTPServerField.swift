@@ -4,14 +4,8 @@ public struct HTTPServerField: Sendable, Equatable {
     ///
     /// The case of header names is ignored in comparisons.
     public let name: String
-    /// The value.
     public let value: String
 
-    /// Creates a field.
-    ///
-    /// - Parameters:
-    ///   - name: The name.
-    ///   - value: The value.
     public init(_ name: String, _ value: String) {
         self.name = name
         self.value = value

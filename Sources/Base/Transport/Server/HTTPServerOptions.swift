@@ -11,12 +11,6 @@ public struct HTTPServerOptions: Sendable {
         /// A client certificate is optional. If there is one, it is passed to the handler, verified or not.
         public var clientAuthoritiesPEM: String?
 
-        /// Creates the options for TLS.
-        ///
-        /// - Parameters:
-        ///   - certificatePEM: The certificate chain.
-        ///   - privateKeyPEM: The private key.
-        ///   - clientAuthoritiesPEM: The trusted authorities for client certificates.
         public init(certificatePEM: String, privateKeyPEM: String, clientAuthoritiesPEM: String? = nil) {
             self.certificatePEM = certificatePEM
             self.privateKeyPEM = privateKeyPEM

@@ -19,7 +19,6 @@ public struct HTTPServerRequest: Sendable {
     public let headers: [HTTPServerField]
     /// The body; empty if there is none.
     public let body: [UInt8]
-    /// The client.
     public let client: HTTPServerClient
 
     /// Creates a request, also for tests of handlers.

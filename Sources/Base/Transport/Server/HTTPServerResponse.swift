@@ -1,6 +1,4 @@
-/// The answer to a request.
 public struct HTTPServerResponse: Sendable {
-    /// The content of an answer.
     public enum Body: Sendable {
         /// Complete content. The server also sends its length.
         case bytes([UInt8])
@@ -14,15 +12,8 @@ public struct HTTPServerResponse: Sendable {
     ///
     /// The server adds `Date`, `Content-Length` or `Transfer-Encoding`, and `Connection`.
     public var headers: [HTTPServerField]
-    /// The content.
     public var body: Body
 
-    /// Creates a response.
-    ///
-    /// - Parameters:
-    ///   - status: The status code.
-    ///   - headers: The header fields.
-    ///   - body: The content.
     public init(status: Int, headers: [HTTPServerField] = [], body: Body = .bytes([])) {
         self.status = status
         self.headers = headers

@@ -4,12 +4,9 @@ public enum HTTPStreamEnded: Error, Sendable, Equatable, CustomStringConvertible
     case clientLeft
     /// The client read too slowly and was disconnected.
     case clientTooSlow
-    /// The server is stopping.
     case serverStopping
-    /// The writing task was cancelled.
     case cancelled
 
-    /// A sentence with the reason.
     public var description: String {
         switch self {
         case .clientLeft: "the client closed this stream"

@@ -18,7 +18,6 @@ struct CertificateChain: Sendable {
 
     var pem: String { all.map(\.pem).joined() }
 
-    /// Whether one of the authorities has signed a certificate of the chain.
     func isTrusted(by authorities: CertificateChain) -> Bool {
         all.contains { own in authorities.all.contains { (try? own.isSigned(by: $0)) == true } }
     }

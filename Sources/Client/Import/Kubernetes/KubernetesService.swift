@@ -2,7 +2,6 @@ import Model
 
 /// A Service of Kubernetes, which may lead to an etcd.
 struct KubernetesService: Sendable {
-    /// One of its ports.
     struct Port: Sendable, CustomStringConvertible {
         let name: String
         let number: Int
@@ -41,7 +40,6 @@ struct KubernetesService: Sendable {
         }
     }
 
-    /// The name in messages.
     var described: String { "Service \"\(namespace)/\(name)\"" }
 
     /// Whether its ports and names suggest an etcd; the Service of etcd-io/etcd-operator has no ports.

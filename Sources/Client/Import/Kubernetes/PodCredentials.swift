@@ -22,7 +22,6 @@ struct PodCredentials: Sendable {
 
     /// A member; nil if none is known.
     let pod: EtcdPod?
-    /// The name of the Service.
     let service: String
     /// The Secrets that the user has named, which come first.
     let named: [PodSources.Name]
@@ -53,7 +52,6 @@ struct PodCredentials: Sendable {
         return (pod?.mounted ?? []).filter { $0 != peers || needed.contains($0) } + usual
     }
 
-    /// Whether the named Secrets have a certificate.
     var namesCertificates: Bool { named.flatMap(sources.keys).contains { chain($0) != nil } }
 
     /// Whether the named Secrets have a client certificate.
@@ -130,7 +128,6 @@ struct PodCredentials: Sendable {
                 .joined(separator: "\n"))
     }
 
-    /// Whether a pair is that of the server.
     func isServers(_ pair: KeyPair) -> Bool { pair.certificate == file("cert-file") }
 
     /// The user of a named Secret, or else root with the password that Bitnami's image gets.

@@ -66,7 +66,6 @@ struct ComparisonJob: MigrationJob {
         return proof
     }
 
-    /// The comparison of the keys of a copy.
     func keys(_ source: MigrationEnd, _ destination: MigrationEnd) throws -> KeyspaceComparison {
         var options = KeyspaceComparison.Options()
         options.timeout = .seconds(30)

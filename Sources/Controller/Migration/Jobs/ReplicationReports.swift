@@ -35,7 +35,6 @@ extension MigrationFailure {
 }
 
 extension MigrationProgress {
-    /// The progress of an exact replication.
     init(_ progress: ReplicationProgress) {
         self.init()
         isFollowing = progress.applied > 0
@@ -111,7 +110,6 @@ extension MigrationProof {
             }
     }
 
-    /// The result of a comparison of keys.
     init(_ result: KeyspaceComparisonResult) {
         self.init()
         verdict = result.isEqual ? .equal : .different
@@ -156,7 +154,6 @@ extension MigrationProof {
                     + (result.differences.first?.description ?? "")
     }
 
-    /// Adds the result of a comparison of Kubernetes objects.
     mutating func add(_ result: KubernetesComparisonResult) {
         let undecodable = result.undecodable > 0 ? " (\(result.undecodable) compared as bytes)" : ""
         guard !result.isEqual else {

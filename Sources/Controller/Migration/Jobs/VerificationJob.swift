@@ -18,7 +18,6 @@ struct Verified: Sendable {
     }
 
     let rest: Rest
-    /// The endpoints of the verified members.
     let members: Set<String>
 
     init(_ rest: Rest, _ source: MigrationEnd, _ destination: MigrationEnd) {

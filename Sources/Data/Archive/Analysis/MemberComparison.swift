@@ -5,9 +5,7 @@ public import Model
 public struct MemberComparison: Sendable {
     /// A member that may hold wrong data, and the one that it is compared with.
     public struct Pair: Sendable, Equatable {
-        /// The member.
         public let member: MemberEvidence
-        /// The other member.
         public let reference: MemberEvidence
     }
 

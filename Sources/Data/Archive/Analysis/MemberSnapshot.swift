@@ -8,7 +8,6 @@ import Threads
 /// It is in a temporary file without a name, which disappears with this object. Reading a snapshot costs the member less
 /// than reading its keys.
 public struct MemberSnapshot: Sendable {
-    /// The database.
     public let database: DatabaseFile
     /// When the snapshot began.
     public let time: Timestamp

@@ -2,14 +2,11 @@
 ///
 /// Each incarnation has its own backup location, so none can overwrite or prune the backups of another.
 public struct ClusterIncarnation: Sendable, Hashable, CustomStringConvertible {
-    /// The namespace of the cluster's record.
     public let namespace: String
-    /// The name of the cluster's record.
     public let name: String
     /// The unique token of this incarnation.
     public let incarnation: String
 
-    /// Creates the identity of an incarnation.
     public init(namespace: String, name: String, incarnation: String) {
         self.namespace = namespace
         self.name = name
@@ -29,14 +26,12 @@ public struct ClusterIncarnation: Sendable, Hashable, CustomStringConvertible {
 public struct BackupID: Sendable, Hashable, CustomStringConvertible {
     /// The cluster that was backed up.
     public let cluster: ClusterIncarnation
-    /// The name of the backup.
     public let name: String
 
     /// The names of the objects that make up a backup.
     static let snapshotName = "snapshot.db"
     static let manifestName = "manifest.json"
 
-    /// Creates the identity of a backup.
     public init(cluster: ClusterIncarnation, name: String) {
         self.cluster = cluster
         self.name = name
@@ -50,15 +45,12 @@ public struct BackupID: Sendable, Hashable, CustomStringConvertible {
             cluster: ClusterIncarnation(namespace: names[0], name: names[1], incarnation: names[2]), name: names[3])
     }
 
-    /// The backup as messages name it.
     public var description: String { "backup \(name) of \(cluster)" }
 
-    /// The location of the backup's objects.
     func key() throws(ArchiveError) -> ObjectKey {
         try cluster.key().appending(name)
     }
 
-    /// The key of one of the backup's objects.
     func key(of object: String) throws(ArchiveError) -> ObjectKey {
         try key().appending(object)
     }

@@ -5,6 +5,5 @@ public struct BackupListing: Sendable, Equatable {
     /// The errors of backups that are not complete or not readable.
     public var unreadable: [ArchiveError] = []
 
-    /// Creates an empty listing.
     public init() {}
 }

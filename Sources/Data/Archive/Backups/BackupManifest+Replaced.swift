@@ -11,10 +11,8 @@ extension BackupManifest {
         /// The last revision of the change log; nil if there is none.
         public var log: Int64?
 
-        /// Creates an empty value.
         public init() {}
 
-        /// The fields.
         public static let fields: [Field<Replaced>] = [
             Field("backups", \.backups, "The highest revision that earlier backups show."),
             Field("log", \.log, "The last revision of the earlier change log."),

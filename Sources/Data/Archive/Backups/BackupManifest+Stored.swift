@@ -3,7 +3,6 @@ public import Model
 extension BackupManifest {
     /// The object that contains the database file: its name, size, compression and encryption.
     public struct Stored: Structure {
-        /// The name of the data object next to the manifest.
         public var name = BackupID.snapshotName
         /// The size in bytes.
         public var size: Int64 = 0
@@ -14,10 +13,8 @@ extension BackupManifest {
         /// The encryption of the compressed bytes; nil if they are not encrypted.
         public var encryption: Encryption?
 
-        /// Creates an empty object.
         public init() {}
 
-        /// The fields.
         public static let fields: [Field<Stored>] = [
             Field("name", \.name, "The name of the data object next to the manifest.", required: true),
             Field("size", \.size, "The size in bytes.", required: true),
@@ -48,7 +45,6 @@ extension BackupManifest {
             self.keyID = keyID
         }
 
-        /// The fields.
         public static let fields: [Field<Encryption>] = [
             Field(
                 "algorithm", \.algorithm, "The cipher and the format of the encrypted bytes.", required: true,

@@ -11,25 +11,16 @@ public struct BackupManifest: Structure {
     ///
     /// A reader rejects a format that it does not support.
     public var formatVersion = Self.currentFormat
-    /// The name of the backup.
     public var name = ""
-    /// The cluster that was backed up.
     public var cluster = Cluster()
-    /// The member that sent the snapshot.
     public var member = Member()
-    /// The etcd version of the member.
     public var etcdVersion = ""
-    /// The figures of the database.
     public var content = Content()
-    /// The database file, as the member sent it.
     public var file = File()
     /// The stored object: the file, compressed or encrypted if configured.
     public var stored = Stored()
-    /// When the transfer began.
     public var started = Timestamp(secondsSinceEpoch: 0)
-    /// When the file was stored and verified.
     public var finished = Timestamp(secondsSinceEpoch: 0)
-    /// The program that wrote it, with its version.
     public var writer = ""
     /// Why the member's data was in doubt when the backup was made, as a sentence; empty if it was not.
     public var doubt = ""
@@ -42,10 +33,8 @@ public struct BackupManifest: Structure {
     /// The format that this release writes.
     public static let currentFormat = 2
 
-    /// Creates an empty manifest.
     public init() {}
 
-    /// The fields.
     public static let fields: [Field<BackupManifest>] = [
         Field("formatVersion", \.formatVersion, "The format of this document.", required: true),
         Field("name", \.name, "The name of the backup.", required: true),
@@ -75,19 +64,14 @@ public struct BackupManifest: Structure {
 
     /// The cluster that was backed up.
     public struct Cluster: Structure {
-        /// The namespace of the cluster's record.
         public var namespace = ""
-        /// The name of the cluster's record.
         public var name = ""
-        /// The unique token of this incarnation of the cluster.
         public var incarnation = ""
         /// The etcd cluster ID in hexadecimal.
         public var id = ""
 
-        /// Creates an empty cluster.
         public init() {}
 
-        /// The fields.
         public static let fields: [Field<Cluster>] = [
             Field("namespace", \.namespace, "The namespace of the cluster's record.", required: true),
             Field("name", \.name, "The name of the cluster's record.", required: true),
@@ -98,17 +82,13 @@ public struct BackupManifest: Structure {
 
     /// The member that sent the snapshot.
     public struct Member: Structure {
-        /// The name.
         public var name = ""
         /// The member ID in hexadecimal.
         public var id = ""
-        /// The client URL of the member.
         public var endpoint = ""
 
-        /// Creates an empty member.
         public init() {}
 
-        /// The fields.
         public static let fields: [Field<Member>] = [
             Field("name", \.name, "The name."),
             Field("id", \.id, "The member ID in hexadecimal."),
@@ -118,29 +98,20 @@ public struct BackupManifest: Structure {
 
     /// The figures of a database.
     public struct Content: Structure {
-        /// The latest revision.
         public var revision: Int64 = 0
         /// The revision up to which history is compacted; nil if history was never compacted.
         public var compactRevision: Int64?
-        /// The number of keys at the latest revision.
         public var liveKeys: Int64 = 0
-        /// The number of versions of keys, tombstones included.
         public var records: Int64 = 0
-        /// The number of tombstones.
         public var tombstones: Int64 = 0
-        /// The number of leases.
         public var leases: Int64 = 0
-        /// Whether requests need a user.
         public var authEnabled = false
         /// etcd's HashKV at the latest revision, computed from the file.
         public var hashKV: Int64 = 0
-        /// Whether the member itself reported the same hash.
         public var hashConfirmed = false
 
-        /// Creates empty figures.
         public init() {}
 
-        /// The fields.
         public static let fields: [Field<Content>] = [
             Field("revision", \.revision, "The latest revision.", required: true),
             Field("compactRevision", \.compactRevision, "The revision up to which history is compacted."),
@@ -163,10 +134,8 @@ public struct BackupManifest: Structure {
         /// The SHA-256 that the member sent after the database, in hexadecimal: the last 32 bytes of the file.
         public var trailer = ""
 
-        /// Creates an empty file.
         public init() {}
 
-        /// The fields.
         public static let fields: [Field<File>] = [
             Field("size", \.size, "The size in bytes, including the trailer that the member sent.", required: true),
             Field("sha256", \.sha256, "The SHA-256 of the whole file.", required: true),

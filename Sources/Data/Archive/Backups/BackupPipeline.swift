@@ -13,15 +13,11 @@ import Threads
 public struct BackupPipeline: Sendable {
     /// The source of a snapshot, for the manifest.
     public struct Origin: Sendable {
-        /// The etcd cluster ID.
         public var clusterID: ClusterID
-        /// The name of the member.
         public var memberName: String
-        /// The ID of the member.
         public var memberID: MemberID
         /// The client URL of the member.
         public var endpoint: String
-        /// The etcd version of the member.
         public var etcdVersion: String
         /// Why the member's data is in doubt, as a sentence; empty if it is not.
         public var doubt: String

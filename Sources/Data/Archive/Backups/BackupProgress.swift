@@ -1,6 +1,5 @@
 import Synchronization
 
-/// The progress of a backup.
 public struct BackupProgress: Sendable, Equatable {
     /// The current step of a backup.
     public enum Phase: String, Sendable {
@@ -12,7 +11,6 @@ public struct BackupProgress: Sendable, Equatable {
         case publishing
     }
 
-    /// The current step.
     public var phase: Phase
     /// The number of received bytes.
     public var received: Int

@@ -7,9 +7,7 @@ import Model
 /// A plain file on this machine is read in place. Other backups are unpacked into a file without a name, which only
 /// this process can read and which disappears with this value.
 package struct OpenBackup: Sendable {
-    /// The manifest.
     package let manifest: BackupManifest
-    /// The database.
     package let file: DatabaseFile
 
     /// Opens a backup after comparing the SHA-256 of its stored bytes with its manifest; this blocks the thread.

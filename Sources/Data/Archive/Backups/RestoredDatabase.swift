@@ -11,7 +11,6 @@ public struct RestoredDatabase: Sendable {
     ///
     /// No process may run on it.
     public var path: String
-    /// The expected figures.
     public var expected: Figures
 
     /// The figures that a restore must preserve, from the manifest of the backup.
@@ -20,9 +19,7 @@ public struct RestoredDatabase: Sendable {
         public var revision: Int64
         /// The revision up to which history is compacted; nil if history was never compacted.
         public var compactRevision: Int64?
-        /// The number of live keys.
         public var liveKeys: Int64
-        /// The number of leases.
         public var leases: Int64
         /// Whether requests need a user.
         public var authEnabled: Bool
@@ -31,7 +28,6 @@ public struct RestoredDatabase: Sendable {
         /// The etcd version whose rules were used for the hash.
         public var etcdVersion: String
 
-        /// Creates the expected figures.
         public init(
             revision: Int64, compactRevision: Int64?, liveKeys: Int64, leases: Int64, authEnabled: Bool, hashKV: Int64,
             etcdVersion: String
@@ -46,7 +42,6 @@ public struct RestoredDatabase: Sendable {
         }
     }
 
-    /// Creates the check of one member's database.
     public init(member: String, path: String, expected: Figures) {
         self.member = member
         self.path = path

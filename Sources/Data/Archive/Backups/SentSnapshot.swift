@@ -7,7 +7,6 @@ import Threads
 
 /// A snapshot that a client sends to this machine in pieces, to create a cluster from it.
 public struct SentSnapshot: Sendable {
-    /// The path of the file.
     private let path: String
     /// The name of the file in messages.
     private let subject: String
@@ -40,7 +39,6 @@ public struct SentSnapshot: Sendable {
         }
     }
 
-    /// The figures of the file.
     public struct Figures: Sendable {
         /// The figures of the file as it was sent.
         public var original: SnapshotFigures

@@ -11,7 +11,6 @@ public struct SnapshotFigures: Sendable {
     /// Whether the file has keys of Kubernetes; nil if that was not checked.
     public var isKubernetes: Bool?
 
-    /// Creates known figures.
     package init(content: BackupManifest.Content, size: Int64, largestRecord: Int) {
         self.content = content
         self.size = size

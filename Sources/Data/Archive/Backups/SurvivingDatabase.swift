@@ -6,7 +6,6 @@ import Threads
 public struct SurvivingDatabase: Sendable {
     /// The name of the member, for messages.
     private let subject: String
-    /// The path of its database.
     private let path: String
     /// The files of its write-ahead log, in order.
     private let logFiles: [String]
@@ -17,7 +16,6 @@ public struct SurvivingDatabase: Sendable {
     /// An etcd that runs on a copy removes the keys of leases that expire, which adds revisions.
     public var revision: Int64 = 0
 
-    /// Creates access to the files of a member.
     public init(of member: String, at path: String, logFiles: [String], etcdVersion: String) {
         subject = "the database of \(member)"
         self.path = path

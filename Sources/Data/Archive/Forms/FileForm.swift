@@ -6,11 +6,9 @@ enum FileForm: Equatable {
     case database
     /// Encrypted by Lodestone.
     case sealed
-    /// Compressed with zstd.
     case zstd
     /// Compressed with gzip or zlib.
     case deflated
-    /// A zip archive.
     case zip
     /// A form that cannot be read, as a noun with its article, and the remedy.
     case unsupported(String, remedy: String)
@@ -18,7 +16,6 @@ enum FileForm: Equatable {
     /// The number of bytes at the start of a file that show its form.
     static let headLength = 512
 
-    /// Determines the form.
     init(head: [UInt8], name: String) {
         let text = String(decoding: head, as: UTF8.self)
         if head.starts(with: SealedHeader.magic) {

@@ -37,7 +37,6 @@ final class FormReader {
 
     /// The name of the encryption key, after it was read from the stream.
     private(set) var keyID: String?
-    /// Whether the content is compressed.
     var isCompressed: Bool { decompressor != nil }
 
     private let expected: Expectation

@@ -15,7 +15,6 @@ public struct SnapshotFile: Sendable {
     public let manifest: BackupManifest?
     /// The name of the encryption key; nil if the file is not encrypted.
     public let keyID: String?
-    /// Whether the file is compressed.
     public let isCompressed: Bool
 
     private let scratch: ScratchFile?

@@ -3,7 +3,6 @@ public import Model
 
 /// The compression and encryption of a stored backup.
 public struct StoredForm: Sendable, Equatable {
-    /// The compression.
     public var compression: BackupCompression
     /// The encryption key.
     ///

@@ -2,7 +2,6 @@ import Transport
 
 /// Unpacks the snapshot from a zip archive, as k3s and rancher write it (PKWARE, APPNOTE.TXT).
 struct ZipArchive {
-    /// One file in the archive.
     private struct Entry {
         var name: String
         var flags: Int

@@ -14,7 +14,6 @@ public struct ChangeLog: Sendable {
     /// A reader rejects larger ones, and writers stay far below it.
     static let segmentLimit = 256 << 20
 
-    /// The incarnation of the cluster.
     public let cluster: ClusterIncarnation
     private let storage: any BackupStorage
     private let form: StoredForm

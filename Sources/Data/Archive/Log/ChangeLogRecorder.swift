@@ -8,7 +8,6 @@ import Synchronization
 /// storage does not answer, changes wait in memory up to a limit. Then the recorder stops reading the watch until there
 /// is space.
 public struct ChangeLogRecorder: Sendable {
-    /// The options of a recorder.
     public struct Options: Sendable, Hashable {
         /// How long changes wait for others before they are stored together.
         public var interval = Duration.seconds(5)
@@ -17,11 +16,9 @@ public struct ChangeLogRecorder: Sendable {
         /// The longest pause between two attempts to store a segment.
         public var longestPause = Duration.seconds(60)
 
-        /// The defaults.
         public init() {}
     }
 
-    /// The progress of a change log.
     public struct Progress: Sendable, Equatable {
         /// The last stored revision.
         public var revision: Int64
@@ -30,7 +27,6 @@ public struct ChangeLogRecorder: Sendable {
         /// Why changes cannot be stored; nil if there is no problem.
         public var problem: String?
 
-        /// Creates a progress report.
         public init(revision: Int64, time: Timestamp, problem: String? = nil) {
             self.revision = revision
             self.time = time

@@ -6,7 +6,6 @@ public import Model
 public struct LogSegment: Sendable, Equatable {
     /// A revision and the time when the controller received it.
     public struct Entry: Sendable, Equatable {
-        /// What the revision changed.
         public var change: RevisionChange
         /// When the controller received it.
         public var time: Timestamp
@@ -14,7 +13,6 @@ public struct LogSegment: Sendable, Equatable {
 
     /// The state of a lease at a revision.
     public struct LeaseNote: Sendable, Equatable {
-        /// The lease.
         public var id: Int64
         /// The revision of the cluster at that time.
         public var revision: Int64
@@ -49,7 +47,6 @@ public struct LogSegment: Sendable, Equatable {
     package let byteCount: Int
     /// The revisions in the segment.
     public private(set) var name = LogSegmentName(after: 0, through: 0)
-    /// The etcd cluster ID.
     public private(set) var clusterID: ClusterID = 0
     /// The token of the cluster's incarnation.
     public private(set) var incarnation = ""

@@ -14,7 +14,6 @@ public struct LogSegmentWriter: Sendable {
     public let after: Int64
     /// The last revision that was added.
     public private(set) var through: Int64
-    /// The number of events that were added.
     public private(set) var eventCount = 0
     /// The number of notes about leases that were added.
     public private(set) var leaseCount = 0

@@ -6,7 +6,6 @@ import Synchronization
 ///
 /// The watch adds changes, and the storing task takes them.
 final class PendingSegment: Sendable {
-    /// A segment that is ready to be stored.
     struct Ready: Sendable {
         var name: LogSegmentName
         var bytes: [UInt8]

@@ -3,7 +3,6 @@ public import Model
 
 /// A point in time to restore a cluster to: a revision, a time, or the latest state.
 public enum PointInTime: Sendable, Hashable, CustomStringConvertible {
-    /// The state at a revision.
     case revision(Int64)
     /// The state at a time of the controller's clock.
     case time(Timestamp)

@@ -71,13 +71,10 @@ extension BackupStorage {
     public func keptUntil(_ key: ObjectKey) async throws -> Timestamp? { nil }
 }
 
-/// An object in a listing.
 public struct StoredObject: Sendable, Hashable {
-    /// The key.
     public let key: ObjectKey
     /// The size in bytes.
     public let byteCount: Int
-    /// When it was last written.
     public let modified: Timestamp
 
     /// Creates an entry of a listing.

@@ -24,7 +24,6 @@ final class FileReader: Sendable {
         close(descriptor)
     }
 
-    /// The bytes of a file as a stream.
     static func stream(of path: String, subject: String) throws(ArchiveError) -> ByteStream {
         let reader = try FileReader(path: path, subject: subject)
         return ByteStream { try reader.next() }

@@ -4,11 +4,8 @@ public import Model
 ///
 /// A comparison without differences creates the proof. It can also be created again from stored values.
 public struct ComparisonProof: Sendable, Hashable {
-    /// The source's cluster ID.
     public let sourceID: ClusterID
-    /// The compared revision of the source.
     public let sourceRevision: Int64
-    /// The compared keys.
     public let selection: KeySelection
 
     /// Creates the proof again from the stored result of a comparison.

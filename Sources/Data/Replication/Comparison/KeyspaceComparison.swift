@@ -6,7 +6,6 @@ public import Etcd
 /// same time. Each revision of a destination that `CopyReplication` created matches one revision of the source
 /// (`CopyCheckpoint`). Such a comparison therefore never reports changes that the copy has not written yet.
 public struct KeyspaceComparison: Sendable {
-    /// The options of a comparison.
     public struct Options: Sendable {
         /// How both clusters are read.
         public var reading = CopyReplication.defaultReading
@@ -25,7 +24,6 @@ public struct KeyspaceComparison: Sendable {
         /// The time limit of one request.
         public var timeout: Duration = .seconds(15)
 
-        /// Creates the default options.
         public init() {}
     }
 

@@ -1,16 +1,11 @@
 public import Model
 
-/// The result of a comparison of two keyspaces.
 public struct KeyspaceComparisonResult: Sendable, Hashable {
-    /// The source's cluster ID.
     public var sourceID: ClusterID
-    /// The compared revision of the source.
     public var sourceRevision: Int64
     /// The compared revision of the destination.
     public var targetRevision: Int64
-    /// The compared keys.
     public var selection: KeySelection
-    /// How many selected keys the source has.
     public var sourceKeys = 0
     /// How many keys the destination has in the selected key ranges.
     public var targetKeys = 0
@@ -27,7 +22,6 @@ public struct KeyspaceComparisonResult: Sendable, Hashable {
     /// The first differences in key order, up to the limit in the options.
     public var differences: [KeyspaceDifference] = []
 
-    /// The number of differences.
     public var differenceCount: Int { counts.values.reduce(0, +) }
 
     /// Whether there is no difference.

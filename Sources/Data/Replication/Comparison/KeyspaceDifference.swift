@@ -1,18 +1,15 @@
 /// A key that differs between source and destination.
 public struct KeyspaceDifference: Sendable, Hashable, CustomStringConvertible {
-    /// The kind of the difference.
     public enum Kind: String, Sendable, Hashable, CaseIterable {
         /// The key is missing at the destination.
         case missing = "Missing"
         /// The key exists only at the destination.
         case unexpected = "Unexpected"
-        /// The values differ.
         case value = "ValueDiffers"
         /// The leases differ, or only one of the keys has a lease.
         case lease = "LeaseDiffers"
     }
 
-    /// The kind of the difference.
     public let kind: Kind
     /// The name of the key at the source, or the matching name if the key exists only at the destination.
     public let key: [UInt8]

@@ -11,7 +11,6 @@ struct KeyspaceMerge {
     ///
     /// One of them may be missing.
     struct Pair {
-        /// The key at the source.
         let source: KeyValueView?
         /// The key at the destination.
         let target: KeyValueView?

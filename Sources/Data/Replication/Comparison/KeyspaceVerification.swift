@@ -29,7 +29,6 @@ public final class KeyspaceVerification: Sendable {
 
     private var walk: ComparisonWalk { comparison.walk }
 
-    /// Creates the verification of the clusters of a comparison.
     public init(_ comparison: KeyspaceComparison) { self.comparison = comparison }
 
     /// Compares all keys, and notes every change while `body` runs; `compareChanges` works until it returns.

@@ -4,17 +4,12 @@ public import Model
 public struct KubernetesComparisonResult: Sendable, Hashable {
     /// The number of objects of one resource in one namespace.
     public struct Tally: Sendable, Hashable {
-        /// At the source.
         public var source = 0
-        /// At the destination.
         public var target = 0
-        /// How many objects differ.
         public var differing = 0
     }
 
-    /// The source's cluster ID.
     public var sourceID: ClusterID
-    /// The compared revision of the source.
     public var sourceRevision: Int64
     /// The compared revision of the destination.
     public var targetRevision: Int64
@@ -29,13 +24,10 @@ public struct KubernetesComparisonResult: Sendable, Hashable {
     /// The first differences in key order, up to the limit.
     public var differences: [KubernetesDifference] = []
 
-    /// How many objects the source has.
     public var sourceObjects: Int { tallies.values.reduce(0) { $0 + $1.source } }
 
-    /// How many objects the destination has.
     public var targetObjects: Int { tallies.values.reduce(0) { $0 + $1.target } }
 
-    /// The number of differences.
     public var differenceCount: Int { counts.values.reduce(0, +) }
 
     /// Whether there is no difference.

@@ -1,6 +1,5 @@
 /// An object that differs between source and destination.
 public struct KubernetesDifference: Sendable, Hashable, CustomStringConvertible {
-    /// The kind of the difference.
     public enum Kind: String, Sendable, Hashable, CaseIterable {
         /// The object is missing at the destination.
         case missing = "Missing"
@@ -8,7 +7,6 @@ public struct KubernetesDifference: Sendable, Hashable, CustomStringConvertible 
         case unexpected = "Unexpected"
         /// The uid differs, so it is a different object with the same name.
         case identity = "OtherIdentity"
-        /// The generation differs.
         case generation = "GenerationDiffers"
         /// Another part of the object differs.
         case content = "ContentDiffers"
@@ -16,7 +14,6 @@ public struct KubernetesDifference: Sendable, Hashable, CustomStringConvertible 
         case bytes = "BytesDiffer"
     }
 
-    /// The kind of the difference.
     public let kind: Kind
     /// The resource and the namespace of the object.
     public let place: KubernetesPlace

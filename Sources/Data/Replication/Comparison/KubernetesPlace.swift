@@ -9,7 +9,6 @@ public struct KubernetesPlace: Sendable, Hashable, Comparable, CustomStringConve
     /// The namespace; empty for objects without one.
     public let namespace: String
 
-    /// Creates a place.
     public init(resource: String, namespace: String) {
         self.resource = resource
         self.namespace = namespace
@@ -35,7 +34,6 @@ public struct KubernetesPlace: Sendable, Hashable, Comparable, CustomStringConve
             namespace: parts?.namespace.map { String(decoding: key[$0], as: UTF8.self) } ?? "")
     }
 
-    /// The resource and the namespace.
     public var description: String { namespace.isEmpty ? resource : "\(resource) in \(namespace)" }
 
     /// Orders by resource, then by namespace.

@@ -21,7 +21,6 @@ public struct PacedRemoval: Sendable {
         public init() {}
     }
 
-    /// The progress of a removal.
     public struct Progress: Sendable, Hashable {
         /// How many keys were deleted.
         public var removed = 0
@@ -35,7 +34,6 @@ public struct PacedRemoval: Sendable {
     private let proof: ComparisonProof
     private let options: Options
 
-    /// Creates a removal from a source with the proof of a comparison.
     public init(from source: EtcdEndpoints, proof: ComparisonProof, options: Options = Options()) {
         self.source = ReadOnlySource(endpoints: source, timeout: options.timeout)
         self.proof = proof

@@ -28,7 +28,6 @@ struct CopyBatch: Sendable {
     /// The only write, if there is exactly one and its value is too large for anything else in the request.
     private(set) var single: ProtobufWriter?
 
-    /// Creates an empty batch.
     init(keepingUpTo kept: Int64? = nil) {
         self.kept = kept
     }
@@ -74,14 +73,12 @@ struct CopyBatch: Sendable {
         }
     }
 
-    /// Adds a key to write.
     mutating func put(_ key: [UInt8], _ value: [UInt8], lease: Int64) {
         key.withUnsafeBytes { key in
             value.withUnsafeBytes { put(key, droppingFirst: 0, prefix: [], $0, lease: lease) }
         }
     }
 
-    /// Adds a key to delete.
     mutating func delete(_ key: [UInt8]) {
         add(key) { operation in
             operation.message(3) { $0.bytes(1, key) }

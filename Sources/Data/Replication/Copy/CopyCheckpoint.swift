@@ -9,7 +9,6 @@ internal import Model
 /// process changed the key since its last update. A delayed request of an earlier process or attempt is therefore never
 /// applied, and two processes cannot copy to the same destination at the same time.
 struct CopyCheckpoint: Sendable, Hashable {
-    /// The phase of a copy.
     enum Phase: String, Sendable {
         /// The copy is not complete. To continue, both clusters are compared.
         case copying
@@ -17,9 +16,7 @@ struct CopyCheckpoint: Sendable, Hashable {
         case following
     }
 
-    /// The phase of the copy.
     var phase: Phase
-    /// The source's cluster ID.
     var sourceID: ClusterID
     /// The revision of the source up to which all changes are written, while the copy follows the source.
     var revision: Int64 = 0

@@ -1,6 +1,4 @@
-/// The progress of a copy.
 public struct CopyProgress: Sendable, Equatable {
-    /// The phase of a copy.
     public enum Phase: String, Sendable, Hashable {
         /// The copy writes every key as it was at one revision.
         case bulk = "Bulk"
@@ -10,7 +8,6 @@ public struct CopyProgress: Sendable, Equatable {
         case tail = "Tail"
     }
 
-    /// The current phase.
     public var phase = Phase.bulk
     /// How much work the current phase has done.
     ///

@@ -111,7 +111,6 @@ extension CopyReplication {
         }
     }
 
-    /// The leases of the keys in a page.
     private static func leases(of page: RangePage) -> Set<Int64> {
         var leases: Set<Int64> = []
         page.forEachKeyValue { if $0.lease != 0 { leases.insert($0.lease) } }

@@ -16,7 +16,6 @@ import Model
 /// needs permission to read all of its keys, even if only some are selected: only a watch of all keys shows that no
 /// revision was missed.
 public struct CopyReplication: Sendable {
-    /// The options of a copy.
     public struct Options: Sendable {
         /// What happens to keys that already exist at the destination.
         public var conflictPolicy = ConflictPolicy.refuse
@@ -33,7 +32,6 @@ public struct CopyReplication: Sendable {
         /// The longest pause between retries when a cluster does not answer.
         public var maximumPause: Duration = .seconds(5)
 
-        /// Creates the default options.
         public init() {}
     }
 

@@ -15,7 +15,6 @@ public struct CopyState: Sendable, Hashable {
         self.name = name
     }
 
-    /// The key of the `CopyCheckpoint`.
     var checkpoint: [UInt8] { key("checkpoint") }
     /// The key that is written to increase the revision.
     var padding: [UInt8] { key("padding") }
@@ -25,7 +24,6 @@ public struct CopyState: Sendable, Hashable {
     var removal: [UInt8] { key("removal") }
     /// The prefix of the keys that represent copied leases.
     var leases: [UInt8] { key("leases/") }
-    /// All keys of this migration.
     var range: KeyRange { .prefix(key("")) }
 
     /// The key for the last write of a key of the source that was copied after the cut-over.

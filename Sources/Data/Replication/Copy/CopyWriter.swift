@@ -25,7 +25,6 @@ final class CopyWriter {
         batch.put(pair.key, droppingFirst: item.prefix.count, prefix: item.target, pair.value, lease: lease)
     }
 
-    /// Adds a deletion.
     func delete(_ key: [UInt8]) {
         makeRoom(for: key.count)
         batch.delete(key)

@@ -87,7 +87,6 @@ public struct KeySelection: Sendable, Hashable, CustomStringConvertible {
         parts = ranges.map { Part(item: item, source: $0, target: $0) }
     }
 
-    /// Whether every key is selected.
     public var isEverything: Bool { items.count == 1 && items[0].prefix.isEmpty }
 
     /// The name of a key at the destination; nil if the key is not selected.

@@ -14,7 +14,6 @@ struct LateWriteRule: Hashable {
         var position: Int64
     }
 
-    /// What happens to a key.
     enum Decision: Hashable {
         /// Nothing: both clusters agree, or the destination had this write already.
         case same

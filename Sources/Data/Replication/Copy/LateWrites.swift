@@ -10,7 +10,6 @@ public import Etcd
 /// when both lack the key. A client that moves and deletes a key before its last write was copied finds the key again
 /// afterwards; etcd reports such a deletion with 0 deleted keys.
 public struct LateWrites: Sendable {
-    /// The result of one run.
     public struct Report: Sendable, Hashable {
         /// All changes of the source up to this revision were handled.
         public var revision: Int64

@@ -6,11 +6,9 @@ import Synchronization
 /// Clients such as those of Kubernetes remember revisions of the source, so the destination must not have a lower
 /// revision. etcd cannot set its revision while it runs, so each missing revision needs one write.
 public struct RevisionPadding: Sendable {
-    /// The progress of the padding.
     public struct Progress: Sendable, Hashable {
         /// The revision of the destination.
         public var revision: Int64
-        /// The target revision.
         public var goal: Int64
     }
 

@@ -8,9 +8,7 @@ struct EtcdV2Batch {
     enum Change: Equatable {
         /// A key with its value, and the second in which it expires.
         case put(key: [UInt8], value: [UInt8], ending: Int64?)
-        /// A key to delete.
         case delete(key: [UInt8])
-        /// A range of keys to delete.
         case deleteRange(KeyRange)
     }
 

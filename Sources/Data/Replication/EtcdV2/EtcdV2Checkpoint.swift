@@ -9,7 +9,6 @@ internal import Model
 /// Every transaction has the condition that no other process changed this key. A delayed request of an earlier process
 /// is therefore never applied, and two processes cannot write at the same time.
 struct EtcdV2Checkpoint: Sendable, Hashable {
-    /// The cluster ID of the source.
     var sourceID: ClusterID
     /// The index of the source up to which all changes are written; 0 before the first walk is complete.
     var index: UInt64 = 0
@@ -24,7 +23,6 @@ struct EtcdV2Checkpoint: Sendable, Hashable {
     /// A random ID, different for every process.
     var session: String = Hex.encode(RandomBytes.make(count: 8))
 
-    /// The key of a migration's checkpoint.
     static func key(_ name: String) -> [UInt8] { CopyState.reserved + [UInt8]("\(name)/v2-checkpoint".utf8) }
 
     /// The value of the key, as readable JSON.
@@ -58,7 +56,6 @@ enum EtcdV2HiddenList {
     /// The maximum number of nodes, which still fits into a transaction and is more than usual stores have.
     static let mostNodes = 10_000
 
-    /// The key of a migration's list.
     static func key(_ name: String) -> [UInt8] { CopyState.reserved + [UInt8]("\(name)/v2-hidden".utf8) }
 
     /// The value of the key: a JSON list of paths.

@@ -7,26 +7,22 @@ internal import Model
 public struct EtcdV2Comparison: Sendable, Hashable {
     /// A difference between the v2 store and the destination.
     public struct Difference: Sendable, Hashable, CustomStringConvertible {
-        /// The kind of a difference.
         public enum Kind: String, Sendable, Hashable {
             /// The key is missing at the destination.
             case missing = "Missing"
             /// The destination has a key of the replication without a node at the source.
             case unexpected = "Unexpected"
-            /// The values differ.
             case value = "Value"
             /// The expiration times differ, or only one of both expires.
             case expiration = "Expiration"
         }
 
-        /// The kind of the difference.
         public let kind: Kind
         /// The key at the destination.
         public let key: [UInt8]
         /// The node at the source; nil if the key exists only at the destination.
         public let path: EtcdV2Path?
 
-        /// The difference in one line.
         public var description: String {
             "\(kind.rawValue): \(String(decoding: key, as: UTF8.self))" + (path.map { " for \($0)" } ?? "")
         }
@@ -43,7 +39,6 @@ public struct EtcdV2Comparison: Sendable, Hashable {
     public internal(set) var revision: Int64 = 0
     /// How many keys of the source were compared.
     public internal(set) var keys = 0
-    /// The number of differences.
     public internal(set) var differenceCount = 0
     /// The first differences, in key order.
     public internal(set) var differences: [Difference] = []

@@ -5,7 +5,6 @@ internal import Etcd
 /// Every write has the condition that the checkpoint is unchanged.
 struct EtcdV2Destination: GuardedDestination {
     let endpoints: EtcdEndpoints
-    /// The key of the checkpoint.
     let key: [UInt8]
     let name: String
     let timeout: Duration

@@ -22,7 +22,6 @@ struct EtcdV2Leases {
         self.clock = clock
     }
 
-    /// The number of leases in use.
     var count: Int { endings.values.count { $0.lease != nil } }
 
     /// The second in which a node expires that expires at `moment`.

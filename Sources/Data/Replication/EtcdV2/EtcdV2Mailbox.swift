@@ -23,7 +23,6 @@ final class EtcdV2Mailbox<Item: Sendable>: Sendable {
         self.limit = limit
     }
 
-    /// Whether the mailbox is empty.
     var isEmpty: Bool { state.withLock { $0.items.isEmpty } }
 
     /// Adds items after it waited for space.

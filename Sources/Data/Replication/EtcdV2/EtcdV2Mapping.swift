@@ -16,7 +16,6 @@ public struct EtcdV2Mapping: Sendable, Hashable {
         /// It usually ends with a slash.
         public var prefix: [UInt8]
 
-        /// Creates a rule.
         public init(from source: EtcdV2Path, to prefix: String) {
             self.source = source
             self.prefix = [UInt8](prefix.utf8)
@@ -83,7 +82,6 @@ extension EtcdV2Mapping {
         return key.starts(with: CopyState.reserved) ? nil : key
     }
 
-    /// The rule that contains `path`.
     func rule(for path: EtcdV2Path) -> Rule? { rules.first { $0.source.contains(path) } }
 
     /// The key ranges for everything below a directory.

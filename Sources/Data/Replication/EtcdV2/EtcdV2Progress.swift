@@ -2,7 +2,6 @@ public import Etcd
 
 /// The progress of a replication of a v2 store.
 public struct EtcdV2Progress: Sendable, Equatable {
-    /// The phase of a replication.
     public enum Phase: String, Sendable, Hashable {
         /// The replication reads the tree and writes the differences to the destination.
         case walk = "Walk"
@@ -10,7 +9,6 @@ public struct EtcdV2Progress: Sendable, Equatable {
         case tail = "Tail"
     }
 
-    /// The current phase.
     public var phase = Phase.walk
     /// In a walk the number of compared keys of the source, afterwards the number of applied changes.
     public var keysCopied = 0

@@ -11,7 +11,6 @@ public import Etcd
 /// The v2 API does not show everything. Hidden nodes that are neither declared nor changed during the replication are
 /// not copied (`Options.hiddenPaths`), nor are bytes that are not UTF-8 (`EtcdV2Progress.doubtful`).
 public struct EtcdV2Replication: Sendable {
-    /// The options of a replication.
     public struct Options: Sendable {
         /// Hidden nodes to copy with everything below them.
         ///
@@ -35,13 +34,11 @@ public struct EtcdV2Replication: Sendable {
         /// The time limit of one request to the destination.
         public var timeout: Duration = .seconds(8)
 
-        /// Creates the default options.
         public init() {}
     }
 
     /// The name of the migration, which is part of the checkpoint's key.
     public let name: String
-    /// The v2 store.
     public let source: EtcdV2Client
     /// The cluster to write to.
     ///
@@ -49,7 +46,6 @@ public struct EtcdV2Replication: Sendable {
     public let destination: EtcdEndpoints
     /// The mapping of directories to keys.
     public let mapping: EtcdV2Mapping
-    /// The options.
     public let options: Options
 
     /// Creates a replication.

@@ -137,7 +137,6 @@ final class EtcdV2Session {
         progress.waiting = nil
     }
 
-    /// Reports the progress.
     func reportProgress() {
         lastReport = .now
         progress.hidden = hidden

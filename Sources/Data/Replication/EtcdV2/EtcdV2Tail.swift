@@ -8,9 +8,7 @@ internal import Etcd
 /// the store, which also shows hidden nodes. Neither of them shows renewed times to live or internal data of etcd.
 /// Every change is delivered once and in order.
 struct EtcdV2Tail: Sendable {
-    /// A message of the tail.
     enum Item: Sendable {
-        /// The next change.
         case change(EtcdV2Event)
         /// There is no other change up to this index.
         case quiet(UInt64)

@@ -24,6 +24,5 @@ enum ClusterHead {
         }
     }
 
-    /// The name of a cluster in errors.
     static func name(_ cluster: EtcdEndpoints) -> String { cluster.preferred.endpoint.url }
 }

@@ -12,7 +12,6 @@ import Model
 /// defragmented and its alarm disarmed. If it stays full for 20 seconds, all its old revisions are removed; it can be
 /// compared again when the source has compacted that far.
 public struct ExactReplication: Sendable {
-    /// The options of a replication.
     public struct Options: Sendable {
         /// The maximum number of pending transactions, from 1 to 256.
         public var window = 128
@@ -41,7 +40,6 @@ public struct ExactReplication: Sendable {
         /// The maximum time of one wait for answers.
         var tick: Duration = .milliseconds(250)
 
-        /// Creates the default options.
         public init() {}
     }
 
@@ -54,7 +52,6 @@ public struct ExactReplication: Sendable {
         /// How often the destination is checked.
         public var interval: Duration = .seconds(1)
 
-        /// Creates the options.
         public init(patience: Duration?) {
             self.patience = patience
         }

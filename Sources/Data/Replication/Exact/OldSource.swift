@@ -5,7 +5,6 @@ import Transport
 public struct OldSource: Sendable {
     private let endpoints: EtcdEndpoints
 
-    /// Creates the source from its members.
     public init(_ endpoints: EtcdEndpoints) { self.endpoints = endpoints }
 
     /// Renews all leases once; their clients do that at the destination now.

@@ -1,4 +1,3 @@
-/// The progress of an exact replication.
 public struct ReplicationProgress: Sendable, Hashable {
     /// The destination has every revision of the source up to this one.
     public var applied: Int64 = 0

@@ -49,7 +49,6 @@ final class SourceHistory: Sendable {
     /// Why the source is not the recorded one; nil if no difference was found.
     var failure: ReplicationError? { state.withLock { $0.failure } }
 
-    /// Notes a new change of the source.
     func note(_ change: WatchEvent?, at revision: Int64) {
         state.withLock { state in
             state.seen = max(state.seen, revision)

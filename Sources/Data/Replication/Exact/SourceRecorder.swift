@@ -10,7 +10,6 @@ import Threads
 /// etcd changes at least one key. If a revision is missing, etcd lost an event, which happens in several releases, and
 /// the recording ends with `gap`.
 public struct SourceRecorder: Sendable {
-    /// The progress of a recording.
     public struct Progress: Sendable, Hashable {
         /// Whether the source delivers all changes from now on, so that a snapshot can be taken.
         public var isSynced = false
@@ -27,14 +26,12 @@ public struct SourceRecorder: Sendable {
         public init() {}
     }
 
-    /// The options of a recording.
     public struct Options: Sendable {
         /// How often the latest revision of the source is read.
         public var interval: Duration = .milliseconds(500)
         /// How often the recorder checks whether the watch is open, until it is.
         public var haste: Duration = .milliseconds(10)
 
-        /// Creates the default options.
         public init() {}
     }
 

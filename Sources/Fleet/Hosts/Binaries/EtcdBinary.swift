@@ -5,7 +5,6 @@ public struct EtcdBinary: Sendable, Hashable {
     /// The version that `etcd --version` prints, such as `3.4.23`.
     public var version: String
 
-    /// Creates a binary.
     public init(path: String, version: String) {
         self.path = path
         self.version = version

@@ -18,7 +18,6 @@ package struct GatewayDirectory: Sendable {
     /// The word of a command line by which the processes of the instance are found.
     var argument: String { "--data-dir=\(path)" }
 
-    /// Names a directory.
     package init(_ path: String) { self.path = path }
 
     /// The stored configuration; nil if there is none.
@@ -44,6 +43,5 @@ package struct GatewayFailure: Error, CustomStringConvertible {
     /// The problem, as a clause.
     package let description: String
 
-    /// Creates the error.
     package init(_ description: String) { self.description = description }
 }

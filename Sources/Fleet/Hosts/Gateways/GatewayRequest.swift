@@ -4,12 +4,10 @@ package import System
 
 /// What the process of a gateway is asked at its socket: one line of JSON on each connection.
 package enum GatewayRequest: Sendable {
-    /// An order of the controller.
     case order(GatewayOrder)
     /// Asks for the listening socket, which comes with the answer; the process then finishes its calls and ends.
     case handOver
 
-    /// Reads a request.
     package init(_ line: [UInt8]) throws {
         let document = try Value(json: line)
         self = document["handOver"]?.bool == true ? .handOver : .order(try GatewayOrder.read(document["order"]))
@@ -28,15 +26,12 @@ package enum GatewayRequest: Sendable {
     }
 }
 
-/// The answer of a gateway's process.
 package struct GatewayAnswer: Sendable {
-    /// The report of the instance.
     package let report: GatewayReport
     let pid: Int32
     /// The file that the process runs; see ``identity(of:)``.
     let program: String
 
-    /// The answer of this process.
     package init(_ report: GatewayReport) {
         (self.report, pid, program) = (report, getpid(), Self.identity(of: "/proc/self/exe"))
     }
@@ -48,7 +43,6 @@ package struct GatewayAnswer: Sendable {
         self.report = report
     }
 
-    /// The answer as a line.
     package var line: [UInt8] {
         Value.object(["report": report.written, "pid": pid.written, "program": program.written]).jsonBytes
     }

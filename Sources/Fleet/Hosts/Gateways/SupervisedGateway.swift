@@ -20,7 +20,6 @@ actor SupervisedGateway {
     private let program: String
     /// The process that answered last.
     private var process: ProcessHandle?
-    /// The configuration that this process has accepted.
     private var accepted: GatewayConfiguration?
     private var children: [Int32] = []
     private var silentSince: ContinuousClock.Instant?

@@ -4,7 +4,6 @@ import System
 public struct DirectoryMark: Sendable {
     private let path: String
 
-    /// The mark of a directory.
     public init(in directory: String) {
         path = "\(directory)/.lodestone-mark"
     }

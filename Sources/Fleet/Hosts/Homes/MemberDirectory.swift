@@ -27,13 +27,11 @@ public struct MemberDirectory: Sendable, Hashable, CustomStringConvertible {
         self.path = "/" + parts.joined(separator: "/")
     }
 
-    /// The path.
     public var description: String { path }
 
     /// The data directory of etcd (`--data-dir`).
     public var dataPath: String { "\(path)/data" }
 
-    /// The database file of etcd.
     public var databasePath: String { "\(dataPath)/member/snap/db" }
 
     /// When the database was last written; nil if there is none.

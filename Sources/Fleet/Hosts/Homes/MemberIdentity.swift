@@ -17,7 +17,6 @@ public struct MemberIdentity: Sendable, Hashable, CustomStringConvertible {
     /// etcd gets it as `--name`.
     public var member: String
 
-    /// Creates an identity.
     public init(cluster: String, clusterUID: String, incarnation: String, member: String) {
         self.cluster = cluster
         self.clusterUID = clusterUID

@@ -1,11 +1,8 @@
 import Glibc
 import System
 
-/// The URLs of a member.
 public struct MemberAddresses: Sendable, Equatable {
-    /// The URL for clients.
     public var client: String
-    /// The URL for other members.
     public var peer: String
 
     /// Creates the URLs of a member.

@@ -10,7 +10,6 @@ import System
 /// Each home contains a note with the reason, the actor and the time. The quarantine must be on the same file system as
 /// the homes, because one rename moves a whole home.
 public struct Quarantine: Sendable {
-    /// A home in quarantine.
     public struct Entry: Sendable, Equatable {
         /// The current path of the home.
         public var path: String
@@ -18,7 +17,6 @@ public struct Quarantine: Sendable {
         public var owner: MemberIdentity?
         /// The original path of the home.
         public var origin: String
-        /// The reason for the move.
         public var reason: String
         /// The user or component that moved the home.
         public var actor: String
@@ -39,7 +37,6 @@ public struct Quarantine: Sendable {
 
     /// The state of a copy of another cluster's data.
     public enum Copy: String, Sendable {
-        /// The copy was complete.
         case complete
         /// The copy was not complete yet.
         case partial

@@ -2,7 +2,6 @@ public import Etcd
 
 /// A home or process of a member that was found on a machine, and what its files show.
 public struct FoundMember: Sendable, Equatable {
-    /// The home.
     public var home: MemberHome
     /// The IDs in the write-ahead log; nil if it cannot be read.
     public var identity: RaftIdentity?
@@ -11,7 +10,6 @@ public struct FoundMember: Sendable, Equatable {
     /// The members in the database; nil if it cannot be read.
     public var stored: StoredMembers?
 
-    /// Creates the description of a found member.
     public init(
         home: MemberHome, identity: RaftIdentity? = nil, addresses: MemberAddresses? = nil,
         stored: StoredMembers? = nil

@@ -14,7 +14,6 @@ public struct HostedMemberReport: Sendable, Equatable {
         public var hasStorageOfSpec: Bool?
     }
 
-    /// The state of the process.
     public var state: MemberState
     /// The settings of the process; nil if none runs.
     public var process: Process?
@@ -22,9 +21,7 @@ public struct HostedMemberReport: Sendable, Equatable {
     public var memoryKills: MemoryKills?
 }
 
-/// A part of a member's log.
 public struct MemberLogPart: Sendable, Equatable {
-    /// The bytes.
     public var bytes: [UInt8]
     /// The position after them, at which the next part begins.
     public var end: Int

@@ -6,7 +6,6 @@ struct InterfaceAddress: Equatable {
     var interface: String
     /// The address as a number.
     var address: UInt32
-    /// The mask of its network.
     var mask: UInt32
 
     /// The largest number of source addresses; machines of containers can have hundreds of interfaces.

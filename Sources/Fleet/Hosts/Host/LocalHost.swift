@@ -9,7 +9,6 @@ public import Transport
 /// Its members are processes that outlive it. Below the data root, each has the home
 /// `<namespace>/<cluster>/<incarnation>/<member>`.
 public final class LocalHost: MemberHost {
-    /// Options for running members.
     public struct Options: Sendable {
         /// The absolute path of the directory that holds the members' homes and the quarantine.
         public var root: String
@@ -32,7 +31,6 @@ public final class LocalHost: MemberHost {
         /// The cgroups in which members get their limits.
         public var groups: ControlGroups = .ofThisService
 
-        /// Creates options.
         public init(
             root: String, binaries: [String] = [], ports: ClosedRange<Int> = 23790...24789,
             address: String = "127.0.0.1", name: String = LocalHost.localName, version: String = ""
@@ -51,7 +49,6 @@ public final class LocalHost: MemberHost {
 
     /// The name of this machine in records.
     public let name: String
-    /// The version of `lodestone`.
     let version: String
     /// The address at which the members listen.
     public let address: String
@@ -198,7 +195,6 @@ public final class LocalHost: MemberHost {
         try await supervisor.writeStacks(try home(of: member))
     }
 
-    /// Reads a part of the member's log.
     public func log(of member: MemberIdentity, from position: Int?, limit: Int) throws -> MemberLogPart {
         try MemberLog(path: try home(of: member).logPath).part(from: position, limit: limit)
     }
@@ -211,18 +207,15 @@ public final class LocalHost: MemberHost {
         return try await instances.run(configuration)
     }
 
-    /// Gives an order to an instance.
     public func askGateway(_ instance: String, _ order: GatewayOrder) async throws -> GatewayReport {
         try await instances.ask(instance, order)
     }
 
-    /// The instances on the machine.
     public func gateways() throws -> [String] { try instances.instances() }
 
     /// Ends an instance, and deletes its files.
     public func removeGateway(_ instance: String) async throws { try await instances.remove(instance) }
 
-    /// Reads a part of the log of an instance.
     public func log(ofGateway instance: String, from position: Int?, limit: Int) throws -> MemberLogPart {
         try MemberLog(path: try instances.directory(of: instance).logPath).part(from: position, limit: limit)
     }

@@ -20,7 +20,6 @@ enum MachineReading {
         }
     }
 
-    /// The processor cores of this machine.
     static var cores: CPUCount { CPUCount(millicores: Int64(max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN)))) * 1000) }
 
     /// The memory of this machine, from `/proc/meminfo`; nil if it cannot be read.

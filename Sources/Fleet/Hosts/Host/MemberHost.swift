@@ -11,7 +11,6 @@ public import Model
 public protocol MemberHost: Sendable {
     /// The name of the machine in records.
     var name: String { get }
-    /// The address at which its members listen.
     var address: String { get }
 
     // MARK: The machine
@@ -33,7 +32,6 @@ public protocol MemberHost: Sendable {
     /// Why an etcd version rejects flags, in etcd's words; nil if it accepts them.
     func objection(to flags: [String: String], by version: String) async throws -> String?
 
-    /// The space of the file system with the members' data.
     func space() async throws -> FileSystemSpace
 
     /// The releases of etcd that the machine gets from the controller.
@@ -44,7 +42,6 @@ public protocol MemberHost: Sendable {
     /// Allocates and reserves free ports; see `PortAllocator`.
     func allocatePorts(_ count: Int) async throws -> [Int]
 
-    /// Reserves the ports of existing members.
     func reservePorts(_ ports: [Int]) async throws
 
     /// Releases ports that no client has used.

@@ -4,7 +4,6 @@ public import Transport
 
 /// Where a host gets the snapshot from which it creates the data of new members.
 public enum SnapshotSource: Sendable {
-    /// A backup.
     case backup(BackupID, in: StoragePlace, keys: BackupKeyring?)
     /// The present data of a running member; `subject` names the snapshot in messages.
     case member(Endpoint, EtcdCredentials?, etcdVersion: String, subject: String)
@@ -13,7 +12,6 @@ public enum SnapshotSource: Sendable {
 
     /// What is known about a sent snapshot.
     public struct SentFile: Sendable {
-        /// The name of the file in messages.
         public var name: String
         /// The SHA-256 of its bytes in hexadecimal.
         public var sha256: String
@@ -73,7 +71,6 @@ public struct SnapshotChanges: Sendable {
     /// Up to where the recorder has confirmed that the log is complete.
     public var knownThrough: ChangeLogRecorder.Progress?
 
-    /// Describes the changes.
     public init(
         of cluster: ClusterIncarnation, in place: StoragePlace, keys: BackupKeyring?, to point: PointInTime,
         etcdVersion: String, revisionBump: Int64 = 0, knownThrough: ChangeLogRecorder.Progress? = nil

@@ -19,7 +19,6 @@ enum MemoryKillNote {
             limit: text["limit"].flatMap { ByteCount($0) })
     }
 
-    /// Adds a kill.
     static func add(_ kill: MemoryKills, to home: MemberDirectory) throws(NodeError) {
         var text = KeyValueText()
         text["version"] = "1"

@@ -4,19 +4,14 @@ import Model
 public enum ExitReason: String, Sendable, CaseIterable {
     /// Another process uses the port of the client URL or the peer URL.
     case portInUse
-    /// The file system is full.
     case diskFull
     /// A file reached the maximum file size of the process.
     case fileTooLarge
-    /// The disk reported an error.
     case diskFailure
-    /// The database file is damaged.
     case databaseCorrupt
-    /// The write-ahead log is damaged.
     case logCorrupt
     /// The data differs from that of the other members at the same revision.
     case inconsistentData
-    /// The member was removed from the cluster.
     case removedFromCluster
     /// The cluster has a member with this name and peer URL already, but this member has no data.
     case alreadyBootstrapped

@@ -7,7 +7,6 @@ internal import Transport
 
 /// A thread that detects the end of every watched process at once, both for started and for adopted processes.
 final class ExitWatcher: Sendable {
-    /// The end of a process.
     struct Exit: Sendable {
         var process: ProcessIdentity
         var status: ProcessExitStatus

@@ -1,15 +1,11 @@
 public import Model
 
-/// The exit status of a process.
 public enum ProcessExitStatus: Sendable, Hashable, CustomStringConvertible {
-    /// The process exited with this code.
     case code(Int32)
-    /// This signal ended the process.
     case signal(Int32)
     /// The status is unknown: the process was adopted after a restart of the controller, so it has another parent.
     case unknown
 
-    /// The status as text.
     public var description: String {
         switch self {
         case .code(let code): "exit code \(code)"
@@ -21,9 +17,7 @@ public enum ProcessExitStatus: Sendable, Hashable, CustomStringConvertible {
 
 /// The end of a member's process, with its reason and a remedy.
 public struct MemberExit: Sendable, Equatable, CustomStringConvertible {
-    /// The member.
     public var member: MemberIdentity
-    /// The exit status of the process.
     public var status: ProcessExitStatus
     /// The reason, found in the status and the log.
     public var reason: ExitReason
@@ -34,7 +28,6 @@ public struct MemberExit: Sendable, Equatable, CustomStringConvertible {
     /// Whether the controller restarts the member by itself.
     public var isRestarted: Bool
 
-    /// Creates the description of an exit.
     public init(
         member: MemberIdentity, status: ProcessExitStatus, reason: ExitReason, at: Timestamp, evidence: [String],
         isRestarted: Bool = false

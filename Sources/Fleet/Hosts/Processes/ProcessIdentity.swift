@@ -31,7 +31,6 @@ struct ProcessIdentity: Sendable, Hashable {
         return ProcessIdentity(pid: pid, startTicks: ticks)
     }
 
-    /// The start time of the process.
     var startedAt: Timestamp {
         var uptime = timespec()
         clock_gettime(CLOCK_BOOTTIME, &uptime)

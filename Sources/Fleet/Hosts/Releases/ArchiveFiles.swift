@@ -64,13 +64,11 @@ package final class ArchiveFiles: Sendable {
         return offset < size ? try LocalFiles.read(archive.path, from: Int(offset), upTo: Self.pieceSize) : []
     }
 
-    /// The checksums of the archives that are kept.
     package func checksums() throws -> [String] {
         (try LocalFiles.names(in: directory) ?? []).filter { $0.hasSuffix(Self.ending) }
             .map { String($0.dropLast(Self.ending.count)) }.filter(EtcdReleaseSpec.isChecksum)
     }
 
-    /// Removes an archive that is kept.
     package func remove(_ sha256: String) throws { try LocalFiles.removeTree(try path(sha256, Self.ending)) }
 
     /// Removes what interrupted transfers have left.

@@ -16,7 +16,6 @@ final class ChangeBoard: Sendable {
 
     private let state = Mutex(State())
 
-    /// Adds a change.
     func add(_ change: MemberChange) {
         state.withLock { state in
             state.number += 1

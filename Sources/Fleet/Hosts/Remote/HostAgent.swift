@@ -58,7 +58,6 @@ public final class HostAgent: Sendable {
         handler.install = { [server] in _ = try server.replaceCertificates($0) }
     }
 
-    /// The port of the server.
     public var port: UInt16 { server.port }
 
     /// Serves controllers, and keeps the members running, until the task is cancelled.

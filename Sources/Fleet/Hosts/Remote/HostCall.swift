@@ -5,7 +5,6 @@ import Model
 /// The controller and the agent use the same declaration (`HostCalls`), so both always agree. A later version may add
 /// optional arguments at the end; an older agent ignores them.
 struct HostCall<Result: WireValue, Progress: WireValue, each Argument: WireValue>: Sendable {
-    /// Receives progress reports.
     typealias Report = @Sendable (Progress) -> Void
 
     /// The call as the agent performs it.
@@ -50,7 +49,6 @@ struct HostCall<Result: WireValue, Progress: WireValue, each Argument: WireValue
 
 /// A call as the agent performs it, whatever its types are.
 struct HostRoute: Sendable {
-    /// The name in requests.
     let name: String
     /// Whether the call can take longer than a few seconds.
     ///

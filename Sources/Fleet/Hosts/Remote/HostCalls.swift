@@ -185,7 +185,6 @@ enum HostCalls {
         try await host.extract(member, in: entry, version: version)
     }
 
-    /// The calls by name.
     static let routes: [String: HostRoute] = {
         let all = [
             facts.route, installedVersions.route, installedVersion.route, objection.route, space.route,

@@ -12,12 +12,10 @@ public struct HostCredentials: Sendable, Equatable, CustomStringConvertible, Cus
 
     /// The certificates of the authority, as PEM text.
     public var authority: String
-    /// The own certificate.
     public var certificate: String
     /// The private key of the certificate.
     public var key: String
 
-    /// Creates credentials.
     public init(authority: String, certificate: String, key: String) {
         self.authority = authority
         self.certificate = certificate

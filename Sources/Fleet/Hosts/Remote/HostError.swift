@@ -6,7 +6,6 @@ import Model
 ///
 /// Whether the call had an effect is unknown. Every call can be repeated.
 public struct HostError: Error, Sendable, Equatable, CustomStringConvertible {
-    /// The kinds of errors.
     public enum Code: String, Sendable {
         /// The agent does not answer. The members on the machine may still run.
         case unreachable
@@ -20,14 +19,11 @@ public struct HostError: Error, Sendable, Equatable, CustomStringConvertible {
         case failed
     }
 
-    /// The kind of the error.
     public let code: Code
-    /// The name of the machine.
     public let host: String
     /// The problem and its remedy, as a clause without a full stop.
     public let detail: String
 
-    /// Creates an error.
     public init(_ code: Code, host: String, _ detail: String) {
         self.code = code
         self.host = host

@@ -59,7 +59,6 @@ public final class HostIdentity: Sendable {
         try store(credentials)
     }
 
-    /// The present certificates.
     public var credentials: HostCredentials { state.withLock(\.credentials) }
 
     private func store(_ credentials: HostCredentials) throws(NodeError) {

@@ -25,7 +25,6 @@ final class LastOrder: Sendable {
         time = Mutex(seconds.map { Timestamp(secondsSinceEpoch: $0) })
     }
 
-    /// Notes an order.
     func note(at now: Timestamp = .now) {
         time.withLock { time in
             if let time, now >= time, now - time < Self.precision { return }

@@ -7,7 +7,6 @@ extension RemoteHost: MemberHost {
     /// What the machine reports about itself.
     public func facts() async throws -> EtcdHostStatus { try await perform(HostCalls.facts) }
 
-    /// The installed etcd versions.
     public func installedVersions() async throws -> [String] { try await perform(HostCalls.installedVersions) }
 
     /// The installed version that `wanted` names.
@@ -83,7 +82,6 @@ extension RemoteHost: MemberHost {
         _ = try await perform(HostCalls.writeStacks, member)
     }
 
-    /// Reads a part of the member's log.
     public func log(of member: MemberIdentity, from position: Int?, limit: Int) async throws -> MemberLogPart {
         try await perform(HostCalls.log, member, position, limit)
     }
@@ -95,12 +93,10 @@ extension RemoteHost: MemberHost {
         try await perform(HostCalls.runGateway, configuration)
     }
 
-    /// Gives an order to an instance.
     public func askGateway(_ instance: String, _ order: GatewayOrder) async throws -> GatewayReport {
         try await perform(HostCalls.askGateway, instance, order)
     }
 
-    /// The instances on the machine.
     public func gateways() async throws -> [String] { try await perform(HostCalls.gateways) }
 
     /// Ends an instance, and deletes its files.
@@ -108,7 +104,6 @@ extension RemoteHost: MemberHost {
         _ = try await perform(HostCalls.removeGateway, instance)
     }
 
-    /// Reads a part of the log of an instance.
     public func log(ofGateway instance: String, from position: Int?, limit: Int) async throws -> MemberLogPart {
         try await perform(HostCalls.gatewayLog, instance, position, limit)
     }

@@ -85,7 +85,6 @@ public final class RemoteHost: Sendable {
         return order
     }
 
-    /// Reads the result in an answer.
     func read<Result: WireValue>(_ answer: Value) throws -> Result {
         if let error = answer["error"] { throw WireFailure.read(error, of: name) }
         do throws(WireError) {

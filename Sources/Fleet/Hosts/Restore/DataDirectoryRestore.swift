@@ -28,7 +28,6 @@ public struct DataDirectoryRestore: Sendable {
     /// What may be done with the snapshot instead of giving it to the tool.
     var shortcut: VerifiedSnapshots.Use?
 
-    /// Creates a restore.
     public init(spec: PlacedMember, snapshot: String, tool: RestoreTool, timeout: Duration = .seconds(3600)) {
         self.spec = spec
         self.snapshot = snapshot

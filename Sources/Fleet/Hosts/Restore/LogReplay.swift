@@ -8,18 +8,15 @@ internal import Threads
 /// The database of a member is older than its log, and only etcd knows how entries are applied. It runs on the copy
 /// alone, as the only member, at an address that no client knows. The files of the member are only read.
 public struct LogReplay: Sendable {
-    /// The member.
     public var identity: MemberIdentity
     /// The home of the member.
     public var source: MemberDirectory
-    /// The directory for the copy.
     public var copy: String
     /// The etcd binary, of the version that wrote the data.
     public var binary: EtcdBinary
     /// The URLs at which etcd listens.
     public var addresses: MemberAddresses
 
-    /// Creates a replay.
     public init(
         of identity: MemberIdentity, in source: MemberDirectory, to copy: String, with binary: EtcdBinary,
         at addresses: MemberAddresses
@@ -31,10 +28,8 @@ public struct LogReplay: Sendable {
         self.addresses = addresses
     }
 
-    /// The path of the copied database.
     public var database: String { Self.database(in: copy) }
 
-    /// The path of the database in a copy.
     static func database(in copy: String) -> String { "\(copy)/member/snap/db" }
 
     /// The copied files of the write-ahead log, in order.

@@ -1,6 +1,5 @@
 public import Model
 
-/// The state of a member's process.
 public enum MemberState: Sendable, Equatable {
     /// The process runs. Only a probe can show whether etcd serves requests.
     case running(pid: Int32, since: Timestamp)
@@ -35,17 +34,13 @@ public enum MemberState: Sendable, Equatable {
     }
 }
 
-/// A change of a member's state.
 public struct MemberChange: Sendable, Equatable {
-    /// The member.
     public var identity: MemberIdentity
-    /// The new state.
     public var state: MemberState
 }
 
 /// The observed state of a member's process and home.
 public struct MemberObservation: Sendable, Equatable {
-    /// The state of the process.
     public var state: MemberState
     /// The command line of the process, beginning with the program; empty if no process runs.
     public var commandLine: [String]

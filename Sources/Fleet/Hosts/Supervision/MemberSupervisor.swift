@@ -28,7 +28,6 @@ public actor MemberSupervisor {
         var process: ProcessHandle?
         /// The spec with which the process was started; nil if it was adopted.
         var startedSpec: PlacedMember?
-        /// The limits of the process.
         var limits: ProcessLimits?
         var logOffset = 0
         var failures = 0

@@ -1,21 +1,18 @@
 /// A member with its place on this machine, as its process is started.
 @dynamicMemberLookup
 public struct PlacedMember: Sendable, Equatable {
-    /// How the member is started.
     public var spec: MemberSpec
     /// The absolute path of the etcd binary.
     public var binary: String
     /// The home of the member, with its data directory and its log.
     public var directory: MemberDirectory
 
-    /// Places a member on this machine.
     public init(_ spec: MemberSpec, binary: String, directory: MemberDirectory) {
         self.spec = spec
         self.binary = binary
         self.directory = directory
     }
 
-    /// A setting of the spec.
     public subscript<Value>(dynamicMember setting: WritableKeyPath<MemberSpec, Value>) -> Value {
         get { spec[keyPath: setting] }
         set { spec[keyPath: setting] = newValue }

@@ -6,7 +6,6 @@ import Model
 public struct RestartBackoff: Sendable, Equatable {
     /// The delay after the first failure.
     public var initial: Duration
-    /// The maximum delay.
     public var limit: Duration
     /// The maximum random extension of the delay, as a fraction.
     ///
@@ -17,7 +16,6 @@ public struct RestartBackoff: Sendable, Equatable {
     /// The next failure after such a run counts as the first one.
     public var healthyAfter: Duration
 
-    /// Creates a backoff.
     public init(
         initial: Duration = .milliseconds(250), limit: Duration = .seconds(60), jitter: Double = 0.2,
         healthyAfter: Duration = .seconds(30)

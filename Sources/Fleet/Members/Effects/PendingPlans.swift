@@ -12,6 +12,5 @@ final class PendingPlans: Sendable {
         set { plans.withLock { $0[uid] = newValue } }
     }
 
-    /// Removes a plan and returns it.
     func take(_ uid: String) -> Plan? { plans.withLock { $0.removeValue(forKey: uid) } }
 }

@@ -6,9 +6,7 @@ package import Plans
 ///
 /// No call throws: an instance answers, fails or is silent, and none delays the others.
 package struct GatewayInstances: Sendable {
-    /// What one instance has answered to an order.
     package struct Answer: Sendable {
-        /// The name of the gateway.
         package let gateway: String
         package let instance: GatewayInstanceStatus
         /// The report; nil if the instance gave none.
@@ -121,7 +119,6 @@ package struct GatewayInstances: Sendable {
         }
     }
 
-    /// Allocates a port for a new instance.
     package func allocatePort(on name: String) async throws -> Int {
         let host = try hosts.named(name)
         return try await Self.within(Self.margin) { try await host.allocatePorts(1)[0] }

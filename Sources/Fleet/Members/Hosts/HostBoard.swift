@@ -9,7 +9,6 @@ package import Telemetry
 /// Passes over clusters read the board and never wait for a host. The loop of the hosts' records asks each
 /// host every 10 s and writes it; members on a silent host are unknown.
 package final class HostBoard: Sendable {
-    /// A host with its record.
     private struct Entry {
         var record: EtcdHost
         let host: any MemberHost
@@ -39,7 +38,6 @@ package final class HostBoard: Sendable {
         package let life: AsyncStream<Void>
     }
 
-    /// The controller's own host.
     package let own: any MemberHost
     /// Whether other controllers share the records, but cannot reach the members on this host.
     private let isShared: Bool
@@ -167,7 +165,6 @@ package final class HostBoard: Sendable {
         }
     }
 
-    /// What the members on a host reserve.
     package func reserved(on name: String) -> ClusterResources { ledger.withLock { $0.reserved(on: name) } }
 
     /// How long a planned member counts in addition to those of the last heartbeat.
@@ -292,7 +289,6 @@ package final class HostBoard: Sendable {
         }
     }
 
-    /// Metrics of all hosts.
     package var metrics: [MetricFamily] {
         let own = ownRecord.withLock(\.self).map { [(record: $0, isUp: true)] } ?? []
         let others = entries.withLock { $0.sorted { $0.key < $1.key } }.map {

@@ -171,7 +171,6 @@ extension HostBoard {
         try await named(instance.host).log(ofGateway: gateway.key(of: instance), from: position, limit: limit)
     }
 
-    /// The free space on the disk of a member.
     func freeSpace(of member: MemberStatus) async throws -> ByteCount {
         ByteCount(Int64(try await host(of: member).space().available))
     }

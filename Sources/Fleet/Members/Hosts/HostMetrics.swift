@@ -3,7 +3,6 @@ import Telemetry
 
 /// The metrics of the hosts that run members.
 enum HostMetrics {
-    /// All metrics, from the hosts' records.
     static func families(_ hosts: [(record: EtcdHost, isUp: Bool)]) -> [MetricFamily] {
         func family(_ name: String, _ help: String, _ figure: (EtcdHostStatus) -> Double?) -> MetricFamily {
             MetricFamily(

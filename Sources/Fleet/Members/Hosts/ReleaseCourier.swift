@@ -6,7 +6,6 @@ import System
 
 /// The release archives that the controller has for its hosts.
 public protocol ReleaseSource: Sendable {
-    /// The releases that were added.
     func releases() async throws -> [EtcdReleaseSpec]
 
     /// Checks that this controller has the intact archive of a release, if necessary from another controller.

@@ -126,7 +126,6 @@ package struct RemainsFinder: Sendable {
         return newest
     }
 
-    /// A home in quarantine, and its host.
     private typealias StoredHome = (host: any MemberHost, entry: Quarantine.Entry)
 
     /// The homes in quarantine on all hosts that can have members of a cluster and answer, the newest first.

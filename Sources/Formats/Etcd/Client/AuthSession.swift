@@ -13,7 +13,6 @@ actor AuthSession {
         fileprivate let text: String?
         fileprivate let serial: Int
 
-        /// The request metadata with the token.
         var metadata: [(name: String, value: String)] {
             text.map { [(name: "token", value: $0)] } ?? []
         }

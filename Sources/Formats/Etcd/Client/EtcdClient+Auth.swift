@@ -16,7 +16,6 @@ extension EtcdClient {
         try await change(.authEnable, timeout) { _ in }
     }
 
-    /// Disables authentication.
     public func authDisable(timeout: Duration? = nil) async throws(EtcdError) {
         try await change(.authDisable, timeout) { _ in }
     }
@@ -33,26 +32,22 @@ extension EtcdClient {
         }
     }
 
-    /// The roles of a user.
     public func userRoles(_ user: String, timeout: Duration? = nil) async throws(EtcdError) -> [String] {
         try require(user, "user")
         let response: NamesResponse = try await call(.userGet, timeout: timeout) { $0.string(1, user) }
         return response.names
     }
 
-    /// The names of all users.
     public func users(timeout: Duration? = nil) async throws(EtcdError) -> [String] {
         let response: NamesResponse = try await call(.userList, timeout: timeout)
         return response.names
     }
 
-    /// Deletes a user.
     public func userDelete(_ user: String, timeout: Duration? = nil) async throws(EtcdError) {
         try require(user, "user")
         try await change(.userDelete, timeout) { $0.string(1, user) }
     }
 
-    /// Changes the password of a user.
     public func userChangePassword(
         _ user: String, password: String, timeout: Duration? = nil
     ) async throws(EtcdError) {
@@ -74,7 +69,6 @@ extension EtcdClient {
         }
     }
 
-    /// Grants a role to a user.
     public func userGrantRole(_ user: String, role: String, timeout: Duration? = nil) async throws(EtcdError) {
         try require(user, "user")
         try await change(.userGrantRole, timeout) { writer in
@@ -83,7 +77,6 @@ extension EtcdClient {
         }
     }
 
-    /// Revokes a role from a user.
     public func userRevokeRole(_ user: String, role: String, timeout: Duration? = nil) async throws(EtcdError) {
         try require(user, "user")
         try await change(.userRevokeRole, timeout) { writer in
@@ -97,24 +90,20 @@ extension EtcdClient {
         try await change(.roleAdd, timeout) { $0.string(1, role) }
     }
 
-    /// The permissions of a role.
     public func rolePermissions(_ role: String, timeout: Duration? = nil) async throws(EtcdError) -> [EtcdPermission] {
         let response: RoleGetResponse = try await call(.roleGet, timeout: timeout) { $0.string(1, role) }
         return response.permissions
     }
 
-    /// The names of all roles.
     public func roles(timeout: Duration? = nil) async throws(EtcdError) -> [String] {
         let response: NamesResponse = try await call(.roleList, timeout: timeout)
         return response.names
     }
 
-    /// Deletes a role.
     public func roleDelete(_ role: String, timeout: Duration? = nil) async throws(EtcdError) {
         try await change(.roleDelete, timeout) { $0.string(1, role) }
     }
 
-    /// Grants a permission to a role.
     public func roleGrantPermission(
         _ role: String, _ permission: EtcdPermission, timeout: Duration? = nil
     ) async throws(EtcdError) {

@@ -71,7 +71,6 @@ extension EtcdClient {
         try await call(.put, timeout: timeout, isIdempotent: isIdempotent, request.encode(to:))
     }
 
-    /// Writes a key.
     @discardableResult
     public func put(
         _ key: [UInt8], _ value: [UInt8], lease: PutRequest.Lease = .none, timeout: Duration? = nil
@@ -87,7 +86,6 @@ extension EtcdClient {
         try await put(PutRequest(key, value, lease: lease), timeout: timeout)
     }
 
-    /// Deletes the keys of a range.
     @discardableResult
     public func deleteRange(
         _ request: DeleteRangeRequest, isIdempotent: Bool = false, timeout: Duration? = nil
@@ -95,7 +93,6 @@ extension EtcdClient {
         try await call(.deleteRange, timeout: timeout, isIdempotent: isIdempotent, request.encode(to:))
     }
 
-    /// Deletes the keys of a range.
     @discardableResult
     public func delete(_ range: KeyRange, timeout: Duration? = nil) async throws(EtcdError) -> DeleteRangeResponse {
         try await deleteRange(DeleteRangeRequest(range), timeout: timeout)

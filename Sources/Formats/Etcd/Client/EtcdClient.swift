@@ -9,7 +9,6 @@ public import Transport
 /// The calls are in separate files for each service: `EtcdClient+KV`, `+Watch`, `+Lease`, `+Cluster`, `+Maintenance`,
 /// `+Auth`. Each call has a deadline, ends when its task is cancelled, and throws `EtcdError`.
 public struct EtcdClient: Sendable {
-    /// The endpoint of the member.
     public let endpoint: Endpoint
     /// The default time limit of a call.
     ///

@@ -4,12 +4,9 @@
 public struct EtcdCredentials: Sendable, Hashable, CustomStringConvertible, CustomDebugStringConvertible,
     CustomReflectable
 {
-    /// The user name.
     public var user: String
-    /// The password.
     public var password: String
 
-    /// Creates credentials.
     public init(user: String, password: String) {
         self.user = user
         self.password = password

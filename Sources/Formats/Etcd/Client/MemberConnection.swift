@@ -40,7 +40,6 @@ package final class MemberConnection {
         throw member.mistaken(for: found, at: client.endpoint.url, wasSent: .no)
     }
 
-    /// The status of the member.
     package func status() async throws(EtcdError) -> EtcdStatus {
         let message = try await call(.status, [], timeout: client.timeout)
         do {

@@ -3,12 +3,9 @@ import Transport
 
 /// A member of a cluster, by the IDs that the header of every answer contains.
 public struct MemberKey: Sendable, Hashable {
-    /// The ID of the cluster.
     public let clusterID: ClusterID
-    /// The ID of the member.
     public let memberID: MemberID
 
-    /// Creates an identity.
     public init(clusterID: ClusterID, memberID: MemberID) {
         (self.clusterID, self.memberID) = (clusterID, memberID)
     }

@@ -26,7 +26,6 @@ public struct DatabaseError: Error, Sendable, Equatable, CustomStringConvertible
         case cancelled
     }
 
-    /// The kind of the failure.
     public let code: Code
     /// The path under which the file was opened.
     public let path: String

@@ -8,7 +8,6 @@ public struct StoredMembers: Sendable, Equatable {
     /// the newest.
     public var index: UInt64 = 0
 
-    /// Creates an empty list.
     public init() {}
 }
 

@@ -1,6 +1,5 @@
 /// A user in a database file.
 public struct StoredUser: Sendable, Equatable {
-    /// The name.
     public var name = ""
     /// Whether the user has a password.
     ///

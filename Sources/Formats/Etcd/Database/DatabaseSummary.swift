@@ -16,7 +16,6 @@ public struct DatabaseSummary: Sendable, Equatable {
     public var records = 0
     /// The size of the largest record in bytes: a key and its value, with some metadata.
     public var largestRecord = 0
-    /// The number of records that are tombstones.
     public var tombstones = 0
     /// The number of records after the compact revision that do not continue the previous version.
     ///
@@ -24,15 +23,11 @@ public struct DatabaseSummary: Sendable, Equatable {
     public var versionGaps = 0
     /// The HashKV at the latest revision.
     public var hash = KeyspaceHash(hash: 0, revision: 1, compactRevision: -1)
-    /// The number of leases.
     public var leases = 0
-    /// The active alarms.
     public var alarms: [EtcdAlarm] = []
     /// Whether requests need a user.
     public var authEnabled = false
-    /// The number of users.
     public var users = 0
-    /// The number of roles.
     public var roles = 0
     /// The members, by ID.
     ///

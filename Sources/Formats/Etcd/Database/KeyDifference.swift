@@ -1,6 +1,5 @@
 /// A key that differs between two databases.
 public struct KeyDifference: Sendable, Equatable {
-    /// The kind of the difference.
     public enum Kind: String, Sendable, CaseIterable {
         /// The key exists only in the first database.
         case onlyInFirst
@@ -10,9 +9,7 @@ public struct KeyDifference: Sendable, Equatable {
         case changed
     }
 
-    /// The key.
     public let key: [UInt8]
-    /// The kind of the difference.
     public let kind: Kind
     /// The revision of the key's last write.
     ///

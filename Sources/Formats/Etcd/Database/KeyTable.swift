@@ -24,7 +24,6 @@ struct KeyTable {
         var last: Last { Last(ordinal: Int(packed >> 24), version: Int(packed & 0xFF_FFFF), bytes: bytes) }
     }
 
-    /// The number of keys in the table.
     private(set) var count = 0
     private var slots = [Slot](repeating: Slot(), count: 1024)
 

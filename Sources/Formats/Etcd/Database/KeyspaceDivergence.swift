@@ -2,7 +2,6 @@
 public struct KeyspaceDivergence: Sendable, Equatable {
     /// A key that is not the same in two databases.
     public struct Key: Sendable, Equatable {
-        /// The key.
         public let key: [UInt8]
         /// The revision of the last write in the first database; nil if the key does not exist there.
         public let revision: Int64?

@@ -20,7 +20,6 @@ public struct KeyspaceProfile: Sendable, Equatable {
 
     /// One key, without its value.
     public struct Key: Sendable, Equatable {
-        /// The key.
         public let key: [UInt8]
         /// The size of the key and its value in bytes.
         public let bytes: Int
@@ -42,7 +41,6 @@ public struct KeyspaceProfile: Sendable, Equatable {
     public internal(set) var mostWritten: [Key] = []
     /// The number of keys that were last written at or before the requested revision.
     public internal(set) var coldKeys = 0
-    /// The number of keys that have a lease.
     public internal(set) var leasedKeys = 0
     /// The lease with the most keys; 0 if no key has a lease.
     public internal(set) var largestLease: Int64 = 0
@@ -55,16 +53,13 @@ public struct KeyspaceProfile: Sendable, Equatable {
     static let mostPrefixes = 100_000
 }
 
-/// What a profile contains.
 public struct ProfileRequest: Sendable {
-    /// How the keys are grouped.
     public var grouping: KeyGrouping
     /// The number of keys in each list of keys.
     public var keyCount: Int
     /// The revision up to which a key that was not written since is cold; 0 if no key is.
     public var coldRevision: Int64
 
-    /// Creates a request.
     public init(grouping: KeyGrouping, keyCount: Int, coldRevision: Int64 = 0) {
         self.grouping = grouping
         self.keyCount = keyCount

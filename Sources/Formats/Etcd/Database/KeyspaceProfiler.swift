@@ -20,7 +20,6 @@ struct KeyspaceProfiler {
         mostWritten = TopKeys(count: request.keyCount) { $0.version }
     }
 
-    /// Adds the next record.
     mutating func add(_ record: DatabaseRecord, _ step: KeyspaceScan.Step) {
         let content = record.content
         // A record without a key is the marker of a restore with a higher revision.
@@ -69,7 +68,6 @@ struct KeyspaceProfiler {
         (leased, leases) = (KeyTable(), [:])
     }
 
-    /// The profile of all records.
     var result: KeyspaceProfile {
         var result = KeyspaceProfile()
         result.total = total

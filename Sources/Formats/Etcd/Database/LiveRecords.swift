@@ -4,7 +4,6 @@
 struct LiveRecords {
     private var bits = Bitmap()
 
-    /// The number of live records.
     var count: Int { bits.count }
 
     init(of file: DatabaseFile, _ hasher: KeyHasher) throws(DatabaseError) {

@@ -5,9 +5,7 @@ import System
 ///
 /// etcd writes them when the member is created, and repeats them in each file of the log. They never change.
 public struct RaftIdentity: Sendable, Hashable {
-    /// The member ID.
     public var member: MemberID
-    /// The cluster ID.
     public var cluster: ClusterID
 
     /// Creates the IDs of a member.

@@ -1,6 +1,5 @@
 /// A user in a database file, with the hash of the password.
 package struct StoredLogin: Sendable {
-    /// The name.
     package var name: String = ""
     /// The bcrypt hash; empty for a user without a password.
     package var hash: [UInt8] = []

@@ -7,7 +7,6 @@ public struct EtcdV2Answer: Sendable {
     public let index: UInt64
     /// The ID of the cluster (`X-Etcd-Cluster-Id`).
     public let clusterID: ClusterID
-    /// The requested node.
     public let node: EtcdV2Node
 }
 

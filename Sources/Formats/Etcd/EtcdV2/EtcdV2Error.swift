@@ -19,7 +19,6 @@ public struct EtcdV2Error: Error, Sendable, Hashable, CustomStringConvertible {
         case timeout
         /// The member could not be reached.
         case unavailable
-        /// The caller cancelled the request.
         case cancelled
         /// The answer is longer than the limit.
         case tooLong
@@ -29,14 +28,11 @@ public struct EtcdV2Error: Error, Sendable, Hashable, CustomStringConvertible {
         case other(Int)
     }
 
-    /// The kind of the error.
     public let code: Code
     /// The message of etcd, or a description of the connection problem.
     public let message: String
-    /// The URL of the member.
     public let endpoint: String
 
-    /// Creates an error.
     public init(_ code: Code, _ message: String, endpoint: String) {
         self.code = code
         self.message = message
@@ -51,7 +47,6 @@ public struct EtcdV2Error: Error, Sendable, Hashable, CustomStringConvertible {
         }
     }
 
-    /// The endpoint and the message.
     public var description: String { "etcd v2 at \(endpoint): \(message)" }
 }
 

@@ -2,7 +2,6 @@ import Model
 
 /// A change in etcd's v2 store.
 public struct EtcdV2Event: Sendable, Hashable {
-    /// The kind of a change.
     public enum Action: String, Sendable, Hashable {
         /// The node was written, whether it existed or not.
         case set
@@ -12,7 +11,6 @@ public struct EtcdV2Event: Sendable, Hashable {
         case update
         /// The node was written because it had the expected value or index.
         case compareAndSwap
-        /// The node was deleted.
         case delete
         /// The node was deleted because it had the expected value or index.
         case compareAndDelete
@@ -20,14 +18,12 @@ public struct EtcdV2Event: Sendable, Hashable {
         case expire
     }
 
-    /// The kind of the change.
     public var action: Action
     /// The node after the change.
     public var node: EtcdV2Node
     /// The node before the change; nil if it did not exist.
     public var previous: EtcdV2Node?
 
-    /// Creates a change.
     public init(_ action: Action, _ node: EtcdV2Node, previous: EtcdV2Node? = nil) {
         self.action = action
         self.node = node

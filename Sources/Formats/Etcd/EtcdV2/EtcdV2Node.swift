@@ -2,11 +2,9 @@ public import Model
 
 /// A key or a directory of etcd's v2 store.
 public struct EtcdV2Node: Sendable, Hashable {
-    /// The path of the node.
     public var path: EtcdV2Path
     /// The value; nil for a directory and for a deleted node in a change.
     public var value: [UInt8]?
-    /// Whether it is a directory.
     public var isDirectory: Bool
     /// When the node expires, by the clock of the server; nil if it does not expire.
     public var expiration: Timestamp?
@@ -15,7 +13,6 @@ public struct EtcdV2Node: Sendable, Hashable {
     /// The children of a listed directory, without hidden nodes.
     public var children: [EtcdV2Node]
 
-    /// Creates a node.
     public init(
         path: EtcdV2Path, value: [UInt8]? = nil, isDirectory: Bool = false, expiration: Timestamp? = nil,
         modifiedIndex: UInt64 = 0, children: [EtcdV2Node] = []

@@ -13,7 +13,6 @@ public struct EtcdV2Path: Sendable, Hashable, CustomStringConvertible, Expressib
         self.bytes = bytes
     }
 
-    /// The root directory.
     public static let root = EtcdV2Path(bytes: [])
 
     /// Creates a path from text such as `/a/b`.
@@ -23,7 +22,6 @@ public struct EtcdV2Path: Sendable, Hashable, CustomStringConvertible, Expressib
         self.init(components: text.utf8.split(separator: UInt8(ascii: "/")).map { [UInt8]($0) })
     }
 
-    /// Creates a path from its components.
     public init(components: [[UInt8]]) {
         bytes = components.reduce(into: []) { bytes, component in
             bytes.append(UInt8(ascii: "/"))
@@ -31,10 +29,8 @@ public struct EtcdV2Path: Sendable, Hashable, CustomStringConvertible, Expressib
         }
     }
 
-    /// Creates a path from a literal.
     public init(stringLiteral value: String) { self.init(value) }
 
-    /// Whether this is the root.
     public var isRoot: Bool { bytes.isEmpty }
 
     /// The names, starting below the root.
@@ -60,7 +56,6 @@ public struct EtcdV2Path: Sendable, Hashable, CustomStringConvertible, Expressib
             .map { EtcdV2Path(bytes: [UInt8](bytes[..<$0])) }
     }
 
-    /// The path of a child.
     public func appending(_ name: [UInt8]) -> EtcdV2Path {
         EtcdV2Path(bytes: bytes + [UInt8(ascii: "/")] + name)
     }
@@ -83,7 +78,6 @@ public struct EtcdV2Path: Sendable, Hashable, CustomStringConvertible, Expressib
     /// Whether etcd replaced bytes of this path in its JSON answer, so that the node cannot be requested by its name.
     public var isDamaged: Bool { bytes.containsReplacement }
 
-    /// The path as text.
     public var description: String { isRoot ? "/" : String(decoding: bytes, as: UTF8.self) }
 
     /// The path in a request.

@@ -8,7 +8,6 @@ import Transport
 package final class EtcdV2Watch: Sendable {
     /// The index of the member at the start of the watch.
     package let index: UInt64
-    /// The ID of the cluster.
     package let clusterID: ClusterID
     /// The URL of the member.
     package let endpoint: String

@@ -1,13 +1,10 @@
 /// Whether authentication is enabled in a cluster.
 public struct AuthStatus: Sendable, Hashable {
-    /// The header of the answer.
     public var header = ResponseHeader()
-    /// Whether authentication is enabled.
     public var isEnabled = false
     /// The number of changes to users, roles and permissions.
     public var authRevision: UInt64 = 0
 
-    /// Creates an empty status.
     public init() {}
 }
 
@@ -25,7 +22,6 @@ extension AuthStatus: DecodableMessage {
     }
 }
 
-/// The token of a session.
 struct AuthenticateResponse: DecodableMessage {
     var token = ""
 
@@ -49,7 +45,6 @@ struct NamesResponse: DecodableMessage {
     }
 }
 
-/// The permissions of a role.
 struct RoleGetResponse: DecodableMessage {
     var permissions: [EtcdPermission] = []
 

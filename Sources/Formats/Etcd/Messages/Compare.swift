@@ -2,13 +2,11 @@
 public struct Compare: Sendable, Hashable {
     /// The relation between the key's property and the value.
     public enum Relation: Int, Sendable, Hashable {
-        /// They are equal.
         case equal = 0
         /// The property is greater than the value.
         case greater = 1
         /// The property is less than the value.
         case less = 2
-        /// They differ.
         case notEqual = 3
     }
 
@@ -20,15 +18,12 @@ public struct Compare: Sendable, Hashable {
         case createRevision(Int64)
         /// The revision of the key's last change; 0 if the key does not exist.
         case modRevision(Int64)
-        /// The value of the key.
         case value([UInt8])
         /// The lease of the key; 0 for none.
         case lease(Int64)
     }
 
-    /// The keys.
     public var range: KeyRange
-    /// The relation.
     public var relation: Relation
     /// The property and the value.
     public var target: Target
@@ -40,7 +35,6 @@ public struct Compare: Sendable, Hashable {
         self.target = target
     }
 
-    /// Requires that a key exists.
     public static func exists(_ key: [UInt8]) -> Compare { Compare(.key(key), .greater, .createRevision(0)) }
 
     /// Requires that a key does not exist.

@@ -1,11 +1,8 @@
-/// A request to delete keys.
 public struct DeleteRangeRequest: Sendable, Hashable {
-    /// The keys.
     public var range: KeyRange
     /// Whether the answer contains the previous values.
     public var returnsPrevious: Bool
 
-    /// Creates a request.
     public init(_ range: KeyRange, returnsPrevious: Bool = false) {
         self.range = range
         self.returnsPrevious = returnsPrevious
@@ -20,18 +17,15 @@ extension DeleteRangeRequest: EncodableMessage {
     }
 }
 
-/// The answer to a deletion.
 public struct DeleteRangeResponse: Sendable, Hashable {
     /// The header of the answer.
     ///
     /// Its revision is that of the deletion.
     public var header = ResponseHeader()
-    /// How many keys were deleted.
     public var deleted: Int64 = 0
     /// The previous values, if the request asked for them.
     public var previous: [KeyValue] = []
 
-    /// Creates an empty response.
     public init() {}
 }
 

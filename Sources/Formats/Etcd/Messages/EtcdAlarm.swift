@@ -2,7 +2,6 @@ public import Model
 
 /// An alarm of a cluster, which stays active until it is disarmed.
 public struct EtcdAlarm: Sendable, Hashable {
-    /// The kind of an alarm.
     public enum Kind: Sendable, Hashable {
         /// The database of the member reached its quota. The cluster rejects all writes that need space.
         case noSpace
@@ -30,10 +29,8 @@ public struct EtcdAlarm: Sendable, Hashable {
 
     /// The member that caused the alarm; 0 if etcd does not know it.
     public var memberID: MemberID
-    /// The kind of the alarm.
     public var kind: Kind
 
-    /// Creates an alarm.
     public init(memberID: MemberID, kind: Kind) {
         self.memberID = memberID
         self.kind = kind
@@ -54,7 +51,6 @@ extension EtcdAlarm: DecodableMessage {
     }
 }
 
-/// The actions on alarms.
 enum AlarmAction: UInt64 {
     case get = 0
     case activate = 1

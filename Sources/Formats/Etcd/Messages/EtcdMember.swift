@@ -8,14 +8,12 @@ public struct EtcdMember: Sendable, Hashable {
     public var id: MemberID = 0
     /// The name; empty until the member has started for the first time.
     public var name = ""
-    /// The URLs for other members.
     public var peerURLs: [String] = []
     /// The URLs for clients that the member published; empty until it has started for the first time.
     public var clientURLs: [String] = []
     /// Whether the member is a learner, which has no vote.
     public var isLearner = false
 
-    /// Creates a member.
     public init(
         id: MemberID = 0, name: String = "", peerURLs: [String] = [], clientURLs: [String] = [], isLearner: Bool = false
     ) {
@@ -43,14 +41,11 @@ extension EtcdMember: DecodableMessage {
     }
 }
 
-/// The members of a cluster.
 public struct EtcdMemberList: Sendable, Hashable {
-    /// The header of the answer.
     public var header = ResponseHeader()
     /// The members, in no particular order.
     public var members: [EtcdMember] = []
 
-    /// Creates an empty list.
     public init() {}
 }
 
@@ -67,16 +62,12 @@ extension EtcdMemberList: DecodableMessage {
     }
 }
 
-/// The answer to the addition of a member.
 public struct EtcdMemberAddition: Sendable, Hashable {
-    /// The header of the answer.
     public var header = ResponseHeader()
-    /// The new member.
     public var member = EtcdMember()
     /// All members, including the new one.
     public var members: [EtcdMember] = []
 
-    /// Creates an empty response.
     public init() {}
 }
 

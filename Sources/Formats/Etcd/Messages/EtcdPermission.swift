@@ -1,6 +1,5 @@
 /// A permission of a role on a range of keys.
 public struct EtcdPermission: Sendable, Hashable {
-    /// The kinds of access.
     public enum Access: UInt64, Sendable, Hashable {
         /// Reading and watching.
         case read = 0
@@ -10,12 +9,9 @@ public struct EtcdPermission: Sendable, Hashable {
         case readWrite = 2
     }
 
-    /// The permitted access.
     public var access: Access
-    /// The range of keys.
     public var range: KeyRange
 
-    /// Creates a permission.
     public init(_ access: Access, on range: KeyRange) {
         self.access = access
         self.range = range
@@ -49,7 +45,6 @@ extension EtcdPermission: DecodableMessage {
 }
 
 extension KeyRange {
-    /// Creates a range from its encoded form.
     init(start: [UInt8], encodedEnd: [UInt8]) {
         switch encodedEnd {
         case []: self.init(start: start, end: .single)

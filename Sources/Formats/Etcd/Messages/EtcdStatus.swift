@@ -1,6 +1,5 @@
 public import Model
 
-/// The status of one member.
 public struct EtcdStatus: Sendable, Hashable {
     /// The header with the member and its revision.
     public var header = ResponseHeader()
@@ -18,11 +17,9 @@ public struct EtcdStatus: Sendable, Hashable {
     public var raftIndex: UInt64 = 0
     /// The index of the last raft entry that this member has applied.
     public var raftAppliedIndex: UInt64 = 0
-    /// The raft term.
     public var raftTerm: UInt64 = 0
     /// The problems that the member reports, for example its alarms.
     public var errors: [String] = []
-    /// Whether the member is a learner.
     public var isLearner = false
     /// The version of the storage format, from etcd 3.6 on.
     public var storageVersion: String?
@@ -33,13 +30,11 @@ public struct EtcdStatus: Sendable, Hashable {
     /// The target version of a downgrade of the cluster, from etcd 3.6 on.
     public var downgradeTarget: String?
 
-    /// Creates an empty status.
     public init() {}
 
     /// Reads the answer to Status, without the prefix of gRPC.
     package init(message: UnsafeRawBufferPointer) throws(ProtobufError) { try self.init(decoding: message) }
 
-    /// Whether the member is the leader.
     public var isLeader: Bool { leader != .noMember && leader == header.memberID }
 }
 

@@ -13,7 +13,6 @@ public struct HashKV: Sendable, Hashable {
     /// The revision of the hash, from etcd 3.6 on.
     public var hashRevision: Int64?
 
-    /// Creates an empty response.
     public init() {}
 }
 

@@ -5,7 +5,6 @@ import Glibc
 /// etcd orders keys by their bytes and has no empty key. In requests a range end of one zero byte means "up to the last
 /// key". This type hides these encodings.
 public struct KeyRange: Sendable, Hashable, CustomStringConvertible {
-    /// The end of a range.
     enum End: Sendable, Hashable {
         /// The range contains only its first key.
         case single
@@ -26,7 +25,6 @@ public struct KeyRange: Sendable, Hashable, CustomStringConvertible {
         self.end = end
     }
 
-    /// All keys.
     public static let all = KeyRange(start: [0], end: .open)
 
     /// One key, which must not be empty.
@@ -71,7 +69,6 @@ public struct KeyRange: Sendable, Hashable, CustomStringConvertible {
         return !start.precedes(upperBound)
     }
 
-    /// Whether `key` is in the range.
     public func contains(_ key: [UInt8]) -> Bool {
         guard !key.precedes(start) else { return false }
         guard let upperBound else { return true }

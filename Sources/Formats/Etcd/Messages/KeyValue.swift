@@ -1,10 +1,7 @@
 /// A key of etcd with its value and revisions (`mvccpb.KeyValue`).
 public struct KeyValue: Sendable, Hashable {
-    /// The key.
     public var key: [UInt8]
-    /// The value.
     public var value: [UInt8]
-    /// The revision of the key's creation.
     public var createRevision: Int64
     /// The revision of the key's last change.
     public var modRevision: Int64
@@ -13,7 +10,6 @@ public struct KeyValue: Sendable, Hashable {
     /// The lease of the key; 0 for none.
     public var lease: Int64
 
-    /// Creates a key-value pair.
     public init(
         key: [UInt8], value: [UInt8] = [], createRevision: Int64 = 0, modRevision: Int64 = 0, version: Int64 = 0,
         lease: Int64 = 0
@@ -60,7 +56,6 @@ public struct KeyValueView {
     public var key = UnsafeRawBufferPointer(start: nil, count: 0)
     /// The bytes of the value.
     public var value = UnsafeRawBufferPointer(start: nil, count: 0)
-    /// The revision of the key's creation.
     public var createRevision: Int64 = 0
     /// The revision of the key's last change.
     public var modRevision: Int64 = 0

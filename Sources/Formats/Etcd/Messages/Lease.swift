@@ -1,6 +1,5 @@
 /// A new or renewed lease.
 public struct LeaseGrant: Sendable, Hashable {
-    /// The header of the answer.
     public var header = ResponseHeader()
     /// The lease ID.
     ///
@@ -9,7 +8,6 @@ public struct LeaseGrant: Sendable, Hashable {
     /// The time to live without a renewal that the server granted, in whole seconds.
     public var timeToLive: Duration = .zero
 
-    /// Creates an empty response.
     public init() {}
 }
 
@@ -28,11 +26,8 @@ extension LeaseGrant: DecodableMessage {
     }
 }
 
-/// The state of a lease.
 public struct LeaseStatus: Sendable, Hashable {
-    /// The header of the answer.
     public var header = ResponseHeader()
-    /// The lease ID.
     public var id: Int64 = 0
     /// The remaining time to live; negative if the lease does not exist.
     public var remaining: Duration = .zero
@@ -41,10 +36,8 @@ public struct LeaseStatus: Sendable, Hashable {
     /// The keys that use the lease, if the request asked for them.
     public var keys: [[UInt8]] = []
 
-    /// Whether the lease still exists.
     public var exists: Bool { remaining >= .zero }
 
-    /// Creates an empty response.
     public init() {}
 }
 
@@ -64,7 +57,6 @@ extension LeaseStatus: DecodableMessage {
     }
 }
 
-/// The leases of a cluster.
 struct LeaseList: DecodableMessage {
     var header = ResponseHeader()
     var ids: [Int64] = []

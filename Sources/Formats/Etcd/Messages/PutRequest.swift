@@ -2,7 +2,6 @@
 public struct PutRequest: Sendable, Hashable {
     /// The new value of the key.
     public enum Value: Sendable, Hashable {
-        /// These bytes.
         case bytes([UInt8])
         /// The previous value. The key must exist.
         case unchanged
@@ -10,24 +9,18 @@ public struct PutRequest: Sendable, Hashable {
 
     /// The new lease of the key.
     public enum Lease: Sendable, Hashable {
-        /// No lease.
         case none
-        /// The lease with this ID.
         case id(Int64)
         /// The previous lease. The key must exist.
         case unchanged
     }
 
-    /// The key.
     public var key: [UInt8]
-    /// The new value.
     public var value: Value
-    /// The new lease.
     public var lease: Lease
     /// Whether the answer contains the previous value of the key.
     public var returnsPrevious: Bool
 
-    /// Creates a request.
     public init(key: [UInt8], value: Value, lease: Lease = .none, returnsPrevious: Bool = false) {
         self.key = key
         self.value = value
@@ -35,7 +28,6 @@ public struct PutRequest: Sendable, Hashable {
         self.returnsPrevious = returnsPrevious
     }
 
-    /// Creates a request that writes `value`.
     public init(_ key: [UInt8], _ value: [UInt8], lease: Lease = .none, returnsPrevious: Bool = false) {
         self.init(key: key, value: .bytes(value), lease: lease, returnsPrevious: returnsPrevious)
     }
@@ -57,7 +49,6 @@ extension PutRequest: EncodableMessage {
     }
 }
 
-/// The answer to a write.
 public struct PutResponse: Sendable, Hashable {
     /// The header of the answer.
     ///
@@ -66,7 +57,6 @@ public struct PutResponse: Sendable, Hashable {
     /// The previous state of the key, if the request asked for it and the key existed.
     public var previous: KeyValue?
 
-    /// Creates an empty response.
     public init() {}
 }
 

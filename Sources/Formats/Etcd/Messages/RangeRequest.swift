@@ -18,17 +18,13 @@ public struct RangeRequest: Sendable, Hashable {
         case changed(RevisionFilter)
     }
 
-    /// The sort criteria.
     public enum SortTarget: Int, Sendable, Hashable {
-        /// The key.
         case key = 0
         /// The number of writes since its creation.
         case version = 1
-        /// The revision of its creation.
         case createRevision = 2
         /// The revision of its last change.
         case modRevision = 3
-        /// The value.
         case value = 4
     }
 
@@ -43,7 +39,6 @@ public struct RangeRequest: Sendable, Hashable {
         /// The highest revision of the creation.
         public var maximumCreateRevision: Int64?
 
-        /// Creates a filter.
         public init(
             minimumModRevision: Int64? = nil, maximumModRevision: Int64? = nil, minimumCreateRevision: Int64? = nil,
             maximumCreateRevision: Int64? = nil
@@ -57,7 +52,6 @@ public struct RangeRequest: Sendable, Hashable {
 
     /// The content to return for each key.
     public enum Content: Sendable, Hashable {
-        /// Keys and values.
         case keyValues
         /// Keys without values. Before etcd 3.7 the server still reads the values.
         case keysOnly
@@ -65,7 +59,6 @@ public struct RangeRequest: Sendable, Hashable {
         case countOnly
     }
 
-    /// The range of keys.
     public var range: KeyRange
     /// The selected keys and their order.
     public var selection: Selection
@@ -79,7 +72,6 @@ public struct RangeRequest: Sendable, Hashable {
     /// member without a leader.
     public var isSerializable: Bool
 
-    /// Creates a request.
     public init(
         _ range: KeyRange, selection: Selection = .everything, content: Content = .keyValues, revision: Int64 = 0,
         isSerializable: Bool = false

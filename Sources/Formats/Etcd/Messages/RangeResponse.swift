@@ -1,15 +1,12 @@
-/// The keys of a range.
 public struct RangeResponse: Sendable, Hashable {
     /// The header with the member and the revision.
     public var header = ResponseHeader()
-    /// The requested keys.
     public var keyValues: [KeyValue] = []
     /// Whether the limit excluded keys.
     public var hasMore = false
     /// The number of keys in the whole range at that revision, regardless of the limit.
     public var count: Int64 = 0
 
-    /// Creates an empty response.
     public init() {}
 }
 

@@ -12,10 +12,8 @@ public struct ResponseHeader: Sendable, Hashable {
     public var memberID: MemberID = 0
     /// The revision of the member's key-value store at the time of the answer.
     public var revision: Int64 = 0
-    /// The raft term of the member.
     public var raftTerm: UInt64 = 0
 
-    /// Creates a header.
     public init(clusterID: ClusterID = 0, memberID: MemberID = 0, revision: Int64 = 0, raftTerm: UInt64 = 0) {
         self.clusterID = clusterID
         self.memberID = memberID
@@ -25,7 +23,6 @@ public struct ResponseHeader: Sendable, Hashable {
 }
 
 extension ResponseHeader: DecodableMessage {
-    /// Reads a header.
     package init(decoding bytes: UnsafeRawBufferPointer) throws(ProtobufError) {
         var reader = ProtobufReader(bytes)
         while let field = try reader.next() {

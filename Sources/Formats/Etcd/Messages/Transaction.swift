@@ -12,25 +12,19 @@ public struct Transaction: Sendable, Hashable {
     /// The operations otherwise.
     public var failure: [Operation]
 
-    /// Creates a transaction.
     public init(if conditions: [Compare] = [], then success: [Operation], otherwise failure: [Operation] = []) {
         self.conditions = conditions
         self.success = success
         self.failure = failure
     }
 
-    /// One operation of a transaction.
     public indirect enum Operation: Sendable, Hashable {
-        /// Reads a range.
         case range(RangeRequest)
-        /// Writes a key.
         case put(PutRequest)
-        /// Deletes keys.
         case deleteRange(DeleteRangeRequest)
         /// Evaluates and applies a nested transaction.
         case transaction(Transaction)
 
-        /// Whether the operation only reads.
         public var isReadOnly: Bool {
             switch self {
             case .range: true
@@ -64,6 +58,5 @@ extension Transaction.Operation: EncodableMessage {
 }
 
 extension Transaction {
-    /// The encoded transaction.
     package var encodedBytes: [UInt8] { encoded }
 }

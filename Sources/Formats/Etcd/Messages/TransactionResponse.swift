@@ -1,4 +1,3 @@
-/// The answer to a transaction.
 public struct TransactionResponse: Sendable, Hashable {
     /// The header of the answer.
     ///
@@ -9,16 +8,12 @@ public struct TransactionResponse: Sendable, Hashable {
     /// The answers to the applied operations, in order.
     public var results: [Result] = []
 
-    /// Creates an empty response.
     public init() {}
 
     /// The answer to one operation.
     public indirect enum Result: Sendable, Hashable {
-        /// The answer to a read.
         case range(RangeResponse)
-        /// The answer to a write.
         case put(PutResponse)
-        /// The answer to a deletion.
         case deleteRange(DeleteRangeResponse)
         /// The answer to a nested transaction.
         case transaction(TransactionResponse)

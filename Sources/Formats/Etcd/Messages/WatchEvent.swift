@@ -1,14 +1,9 @@
-/// A change of one key.
 public struct WatchEvent: Sendable, Hashable {
-    /// The kind of a change.
     public enum Kind: Sendable, Hashable {
-        /// The key was written.
         case put
-        /// The key was deleted.
         case delete
     }
 
-    /// The kind of the change.
     public var kind: Kind
     /// The key after the change.
     ///
@@ -17,7 +12,6 @@ public struct WatchEvent: Sendable, Hashable {
     /// The previous state, if the watch asked for it, the key existed and the previous revision is not compacted.
     public var previous: KeyValue?
 
-    /// Creates an event.
     public init(kind: Kind, keyValue: KeyValue, previous: KeyValue? = nil) {
         self.kind = kind
         self.keyValue = keyValue
@@ -35,7 +29,6 @@ public struct WatchEvent: Sendable, Hashable {
 ///
 /// It is valid only during the call that receives it.
 public struct WatchEventView {
-    /// The kind of the change.
     public let kind: WatchEvent.Kind
     /// The key after the change.
     ///

@@ -40,7 +40,6 @@ public struct ProtobufReader {
     /// The position of the next tag or value, in bytes from the start of the message.
     public private(set) var offset = 0
 
-    /// Creates a reader at the start of `buffer`.
     public init(_ buffer: UnsafeRawBufferPointer) {
         self.buffer = buffer
     }
@@ -70,7 +69,6 @@ public struct ProtobufReader {
         Int64(bitPattern: try uint64(field))
     }
 
-    /// Reads a boolean.
     public mutating func bool(_ field: Field) throws(ProtobufError) -> Bool {
         try uint64(field) != 0
     }

@@ -3,7 +3,6 @@
 /// Like all protobuf writers, it leaves out values that are equal to the default of proto3 (zero, false, empty). If the
 /// presence of such a value has a meaning, as in a oneof, `isRequired` writes it.
 public struct ProtobufWriter: Sendable {
-    /// The encoded bytes.
     public private(set) var bytes: [UInt8] = []
 
     /// Creates an empty message with space for `capacity` bytes.
@@ -19,7 +18,6 @@ public struct ProtobufWriter: Sendable {
         bytes.removeAll(keepingCapacity: true)
     }
 
-    /// Appends an unsigned number.
     public mutating func uint64(_ field: Int, _ value: UInt64, isRequired: Bool = false) {
         guard value != 0 || isRequired else { return }
         tag(field, .varint)
@@ -33,7 +31,6 @@ public struct ProtobufWriter: Sendable {
         uint64(field, UInt64(bitPattern: value), isRequired: isRequired)
     }
 
-    /// Appends a boolean.
     public mutating func bool(_ field: Int, _ value: Bool) {
         uint64(field, value ? 1 : 0)
     }
@@ -44,7 +41,6 @@ public struct ProtobufWriter: Sendable {
         withUnsafeBytes(of: value.bitPattern.littleEndian) { bytes.append(contentsOf: $0) }
     }
 
-    /// Appends bytes.
     public mutating func bytes(_ field: Int, _ value: [UInt8], isRequired: Bool = false) {
         guard !value.isEmpty || isRequired else { return }
         tag(field, .lengthDelimited)

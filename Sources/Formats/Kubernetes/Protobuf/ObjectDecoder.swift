@@ -5,9 +5,7 @@ package import Model
 /// An API server stores most objects in this format, and kubectl sends it since version 1.32 for the kinds that it
 /// knows. `ObjectReading` has all that differs between the two.
 package struct ObjectDecoder {
-    /// An object with its kind.
     package struct Object: Equatable {
-        /// The group and the version.
         package var apiVersion: String
         package var kind: String
         /// The object as kubectl shows it.

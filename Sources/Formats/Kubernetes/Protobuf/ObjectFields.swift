@@ -16,7 +16,6 @@
 /// Other kinds are shown with their metadata, which has the same form everywhere. To add a kind, name it under its API
 /// version and add the messages that it needs.
 struct ObjectFields: Sendable {
-    /// The type of a field.
     enum Content: Hashable, Sendable {
         case text, boolean, number, bytes
         /// A message with this name.
@@ -28,7 +27,6 @@ struct ObjectFields: Sendable {
     /// How often a field occurs.
     enum Form: Hashable, Sendable { case one, list, map, inline }
 
-    /// One field.
     struct Field: Hashable, Sendable {
         var name: String
         var content: Content
@@ -37,7 +35,6 @@ struct ObjectFields: Sendable {
         var isOptional = false
     }
 
-    /// All messages.
     static let all = ObjectFields(
         kinds: kinds + "\n" + RareKinds.kinds,
         messages: [core, groups, RareKinds.messages, RequestKinds.messages].joined(separator: "\n"))

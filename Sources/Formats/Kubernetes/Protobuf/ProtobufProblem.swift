@@ -5,7 +5,6 @@ package enum ProtobufProblem: Error, Equatable, CustomStringConvertible {
     /// Documents of this kind are supported only as JSON or YAML.
     case unknownKind(String)
 
-    /// The reason for people.
     package var description: String {
         switch self {
         case .malformed(let reason): reason

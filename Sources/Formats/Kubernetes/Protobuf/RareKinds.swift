@@ -15,7 +15,6 @@ enum RareKinds {
         storage.k8s.io/v1beta1 VolumeAttributesClass
         """
 
-    /// Their messages.
     static let messages: String = """
         AllocatedDeviceStatus driver pool device *conditions:Condition data:Raw networkData:NetworkDeviceData shareID
         AllocationResult ~devices:DeviceAllocationResult 3nodeSelector:NodeSelector 5allocationTimestamp:Time

@@ -81,7 +81,6 @@ final class RequestMerger {
         (requests + slot).initialize(to: request)
     }
 
-    /// Hands on all requests.
     func flush(_ finish: (Request) -> Void) {
         for number in max(0, added - Self.capacity)..<added { finish(requests[number % Self.capacity]) }
         (added, newest) = (0, Links())

@@ -155,7 +155,6 @@ struct RequestTables {
         (report.slowest, report.largest) = (slowest.map(single), largest.map(single))
     }
 
-    /// The name of a source.
     func source(_ number: Int) -> String? { Self.name(number, in: sources) }
 
     private func table(_ figures: [RequestFigures], _ name: (Int) -> String?, capacity: Int? = nil) -> RequestTable {

@@ -20,7 +20,6 @@ struct Timeline {
         var count: Int64 = 1
     }
 
-    /// How many events are kept.
     static let capacity: Int = 10_000
     /// After a longer pause, the same message is a new event.
     private static let pause: Int64 = 60 * LogTime.second

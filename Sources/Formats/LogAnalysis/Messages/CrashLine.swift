@@ -26,7 +26,6 @@ struct CrashLine {
         (isOfRuntime, isRepeated) = (true, recovered?.after.hasPrefix("]") ?? false)
     }
 
-    /// The line as an event.
     var entry: LogEntry { .event(EventLine(kind: .memberCrashed, crash: self)) }
 
     private static func text(_ bytes: Bytes) -> String {

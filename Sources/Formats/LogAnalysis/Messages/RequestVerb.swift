@@ -1,6 +1,5 @@
 import Model
 
-/// What a request does.
 enum RequestVerb: Int, CaseIterable {
     case get, list, count, put, delete, txn, compact, leaseGrant, leaseRevoke, authenticate, auth, defragment, hash
     case status, other

@@ -1,6 +1,5 @@
 /// Reads the messages of capnslog, the default logger of etcd 3.4.
 enum TextMessage {
-    /// What a message means.
     static func entry(_ message: Bytes, _ requests: RequestText) -> LogEntry {
         var rest = message
         let isReadOnly = rest.skip("read-only range ") || rest.skip("read-only txn ")

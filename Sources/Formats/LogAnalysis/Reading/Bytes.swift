@@ -145,7 +145,6 @@ extension UInt8 {
     /// The value as a hexadecimal digit.
     var hexadecimal: UInt8? { isDigit ? self - 0x30 : (self | 0x20) &- 0x61 < 6 ? (self | 0x20) - 0x57 : nil }
 
-    /// Whether this is the code of an ASCII character.
     @inline(__always)
     func isAscii(_ character: Unicode.Scalar) -> Bool { UInt32(self) == character.value }
 }

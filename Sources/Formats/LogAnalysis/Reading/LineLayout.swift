@@ -5,7 +5,6 @@ import Model
 /// Journald, syslog, `kubectl logs`, Docker Compose and `grep` each have a prefix of their own, and people combine
 /// them. So the prefix is whatever precedes the first word at which one of etcd's formats begins.
 struct LineLayout {
-    /// The formats of etcd.
     enum Format {
         /// `{"level":"warn",...}`, or such a line inside the JSON of a collector.
         case json
@@ -90,7 +89,6 @@ struct LineLayout {
             || word.equals("fatal") || word.equals("panic") || word.equals("dpanic")
     }
 
-    /// The time in the prefix.
     func prefixTime(now: Timestamp) -> Int64? {
         var rest = prefix
         while !rest.isEmpty {

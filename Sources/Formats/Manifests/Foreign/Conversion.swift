@@ -52,12 +52,10 @@ struct Conversion {
         return Result(documents: documents, warnings: record.warnings, problems: record.problems)
     }
 
-    /// The records of a kind in a namespace.
     func records(_ kind: ForeignKind, in namespace: String) -> [ForeignRecord] {
         foreign.filter { $0.kind == kind && $0.record.namespace == namespace }.map(\.record)
     }
 
-    /// A Secret of the input.
     func secret(_ name: String, in namespace: String) -> Secret? {
         guard var record = secrets.first(where: { $0.name == name && $0.namespace == namespace }) else { return nil }
         return try? Secret(document: Self.secret(&record))

@@ -34,7 +34,6 @@ enum NewCluster {
         }
     }
 
-    /// Adds one of etcd's flags.
     static func addFlag(_ name: String, _ value: String, to spec: inout Value) {
         spec.set(name == "quota-backend-bytes" ? "storage.quota" : FieldPath("args").appending(name), text: value)
     }

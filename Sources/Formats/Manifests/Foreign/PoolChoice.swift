@@ -7,7 +7,6 @@ public struct PoolChoice: Sendable {
 
     /// The pool for clusters without the annotation; nil to choose one.
     public var named: String?
-    /// The pools that are known.
     public var pools: [EtcdHostPool] = []
     /// The records that the conversion replaces.
     public var existing: [EtcdCluster] = []

@@ -2,7 +2,6 @@ package import Model
 
 /// A value from a file, with the lines of all its parts.
 package struct SourceNode: Sendable {
-    /// The content of a node.
     enum Content: Sendable {
         case scalar(Value)
         case sequence([SourceNode])

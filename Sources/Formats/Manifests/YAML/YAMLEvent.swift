@@ -1,6 +1,4 @@
-/// One event of the YAML parser.
 struct YAMLEvent {
-    /// The type of the event.
     enum Kind {
         case streamStart
         case streamEnd

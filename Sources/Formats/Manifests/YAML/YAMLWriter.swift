@@ -4,7 +4,6 @@ public import Model
 struct YAMLWriter {
     private(set) var text = ""
 
-    /// Writes a value as a document.
     mutating func write(_ value: Value) {
         switch value {
         case .object(let members) where !members.isEmpty: write(members, indentation: 0)
@@ -165,7 +164,6 @@ enum YAMLScalar {
 }
 
 extension Value {
-    /// This document as YAML text.
     public var yaml: String {
         var writer = YAMLWriter()
         writer.write(self)

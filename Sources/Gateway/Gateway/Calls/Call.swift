@@ -338,7 +338,6 @@ final class Call {
         account()
     }
 
-    /// The member has ended its answer.
     func memberEnded() {
         guard let code = attempt?.code else { return fail(.broken) }
         guard code == .ok else { return fail(.answered(CallStatus(code, memberMessage))) }
@@ -436,7 +435,6 @@ final class Call {
     /// Ends the requests of the current attempt.
     func endRequests() { pipe?.endRequests() }
 
-    /// Sends a message to the client.
     func toClient(_ message: UnsafeRawBufferPointer) {
         beginAnswer(length: message.count)
         continueAnswer(message)

@@ -6,7 +6,6 @@ import Transport
 
 /// Takes each call through the limiter and the pauses to a member, and keeps those that must wait.
 final class Dispatcher {
-    /// How a call waits.
     struct Wait {
         /// When the call began to wait; its repetitions share one limit of time.
         var since: Int64?
@@ -51,10 +50,8 @@ final class Dispatcher {
     /// The names of the members that get no calls.
     var drained: [String] { pauses.drained }
 
-    /// The last hold.
     var hold: GatewayPause? { pauses.hold.map { report($0, isComplete: writes == 0) } }
 
-    /// The last drain.
     var drain: GatewayPause? {
         let isEmpty = loop.cluster.members.allSatisfy { !$0.view.isDrained || $0.calls + $0.streams == 0 }
         return pauses.drain.map { report($0, isComplete: isEmpty && (proposals == 0 || !pauses.holdsProposals)) }

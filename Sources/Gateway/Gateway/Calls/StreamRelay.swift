@@ -24,7 +24,6 @@ protocol StreamRelay: AnyObject {
     func willEnd(_ call: Call)
     /// Called about once a second while attached.
     func tick(_ call: Call)
-    /// The number of open watches.
     var watchCount: Int { get }
     /// The memory that the relay's state occupies.
     var bufferedBytes: Int { get }

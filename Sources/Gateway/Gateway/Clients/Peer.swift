@@ -26,7 +26,6 @@ final class Peer {
     /// The client of the last call with a token, or else that of the connection.
     var lastClient: TrafficClient { recent?.client ?? client }
 
-    /// The client of a call with a token.
     func client(token: [UInt8], _ tokens: TokenMarks) -> TrafficClient {
         if let recent, recent.token == token { return recent.client }
         let client = TrafficClient(user: tokens.user(of: token), certificateName: certificateName, address: address)

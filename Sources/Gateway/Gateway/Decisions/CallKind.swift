@@ -19,7 +19,6 @@ enum CallKind: CaseIterable {
     case blockingWrite
     /// A stream of answers without end that cannot move.
     case observation
-    /// A stream of watches.
     case watch
     /// Another stream that can move: keep-alives, or the leaders of an election.
     case stream

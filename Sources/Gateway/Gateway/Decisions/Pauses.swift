@@ -29,7 +29,6 @@ struct Pauses: Equatable {
     var isSealed: Bool { hold?.phase == .sealed }
     /// Whether a cut-over lets writes wait.
     var isHolding: Bool { hold?.isActive == true }
-    /// Whether a drain is in effect.
     var isDraining: Bool { drain?.isActive == true }
     /// Whether a drain lets everything wait that passes through raft, because the leader changes.
     var holdsProposals: Bool { isDraining && drainHoldsWrites }

@@ -9,7 +9,6 @@ enum Repetition: Equatable {
     /// The client gets this status.
     case end(CallStatus)
 
-    /// How an attempt has failed.
     enum Failure: Equatable {
         /// The request did not leave the gateway, or the member refused the stream.
         case unsent

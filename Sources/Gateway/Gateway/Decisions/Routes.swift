@@ -2,13 +2,11 @@ import Model
 
 /// What the gateway knows about a member.
 struct MemberView: Equatable {
-    /// Whether a member answers.
     enum Health: Equatable {
         /// It has no connection, or it must not be used.
         case down
         /// It is connected, but its status is overdue.
         case slow
-        /// It answers.
         case up
     }
 

@@ -147,7 +147,6 @@ final class GatewayLoop {
         return (reason.isEmpty, #"{"health":"\#(reason.isEmpty)","reason":"\#(reason)"}"#)
     }
 
-    /// The answer to `/metrics`.
     func metrics() -> String { recorder.metrics(self) }
 
     func register(_ link: Link, for interest: Interest) {

@@ -28,7 +28,6 @@ struct Listener: Sendable {
         descriptor = socket
     }
 
-    /// The port that is bound.
     var port: Int { SocketAddress.written { getsockname(descriptor, $0, $1) }.address.port }
 
     /// Accepts a connection; its descriptor is -1 with `errno` if there is none.

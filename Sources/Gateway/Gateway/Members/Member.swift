@@ -54,7 +54,6 @@ final class Member {
     var name: String { settings.name.isEmpty ? settings.endpoint : settings.name }
     /// The identities of the clients that have connections.
     var identities: [Credentials.Identity] { pools.keys.filter { $0 != .probe } }
-    /// The number of connections to the member.
     var connectionCount: Int { allPools.reduce(0) { $0 + $1.links.count } }
 
     /// Why clients could not connect in the last ten seconds, although the member answers.
@@ -156,7 +155,6 @@ final class Member {
     /// Stops sending calls to the member.
     func fail(_ reason: String) { note(.down, problem: reason) }
 
-    /// Notes whether the member answers.
     func note(_ health: MemberView.Health, problem: String?) {
         if problem != self.problem, cluster != nil {
             if let problem {

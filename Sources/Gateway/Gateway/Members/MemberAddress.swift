@@ -2,7 +2,6 @@ import HTTP2
 import Model
 import Transport
 
-/// Where a member serves clients.
 struct MemberAddress: Equatable {
     let host: String
     let port: Int

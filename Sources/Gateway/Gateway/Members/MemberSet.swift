@@ -25,7 +25,6 @@ final class MemberSet {
     }
 
     var leader: Member? { routes.leader.map { members[$0] } }
-    /// The lowest version that a member has reported.
     var lowestVersion: EtcdVersion? { members.compactMap(\.version).min() }
     /// The identities of the clients that have connections.
     var usedIdentities: [Credentials.Identity] { Array(Set(members.flatMap(\.identities))) }
@@ -48,7 +47,6 @@ final class MemberSet {
         return identity != .anonymous && settings.users.count == 1
     }
 
-    /// Connects to the members.
     func start() { update(settings, credentials) }
 
     /// Uses other members or certificates of the same cluster.

@@ -1,7 +1,6 @@
 import Model
 import Traffic
 
-/// Creates the relay of a stream.
 enum StreamRelays {
     static func make(for call: Call) -> any StreamRelay {
         switch call.method {

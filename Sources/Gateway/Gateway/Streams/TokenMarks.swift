@@ -35,7 +35,6 @@ final class TokenMarks {
         meanings = [:]
     }
 
-    /// The token for the client.
     func mark(_ issued: [UInt8], user: [UInt8]) -> [UInt8] {
         var token = MarkedToken(
             issued: issued, cluster: cluster, user: user.count > Self.longestUser ? [] : Self.hex(user))

@@ -20,7 +20,6 @@ public struct GatewayMetrics: Sendable {
 
     private let sources: [Source]
 
-    /// Creates the metrics of instances.
     public init(_ sources: [Source]) { self.sources = sources }
 
     /// The page `/metrics` of an instance.
@@ -32,7 +31,6 @@ public struct GatewayMetrics: Sendable {
         return PrometheusText.bytes(of: GatewayMetrics([source]).families)
     }
 
-    /// All metrics.
     public var families: [MetricFamily] { instances + verbs + members + rules }
 
     private var instances: [MetricFamily] {

@@ -17,7 +17,6 @@ struct NamePlace: Equatable, BitwiseCopyable {
 /// A name can be in one set of a few slots. A new name replaces the lightest row of its set, so a scan over millions
 /// of keys replaces only its own rows. Counts are therefore never too high, and exact for rows that have stayed.
 final class NameTable<Row: NameTableRow> {
-    /// The number of slots.
     let capacity: Int
     let rows: UnsafeMutablePointer<Row>
     private let ways: Int

@@ -9,7 +9,6 @@ package struct WebRequestHead: Equatable {
     /// Whether the client speaks HTTP/1.0, which has no chunks.
     package var isOld: Bool = false
 
-    /// Creates an empty head.
     package init() {}
 
     /// The path without its query.

@@ -25,7 +25,6 @@ package struct JSONAnswerWriter {
     private var pending: [UInt8] = []
     private var position: Int = 0
 
-    /// Creates a writer of the answers of a route.
     package init(_ route: JSONRoute) { (layout, isStream) = (route.answer, route.method.shape != .unary) }
 
     /// The bytes of a value that has not arrived whole.

@@ -17,7 +17,6 @@ package struct JSONRequestReader {
     private var isInString: Bool = false
     private var isEscaped: Bool = false
 
-    /// Creates a reader of the requests of a route.
     package init(_ route: JSONRoute) { layout = route.request }
 
     /// The bytes of an object that has begun but not ended.

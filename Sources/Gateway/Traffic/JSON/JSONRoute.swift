@@ -2,7 +2,6 @@ package import Model
 
 /// A path of etcd's JSON API, with the gRPC method that serves it.
 package struct JSONRoute: Sendable {
-    /// The method.
     package let method: EtcdMethod
     /// The positions of the request and the answer in `MessageLayout.all`.
     let request: Int

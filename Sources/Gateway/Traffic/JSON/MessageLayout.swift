@@ -1,6 +1,5 @@
 /// The fields of a message of etcd's API, for the translation between JSON and protobuf.
 struct MessageLayout: Sendable {
-    /// The type of a field.
     enum Content: Sendable {
         case int64, uint64, uint32, bool, string, bytes
         /// The names of the values from 0 on.

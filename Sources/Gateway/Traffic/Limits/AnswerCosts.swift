@@ -3,7 +3,6 @@
 /// The gateway never probes a range, because a request with a limit scans as many keys as one without. The pages of a
 /// list share their end, so the end names a range. The last page counts few keys, so the largest recent values are kept.
 struct AnswerCosts {
-    /// What one answer cost.
     struct Cost: Equatable {
         var keys: Int64 = 0
         var bytes: Int = 0

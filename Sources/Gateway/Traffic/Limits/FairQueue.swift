@@ -1,6 +1,5 @@
 import Model
 
-/// A request that waits for a bucket.
 final class WaitingRequest {
     let call: UInt64
     let client: TrafficClient

@@ -10,7 +10,6 @@ public enum LimitVerdict {
 
 /// The end of a request's wait.
 public struct LimitRelease {
-    /// The call that waited.
     public let call: UInt64
     /// Whether it passes or is rejected; never `wait`.
     public let verdict: LimitVerdict

@@ -2,7 +2,6 @@ import Model
 
 /// Chooses the rule for a request.
 struct RuleMatcher {
-    /// The rule for a request.
     struct Match {
         /// The rule that applies, and the key of its bucket.
         var rule: LimitRule?

@@ -22,7 +22,6 @@ struct ByteHash {
 }
 
 extension UnsafeRawBufferPointer {
-    /// No bytes.
     static var nothing: UnsafeRawBufferPointer { UnsafeRawBufferPointer(start: nil, count: 0) }
 
     /// Negative if these bytes come before others in the order of keys, zero if they are equal, else positive.

@@ -3,7 +3,6 @@ public import Model
 
 /// One read, write or watch of keys in a request; it borrows the bytes of the request.
 public struct KeyOperation {
-    /// What is done with the keys.
     public let verb: TrafficVerb
     /// The key, or the first key of the range.
     public internal(set) var key: UnsafeRawBufferPointer = .nothing
@@ -28,7 +27,6 @@ public struct KeyOperation {
     /// Whether this is the comparison of a range in a transaction, which reads the range.
     public internal(set) var isComparison: Bool = false
 
-    /// Whether the operation names one key.
     public var isSingleKey: Bool { end.isEmpty }
 
     /// Whether the range has no upper bound.
@@ -74,7 +72,6 @@ public struct KeyOperation {
         return !isSingleKey && key.order(against: prefix) < 0 && (isOpenEnded || end.order(against: prefix) > 0)
     }
 
-    /// Whether all keys of the operation have the prefix.
     func lies(within prefix: UnsafeRawBufferPointer) -> Bool {
         guard key.begins(with: prefix) else { return false }
         guard !isSingleKey, let last = prefix.last else { return true }

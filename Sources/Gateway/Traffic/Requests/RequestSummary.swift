@@ -6,7 +6,6 @@ public import Model
 /// A summary borrows the bytes of the request and is valid only as long as they are. etcd accepts some encodings that
 /// the reader rejects, such as groups. Therefore an unreadable request is assumed to do the most that its method can.
 public struct RequestSummary {
-    /// The method.
     public let method: EtcdMethod
     /// The size of the message.
     public let bytes: Int

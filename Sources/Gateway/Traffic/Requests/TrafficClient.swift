@@ -11,7 +11,6 @@ public struct TrafficClient: Hashable, Sendable {
     /// A hash of user, certificate name and address.
     public let id: UInt64
 
-    /// Creates a client.
     public init(user: String = "", certificateName: String = "", address: TrafficAddress) {
         self.user = user
         self.certificateName = certificateName
@@ -29,6 +28,5 @@ public struct TrafficClient: Hashable, Sendable {
         !user.isEmpty ? user : !certificateName.isEmpty ? certificateName : address.description
     }
 
-    /// Hashes the ID.
     public func hash(into hasher: inout Hasher) { hasher.combine(id) }
 }

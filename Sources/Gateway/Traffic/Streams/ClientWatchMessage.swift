@@ -1,12 +1,10 @@
 import Etcd
 
-/// A message of a client on a watch stream.
 enum ClientWatchMessage: Equatable {
     case create(Creation)
     case cancel(Int64)
     case progress
 
-    /// The request for one watch.
     struct Creation: Equatable {
         /// The encoded fields that the gateway does not change: keys, filters, and those of newer releases.
         var others: [UInt8] = []

@@ -16,7 +16,6 @@ package final class KeepAliveStream {
     private var mayHaveOldToken: Bool = false
     private var retries: Int = 0
 
-    /// Creates a stream.
     package init() {}
 
     /// An estimate of the memory in use.

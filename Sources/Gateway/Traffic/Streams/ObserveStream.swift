@@ -17,7 +17,6 @@ package final class ObserveStream {
     private var leader: [UInt8] = []
     private var parts: [UInt8] = []
 
-    /// Creates a stream.
     package init() {}
 
     /// An estimate of the memory in use.

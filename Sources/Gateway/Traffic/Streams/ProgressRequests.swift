@@ -29,7 +29,6 @@ struct ProgressRequests {
         (sent, isOwnUnderWay, lastSent, repeatsUntil) = (sent + 1, false, now, now + Self.patience)
     }
 
-    /// Notes a request of the gateway.
     mutating func noteOwn(now: Int64) {
         (sent, isOwnUnderWay, lastSent) = (sent + 1, owed == 0, now)
     }

@@ -4,10 +4,8 @@ package import Transport
 package struct StreamEnd: Error, Hashable {
     /// The gRPC code.
     package let code: GRPCCode
-    /// The text for the client.
     package let message: String
 
-    /// Creates a status.
     package init(_ code: GRPCCode, _ message: String) { (self.code, self.message) = (code, message) }
 
     /// The stream cannot continue with its token; after Unavailable, clientv3 logs in and opens the stream again.

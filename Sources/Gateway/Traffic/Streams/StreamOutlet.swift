@@ -4,7 +4,6 @@
 package protocol StreamOutlet {
     /// Sends a request to the member.
     func toMember(_ message: UnsafeRawBufferPointer)
-    /// Ends the requests to the member.
     func endRequests()
     /// Sends an answer to the client.
     func toClient(_ message: UnsafeRawBufferPointer)

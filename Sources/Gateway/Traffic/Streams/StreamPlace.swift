@@ -13,7 +13,6 @@ package struct StreamPlace {
     /// Whether another cluster has issued the token of the stream.
     package var hasForeignToken: Bool = false
 
-    /// Creates a place.
     package init(version: EtcdVersion? = nil) { self.version = version }
 
     /// Whether the answer to a progress request follows all events up to its revision, and disturbs no other notice.

@@ -2,7 +2,6 @@ import Model
 
 /// The action of a request, in the terms of access rules.
 struct AccessAttributes: Sendable, Hashable {
-    /// The object of an action.
     enum Target: Sendable, Hashable {
         /// Records of a kind, or a subresource; namespace and name are empty if the action covers more than one.
         case resource(group: String, plural: String, subresource: String, namespace: String, name: String)
@@ -12,7 +11,6 @@ struct AccessAttributes: Sendable, Hashable {
 
     /// The verb, as in Kubernetes: `get`, `list`, `create` and so on.
     let verb: String
-    /// The object of the action.
     let target: Target
 
     init(_ verb: String, path: String) {

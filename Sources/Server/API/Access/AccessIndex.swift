@@ -46,12 +46,10 @@ final class AccessIndex: Sendable {
         }
     }
 
-    /// The kinds of records in the index.
     static let kinds = [Role.kind, RoleBinding.kind, AccessToken.kind]
 
     private let state = Mutex(State())
 
-    /// The current access rights.
     var policy: AccessPolicy { state.withLock(\.policy) }
 
     /// A number that changes with every change of a record.

@@ -17,7 +17,6 @@ struct AccessPolicy: Sendable {
         }
     }
 
-    /// The decision about an action.
     enum Decision: Sendable, Equatable {
         /// The action is allowed, for this reason.
         case allowed(String)
@@ -114,7 +113,6 @@ struct AccessPolicy: Sendable {
 }
 
 extension RoleRule {
-    /// Whether the rule allows an action.
     func allows(_ action: AccessAttributes) -> Bool {
         guard verbs.contains(where: { $0 == .all || $0.rawValue == action.verb }) else { return false }
         switch action.target {

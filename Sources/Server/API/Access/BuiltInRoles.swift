@@ -1,7 +1,6 @@
 import Model
 public import Store
 
-/// The records of the built-in roles.
 public enum BuiltInRoles {
     /// Creates missing records of built-in roles, and corrects changed ones and those that cannot be read.
     ///

@@ -34,7 +34,6 @@ struct OriginCheck: Sendable {
 }
 
 extension HTTPServerRequest {
-    /// Whether a browser sent the request.
     var isOfBrowser: Bool {
         header("sec-fetch-site") != nil || header("origin") != nil
             || header("user-agent")?.hasPrefix("Mozilla/") == true

@@ -21,7 +21,6 @@ public struct RequestLimitOptions: Sendable {
     /// The largest number of reads of records that are prepared at once; others wait.
     public var concurrentReads = 4
 
-    /// Creates the default limits.
     public init() {}
 }
 

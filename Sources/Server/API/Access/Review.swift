@@ -15,7 +15,6 @@ enum Review: CaseIterable {
     /// Whether all users may request the review.
     var isOfRequester: Bool { self != .token }
 
-    /// The kind of the review.
     var kind: Kind {
         let (group, name) =
             switch self {

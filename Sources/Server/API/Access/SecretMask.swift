@@ -40,7 +40,6 @@ enum SecretMask {
         return result
     }
 
-    /// Returns a record with masked values.
     static func masked(_ record: Record) -> Record {
         Record(id: record.id, revision: record.revision, document: masked(record.document))
     }

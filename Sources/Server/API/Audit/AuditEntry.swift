@@ -28,7 +28,6 @@ struct AuditEntry: Sendable {
     /// The number of refusals from the same address that were left out before this one.
     var omitted = 0
 
-    /// Starts the entry of a request.
     init(_ request: HTTPServerRequest, at time: Timestamp) {
         id = UUIDv4.make()
         self.time = time
@@ -87,7 +86,6 @@ struct AuditEntry: Sendable {
     /// Whether the request was refused because of its credentials, its rights or a rate limit.
     var isRefusal: Bool { [401, 403, 429].contains(status) }
 
-    /// Whether the log has this entry at a level.
     func belongs(at level: AuditLevel) -> Bool {
         if level == .all || isWrite || isRefusal || isUnread { return true }
         return switch action?.target {
@@ -96,7 +94,6 @@ struct AuditEntry: Sendable {
         }
     }
 
-    /// The entry as one line of JSON.
     var line: [UInt8] {
         var members: Value.Members = [
             "time": .string(time.text(fractionDigits: 6)), "id": .string(id), "status": .integer(Int64(status)),

@@ -2,6 +2,5 @@
 public enum AuditLevel: String, Sendable, CaseIterable {
     /// Every write, every refusal, and every read of Secrets and of values in etcd.
     case changes
-    /// Every request.
     case all
 }

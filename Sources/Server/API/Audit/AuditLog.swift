@@ -22,7 +22,6 @@ public final class AuditLog: Sendable {
         /// The largest number of files.
         public var fileCount = 8
 
-        /// Creates options for a log at this path, with the defaults.
         public init(path: String) {
             self.path = path
         }

@@ -25,11 +25,9 @@ public struct APICredentials: Sendable, Equatable {
 
     /// The authority that signed the server's certificate.
     public let authority: CertificateAuthority
-    /// The server's certificate and key.
     public let server: IssuedCertificate
     /// The admin's token, which allows everything.
     public let adminToken: String
-    /// The data directory.
     public let directory: String
     private let hosts: [String]
 

@@ -18,9 +18,7 @@ struct Requester: Sendable, Equatable {
     /// The group of all authenticated users, as in Kubernetes.
     static let authenticated = "system:authenticated"
 
-    /// The user's name.
     let user: String
-    /// The user's groups.
     let groups: [String]
     /// The credential that authenticated the user.
     let credential: Credential

@@ -49,7 +49,6 @@ public struct ServerFiles: Sendable {
         return own + (text.hasSuffix("\n") ? text : text + "\n")
     }
 
-    /// Returns the server's certificate and its key.
     func pair(or credentials: APICredentials, now: Timestamp) throws(CredentialsError) -> IssuedCertificate {
         guard let certificate, let key else { return credentials.server }
         let chain = try Self.read(certificate)

@@ -9,11 +9,6 @@ public struct ServingCertificates: Sendable {
     /// The time between two checks of the files.
     public var interval = Duration.seconds(2)
 
-    /// Names the sources.
-    ///
-    /// - Parameters:
-    ///   - files: The administrator's certificate files.
-    ///   - credentials: The server's own credentials.
     public init(_ files: ServerFiles, or credentials: APICredentials) {
         self.files = files
         self.credentials = credentials

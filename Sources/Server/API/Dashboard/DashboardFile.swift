@@ -10,7 +10,6 @@ struct DashboardFile: Sendable {
     /// Identifies the content, so that browsers load a file again only after a change.
     let tag: String
 
-    /// All files.
     static let all: [DashboardFile] = {
         var files: [DashboardFile] = []
         while let page = lodestone_dashboard_page(files.count)?.pointee {

@@ -2,7 +2,6 @@ import Model
 
 /// Discovery of the reviews of users and their rights; they are not records.
 extension Discovery {
-    /// The group versions of the reviews.
     static let reviewVersions: [GroupVersion] = {
         var versions: [GroupVersion] = []
         for review in Review.allCases where !versions.contains(GroupVersion(of: review.kind)) {
@@ -31,7 +30,6 @@ extension Discovery {
         ]
     }
 
-    /// Returns the group in the aggregated format.
     static func aggregatedReviews(_ version: GroupVersion) -> Value {
         let resources = reviews(in: version).map { kind -> Value in
             [

@@ -6,7 +6,6 @@ import Model
 /// The field numbers are those of gnostic's `OpenAPIv2.proto`. Objects with any member names are lists of pairs there,
 /// and values of any type are texts in YAML, for which JSON is valid.
 enum OpenAPI2Message {
-    /// Returns the encoded document.
     static func document(_ document: Value) -> [UInt8] {
         var writer = ProtobufWriter()
         writer.text(1, document["swagger"]?.string)

@@ -10,7 +10,6 @@ enum SchemaComponents {
     static let deleteOptions = "\(meta).DeleteOptions"
     static let scale = "io.k8s.api.autoscaling.v1.Scale"
 
-    /// All schemas by name.
     static var all: Value.Members {
         [
             SchemaWriter.metadataName: SchemaWriter.openAPI(ObjectMeta.schema).merging(
@@ -59,7 +58,6 @@ enum SchemaComponents {
         ]
     }
 
-    /// The schema of the scale subresource.
     static var scaleSchema: Value {
         object(
             "The desired and the current number of members.",
@@ -82,7 +80,6 @@ enum SchemaComponents {
             ])
     }
 
-    /// Returns the schema of a kind's lists.
     static func list(of kind: Kind) -> Value {
         object(
             "A list of \(kind.name) records.",

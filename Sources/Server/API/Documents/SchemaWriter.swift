@@ -13,7 +13,6 @@ enum SchemaWriter {
         return "\(prefix).\(kind.version).\(kind.name)"
     }
 
-    /// Returns the name of the schema of a kind's lists.
     static func listName(of kind: Kind) -> String { name(of: kind) + "List" }
 
     /// The schema of the field `metadata`.
@@ -31,7 +30,6 @@ enum SchemaWriter {
         ["$ref": .string("#/components/schemas/\(name)")]
     }
 
-    /// Returns the schema of a kind's records.
     static func record(_ registered: RegisteredKind) -> Value {
         let kind = registered.kind
         var document = openAPI(registered.schema)

@@ -19,7 +19,6 @@ struct ChangeEndpoint: Sendable {
             : KeyEndpoint.listing(cluster, in: namespace)
     }
 
-    /// Responds with a page of changes.
     func respond(
         _ request: HTTPServerRequest, _ cluster: String, in namespace: String, of requester: Requester
     ) async throws(APIStatus) -> HTTPServerResponse {

@@ -9,11 +9,6 @@ public struct ClusterKeys: Sendable {
         query throws(KeyReadingError) in throw ClusterKeys.unknown(query.keys)
     }
 
-    /// Creates a source from two functions.
-    ///
-    /// - Parameters:
-    ///   - page: Reads a page of keys.
-    ///   - value: Reads one key with its value.
     public init(
         page: @escaping @Sendable (KeyQuery) async throws(KeyReadingError) -> KeyPage,
         value: @escaping @Sendable (KeyQuery) async throws(KeyReadingError) -> StoredKey

@@ -143,7 +143,6 @@ struct KeyEndpoint: Sendable {
         }
     }
 
-    /// The response to an error.
     static func refusal(_ error: KeyReadingError, of cluster: String) -> APIStatus {
         let details = APIStatus.Details(EtcdCluster.kind, name: cluster)
         return switch error.reason {

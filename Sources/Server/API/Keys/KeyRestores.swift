@@ -6,11 +6,8 @@ package import Model
 package struct KeyRestores: Sendable {
     /// A request, with its cluster and its user.
     package struct Order: Sendable {
-        /// The request.
         package let request: KeyRestoreRequest
-        /// The name of the cluster.
         package let cluster: String
-        /// The namespace of the cluster.
         package let namespace: String
         /// The name of the user.
         package let user: String

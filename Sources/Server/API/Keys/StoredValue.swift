@@ -12,7 +12,6 @@ struct StoredValue {
     let isSecret: Bool
     private let bytes: [UInt8]
 
-    /// Decodes a value.
     init(_ bytes: [UInt8], of key: [UInt8]) {
         self.bytes = bytes
         // The key decides, so that a value in an unknown format is masked too.

@@ -8,7 +8,6 @@ struct ValueDifference {
 
     /// The lines; empty if nothing that is shown differs.
     let text: String
-    /// Whether the values of a Secret are masked.
     let isMasked: Bool
 
     /// Compares two values; nil stands for a key that does not exist.

@@ -9,7 +9,6 @@ package struct FieldChanges: Equatable, Sendable {
     /// The fields that only the old state has.
     package var removed = FieldSet()
 
-    /// The fields that were added or modified.
     package var written: FieldSet { added.union(modified) }
 
     /// Whether the states are equal.
@@ -43,7 +42,6 @@ package struct FieldChanges: Equatable, Sendable {
         removed[step] = changes.removed
     }
 
-    /// Returns the set of a value and all fields in it.
     private static func all(of value: Value, _ shape: FieldShape) -> FieldSet {
         var set = FieldSet(isOwned: true)
         for part in shape.parts(of: value) ?? [] {

@@ -4,7 +4,6 @@ package struct FieldConflict: Equatable, Sendable {
     package let manager: FieldManager
     /// The API version that the owner used.
     package let apiVersion: String
-    /// The fields.
     package var fields: FieldSet
 
     /// The owner, in the words of Kubernetes' conflict messages.

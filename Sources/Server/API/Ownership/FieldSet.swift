@@ -15,7 +15,6 @@ package struct FieldSet: Equatable, Sendable {
         self.isOwned = isOwned
     }
 
-    /// Whether the set is empty.
     package var isEmpty: Bool { !isOwned && children.isEmpty }
 
     /// The set below a step; empty if there is none.
@@ -33,7 +32,6 @@ package struct FieldSet: Equatable, Sendable {
         return paths
     }
 
-    /// Returns the fields of either set.
     package func union(_ other: FieldSet) -> FieldSet {
         var result = self
         result.isOwned = isOwned || other.isOwned
@@ -43,7 +41,6 @@ package struct FieldSet: Equatable, Sendable {
         return result
     }
 
-    /// Returns the fields of both sets.
     package func intersection(_ other: FieldSet) -> FieldSet {
         var result = FieldSet(isOwned: isOwned && other.isOwned)
         for (step, set) in children {

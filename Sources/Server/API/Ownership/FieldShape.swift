@@ -13,9 +13,7 @@ package indirect enum FieldShape: Sendable {
     /// Each element has its own owner; elements are identified by their value.
     case set
 
-    /// A declared field.
     package struct Property: Sendable {
-        /// The shape of its value.
         let shape: FieldShape
         /// The server's default.
         let defaultValue: Value?
@@ -26,7 +24,6 @@ package indirect enum FieldShape: Sendable {
         }
     }
 
-    /// Creates the shape of a schema.
     package init(_ schema: Schema) {
         switch (schema.shape, schema.listType) {
         case (.object(let fields), _):

@@ -21,7 +21,6 @@ package struct FieldStep: Hashable, Sendable, Comparable, CustomStringConvertibl
         self.content = content
     }
 
-    /// Returns the step into a member.
     package static func member(_ name: String) -> FieldStep {
         FieldStep(.member, name)
     }
@@ -37,7 +36,6 @@ package struct FieldStep: Hashable, Sendable, Comparable, CustomStringConvertibl
         return FieldStep(.keys, ordered(.object(members)).json)
     }
 
-    /// Returns the step to an element of a set.
     package static func element(_ value: Value) -> FieldStep {
         FieldStep(.value, ordered(value).json)
     }

@@ -2,9 +2,7 @@ package import Model
 
 /// The owners of a record's fields: `metadata.managedFields`.
 package struct ManagedFields: Sendable {
-    /// The fields of one manager.
     package struct Entry: Sendable {
-        /// The fields.
         package var fields: FieldSet
         /// The time of the manager's last change to one of them.
         package var time: Timestamp?

@@ -8,7 +8,6 @@ enum FieldValidation: String {
     case strict = "Strict"
     /// The fields are dropped with a warning; the default for patches.
     case warn = "Warn"
-    /// The fields are dropped.
     case ignore = "Ignore"
 }
 

@@ -14,7 +14,6 @@ package struct JSONPatch {
         case tooLarge(String)
     }
 
-    /// One operation of a patch.
     struct Operation {
         enum Action: String {
             case add, remove, replace, move, copy, test

@@ -11,7 +11,6 @@ enum KubernetesRules {
         "use at most 63 letters, digits, '-', '_' and '.', begin and end with a letter or digit, and put at most a "
         + "domain and '/' before them"
 
-    /// Returns the problems of a record.
     static func problems(in document: Value, _ kind: Kind) -> [FieldProblem] {
         let metadata = document["metadata"] ?? [:]
         var problems = labels(metadata["labels"]?.members ?? [:]) + annotations(metadata["annotations"]?.members ?? [:])

@@ -6,10 +6,8 @@ import Transport
 ///
 /// Garbage collectors and caches that need only names, labels and owners request them.
 enum PartialRecord {
-    /// The API version of the form.
     static let apiVersion = "meta.k8s.io/v1"
 
-    /// Returns a record as JSON.
     static func json(_ record: ListedRecord) -> [UInt8] {
         var bytes = Array(#"{"kind":"PartialObjectMetadata","apiVersion":"\#(apiVersion)","metadata":"#.utf8)
         bytes += record.metadataJSON

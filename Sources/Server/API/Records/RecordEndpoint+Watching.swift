@@ -2,7 +2,6 @@ import Model
 import Store
 import Transport
 
-/// Watching records.
 extension RecordEndpoint {
     func watch(_ request: HTTPServerRequest, _ target: RecordTarget) async throws(APIStatus) -> HTTPServerResponse {
         let form = try RecordForm(request)

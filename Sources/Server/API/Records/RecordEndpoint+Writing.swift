@@ -2,7 +2,6 @@ import Model
 import Store
 import Transport
 
-/// Creating and changing records.
 extension RecordEndpoint {
     /// How often a write without a resource version is tried when other clients write the same record.
     static let attempts = 8

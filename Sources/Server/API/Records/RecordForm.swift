@@ -6,7 +6,6 @@ import Transport
 struct RecordForm: Sendable, Hashable {
     /// The part of a record that is added to its table row.
     enum Inclusion: String {
-        /// No part.
         case none = "None"
         /// The metadata, from which clients read labels and namespace.
         case metadata = "Metadata"

@@ -28,7 +28,6 @@ final class RowCells: Sendable {
         return make(try listed.record(), kind, keeps: true, moment)
     }
 
-    /// Returns the cells of a record.
     func row(of record: Record, as kind: RegisteredKind, keeps: Bool, at moment: Timestamp) -> TableRow {
         if record.isCommitted, let row = find(record.id, record.revision) { return row }
         return make(record, kind, keeps: keeps, moment)

@@ -12,7 +12,6 @@ enum Scale {
     private static let ownName = "spec.size"
     private static let name = "spec.replicas"
 
-    /// Whether records of a kind have a scale.
     static func isOffered(by kind: Kind) -> Bool { kind == EtcdCluster.kind }
 
     /// Returns the scale of a record: the desired size, and the current number of voting members.

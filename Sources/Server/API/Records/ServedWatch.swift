@@ -9,7 +9,6 @@ import Transport
 /// store, and needs no task and no timer while nothing changes. If the client reads too slowly, a task takes over again
 /// and waits for the client.
 final class ServedWatch: WatchReceiver {
-    /// The options of a watch.
     struct Options: Sendable {
         /// Whether the watch starts with the current state, which is encoded for this stream alone.
         let beginsWithPresent: Bool
@@ -54,7 +53,6 @@ final class ServedWatch: WatchReceiver {
         state = Mutex(State(isShared: !options.beginsWithPresent, nextBookmark: .now + Self.bookmarkInterval))
     }
 
-    /// The stream as the body of a response.
     var body: HTTPServerStream {
         HTTPServerStream(
             heartbeat: [UInt8(ascii: "\n")], closed: { self.close() }, produce: { await self.catchUp($0) })

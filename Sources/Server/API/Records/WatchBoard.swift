@@ -6,7 +6,6 @@ import Synchronization
 final class WatchBoard: Sendable {
     private let streams = Mutex<[ObjectIdentifier: ServedWatch]>([:])
 
-    /// The number of open streams.
     var count: Int { streams.withLock(\.count) }
 
     func add(_ stream: ServedWatch) {

@@ -3,11 +3,9 @@ import Store
 
 /// Encodes the events of watches as lines of JSON; all streams of a kind and format share one writer.
 final class WatchLineWriter: Sendable {
-    /// The types of events.
     enum EventType: String, Sendable {
         /// The record is new, or started to match the selection.
         case added = "ADDED"
-        /// The record was modified.
         case modified = "MODIFIED"
         /// The record was deleted, or stopped matching the selection.
         case deleted = "DELETED"

@@ -66,7 +66,6 @@ actor FleetReports {
         }
     }
 
-    /// The existing namespaces.
     func namespaces() async throws(StoreError) -> [String] {
         try await store.list(Namespace.self).map(\.metadata.name)
     }

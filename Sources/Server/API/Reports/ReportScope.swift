@@ -12,7 +12,6 @@ struct ReportScope: Hashable, Sendable {
     /// Whether the user may list the gateways of these namespaces.
     var hasGateways: Bool = true
 
-    /// Returns the records of this part.
     func selection(of records: FleetRecords) -> FleetRecords {
         guard namespaces != nil || cluster != nil else {
             var all = records

@@ -9,7 +9,6 @@ package struct RetentionSource: Sendable {
 
     private let read: Reader
 
-    /// Creates a source.
     package init(_ read: @escaping Reader) {
         self.read = read
     }

@@ -20,7 +20,6 @@ struct TrendEndpoint: Sendable {
         AccessAttributes(.get, EtcdCluster.kind, namespace: namespace, name: cluster, subresource: "trends")
     }
 
-    /// Responds with the trends of one cluster.
     func respond(
         _ request: HTTPServerRequest, _ name: String, in namespace: String
     ) async throws(APIStatus) -> HTTPServerResponse {

@@ -4,7 +4,6 @@ import Transport
 ///
 /// Quality values are ignored, because Kubernetes clients list the types in order of preference.
 struct AcceptHeader {
-    /// One media type.
     struct MediaType {
         let type: String
         let parameters: [String: String]
@@ -19,7 +18,6 @@ struct AcceptHeader {
 
     /// The forms in which clients can get records.
     enum Form {
-        /// Whole records.
         case record
         /// A table, like for `kubectl get`.
         case table

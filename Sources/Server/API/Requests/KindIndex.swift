@@ -1,6 +1,5 @@
 import Model
 
-/// An API group and one of its versions.
 struct GroupVersion: Hashable {
     let group: String
     let version: String

@@ -16,7 +16,6 @@ struct ListParameters {
 
     /// The largest number of records; nil for all.
     let limit: Int?
-    /// The place to continue from.
     let continuation: ContinueToken?
     /// The revision that the list must have; nil for the newest.
     let revision: Int64?

@@ -11,7 +11,6 @@ struct PrecededRequest {
 
     /// The request without the field.
     private let request: HTTPServerRequest
-    /// The records.
     private let records: [Record]
 
     /// Performs a write; a dry run that names preceding records is performed after them.

@@ -7,7 +7,6 @@ enum Subresource: String {
     /// The number of members, in the common format of all scalable kinds.
     case scale
 
-    /// Whether records of a kind have this subresource.
     func isOffered(by kind: Kind) -> Bool {
         switch self {
         case .status: kind.hasStatus
@@ -17,7 +16,6 @@ enum Subresource: String {
 }
 
 extension RecordTarget {
-    /// The API version and kind of documents at this path.
     var documentType: (apiVersion: String, kind: String) {
         subresource == .scale ? (Scale.apiVersion, Scale.kind) : (kind.kind.apiVersion, kind.kind.name)
     }
@@ -25,7 +23,6 @@ extension RecordTarget {
 
 /// The records that a path addresses.
 struct RecordTarget {
-    /// The kind.
     let kind: RegisteredKind
     /// The namespace; nil for all, and for kinds without one.
     let namespace: String?

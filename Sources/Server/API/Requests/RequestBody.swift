@@ -3,9 +3,7 @@ import Manifests
 import Model
 import Transport
 
-/// The document in a request's body.
 enum RequestBody {
-    /// The supported types of PATCH.
     enum PatchType {
         /// JSON merge patch (RFC 7386).
         case merge

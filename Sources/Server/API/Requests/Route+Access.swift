@@ -8,7 +8,6 @@ extension Route {
     enum Audience {
         /// All clients, also without authentication.
         case everyone
-        /// All authenticated users.
         case users
         /// Users with the right to this action.
         case holders(of: AccessAttributes)
@@ -18,7 +17,6 @@ extension Route {
     static let publicPaths = [
         "/healthz", "/host-joinings", "/host-records", "/livez", "/readyz", "/ui", "/ui/*", "/version",
     ]
-    /// The paths for all authenticated users.
     static let userPaths = [
         "/api", "/api/*", "/apis", "/apis/*", "/etcd-versions", "/openapi", "/openapi/*", "/session", "/session/*",
         "/versions",
@@ -84,7 +82,6 @@ extension Route {
         }
     }
 
-    /// Returns the action of a request for records.
     private static func action(of request: HTTPServerRequest, _ target: RecordTarget) -> AccessAttributes {
         let kind = target.kind.kind
         let verb = verb(of: request, hasName: target.name != nil)

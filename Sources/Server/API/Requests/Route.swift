@@ -80,7 +80,6 @@ enum Route {
     case restore(cluster: String, namespace: String)
     /// Kubernetes objects of the past as manifests (`.../etcdclusters/NAME/manifests`).
     case manifests(cluster: String, namespace: String)
-    /// Records.
     case records(RecordTarget)
 
     /// Finds the target of a path.

@@ -1,6 +1,5 @@
 import Transport
 
-/// The query parameters of a write.
 struct WriteParameters {
     /// The longest name of a field manager in bytes, as in Kubernetes.
     private static let managerLimit = 128

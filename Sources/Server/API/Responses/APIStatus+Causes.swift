@@ -3,7 +3,6 @@ import Store
 
 /// Conversions from errors of other modules.
 extension APIStatus {
-    /// Converts an error of the store.
     init(_ error: StoreError) {
         switch error {
         case .notFound(let id):

@@ -32,9 +32,7 @@ public struct APIStatus: Error, Sendable, Equatable, CustomStringConvertible {
         case invalid = "Invalid"
         /// The client exceeds a rate limit.
         case tooManyRequests = "TooManyRequests"
-        /// The server failed.
         case internalError = "InternalError"
-        /// The server is temporarily unavailable.
         case serviceUnavailable = "ServiceUnavailable"
         /// An event did not happen within the time limit.
         case timeout = "Timeout"
@@ -63,13 +61,11 @@ public struct APIStatus: Error, Sendable, Equatable, CustomStringConvertible {
 
     /// The record and the fields that an error concerns.
     public struct Details: Sendable, Equatable {
-        /// The name of the record.
         public var name = ""
         /// The API group; empty for the core kinds.
         public var group = ""
         /// The kind's plural, or the kind itself for invalid records, as in Kubernetes.
         public var kind = ""
-        /// The invalid fields.
         public var causes: [FieldProblem] = []
         /// The fields that other managers own.
         package var conflicts: [FieldConflict] = []
@@ -86,12 +82,6 @@ public struct APIStatus: Error, Sendable, Equatable, CustomStringConvertible {
     /// The token with which a client may continue an expired list.
     var continuation: String?
 
-    /// Creates an error.
-    ///
-    /// - Parameters:
-    ///   - reason: The reason, for programs.
-    ///   - message: A description of the error, for people.
-    ///   - details: The record and the fields that the error concerns.
     public init(_ reason: Reason, _ message: String, details: Details? = nil) {
         self.reason = reason
         self.message = Self.limited(message)
@@ -107,10 +97,8 @@ public struct APIStatus: Error, Sendable, Equatable, CustomStringConvertible {
         return ErrorLimit.lines(of: message, atMost: problemLimit + 1).joined(separator: "\n")
     }
 
-    /// The message.
     public var description: String { message }
 
-    /// The error as a document.
     public var document: Value {
         var members: Value.Members = [
             "kind": "Status", "apiVersion": "v1", "metadata": [:], "status": "Failure", "message": .string(message),

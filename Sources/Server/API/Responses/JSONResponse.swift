@@ -2,7 +2,6 @@ import Model
 import Transport
 
 extension HTTPServerResponse {
-    /// Creates a response with a JSON document.
     static func json(
         _ document: Value, status: Int = 200, contentType: String = "application/json",
         headers: [HTTPServerField] = []
@@ -22,7 +21,6 @@ extension HTTPServerResponse {
         return HTTPServerResponse(status: status, headers: own + headers, body: .bytes(bytes))
     }
 
-    /// Creates the response for an error.
     static func refusal(_ refusal: APIStatus) -> HTTPServerResponse {
         var headers: [HTTPServerField] = []
         if refusal.reason == .unauthorized {

@@ -44,7 +44,6 @@ package struct APIHandler: Sendable {
     private let measurements: APIMeasurements
     private let logger: Logger
 
-    /// Creates the handler of a server with these options.
     package init(_ options: APIServer.Options, store: RecordStore, metrics: MetricsRegistry, logger: Logger) {
         kinds = KindIndex(options.kinds)
         access = AccessControl(options, store: store)

@@ -1,7 +1,6 @@
 import Telemetry
 import Transport
 
-/// The metrics of the API.
 struct APIMeasurements: Sendable {
     private let requests: Labelled<Counter>
     private let durations: Labelled<Histogram>

@@ -8,7 +8,6 @@ public import Transport
 ///
 /// It serves requests from its creation until the task that runs ``run()`` is cancelled.
 public final class APIServer: Sendable {
-    /// The configuration of the API.
     public struct Options: Sendable {
         /// The address, port and certificate.
         public var listener: HTTPServerOptions
@@ -19,11 +18,9 @@ public final class APIServer: Sendable {
         /// The sources of the certificates, which are reloaded when they change; nil to keep the certificates of the
         /// listener.
         public var certificates: ServingCertificates?
-        /// The limits on requests.
         public var limits = RequestLimitOptions()
         /// The audit log; nil for none.
         public var audit: AuditLog?
-        /// The supported kinds.
         public var kinds = RegisteredKind.all
         /// The rules for writes and deletions.
         public var admission = Admission.everything
@@ -43,7 +40,6 @@ public final class APIServer: Sendable {
         public var states: ClusterStates = .nothing
         /// Gives the leading controller the changes that this one has recorded for migrations.
         public var recordedChanges: RecordedChanges = .nothing
-        /// Reads the logs of members.
         public var logs = MemberLogs.nothing
         /// Reads the metrics and profiles of members.
         public var pages: MemberPages = .nothing
@@ -53,9 +49,7 @@ public final class APIServer: Sendable {
         package var retention: RetentionSource = .nothing
         /// The figures of clusters over time.
         public var trends: TrendSource = .nothing
-        /// Reads the keys of clusters.
         public var keys = ClusterKeys.nothing
-        /// Restores keys of clusters.
         package var restores: KeyRestores = .nothing
         /// Invites machines, lets them join, and answers them whether they were removed.
         public var hosts = HostAdmission.nothing
@@ -124,7 +118,6 @@ public final class APIServer: Sendable {
         isEncrypted = options.listener.tls != nil
     }
 
-    /// Whether an address is a loopback address.
     private static func isLoopback(_ address: String) -> Bool {
         address.hasPrefix("127.") || address == "::1"
     }
@@ -134,10 +127,8 @@ public final class APIServer: Sendable {
     /// The writes that the controller makes for users.
     package var authoredWrites: AuthoredWrites { handler.authoredWrites }
 
-    /// The port of the server.
     public var port: UInt16 { server.port }
 
-    /// The URL for clients.
     public var url: String {
         let host = server.address.contains(":") ? "[\(server.address)]" : server.address
         return "\(isEncrypted ? "https" : "http")://\(host):\(server.port)"

@@ -25,7 +25,6 @@ public struct ClusterStates: Sendable {
         KeyEndpoint.reading(cluster, in: namespace, isRevealed: !request.isOn("plan"))
     }
 
-    /// Responds with the parts of the state.
     func respond(
         _ request: HTTPServerRequest, _ cluster: String, in namespace: String
     ) async throws(APIStatus) -> HTTPServerResponse {

@@ -3,7 +3,6 @@ import Transport
 
 /// Invites machines, lets invited ones join, and answers machines whether they still have a record.
 public struct HostAdmission: Sendable {
-    /// What a request is about.
     enum Topic {
         /// An administrator invites a machine (`POST /host-invitations`).
         case invitation

@@ -20,7 +20,6 @@ public struct MemberPages: Sendable {
         .unknown("\(EtcdCluster.kind.qualifiedPlural) \"\($0.cluster)\" not found")
     }
 
-    /// Responds with the page as the member sent it.
     func respond(
         _ request: HTTPServerRequest, _ topic: Topic, of name: String, in namespace: String
     ) async throws(APIStatus) -> HTTPServerResponse {

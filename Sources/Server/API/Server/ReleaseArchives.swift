@@ -10,7 +10,6 @@ import Transport
 /// | `POST /etcd-archives/SHA256` | checks the archive and creates its `EtcdRelease` |
 /// | `GET /etcd-archives/SHA256?offset=BYTES` | a piece; empty at the end |
 public struct ReleaseArchives: Sendable {
-    /// Returns the checksums of the archives.
     public var checksums: @Sendable () throws -> [String] = { [] }
     /// Returns a piece of an archive; nil if there is no such archive.
     public var piece: @Sendable (_ sha256: String, _ offset: Int64) async throws -> [UInt8]? = { _, _ in nil }

@@ -3,15 +3,11 @@ import Transport
 
 /// Receives the snapshots that clients send for new clusters.
 public struct SnapshotReceiver: Sendable {
-    /// A part of a snapshot.
     public struct Piece: Sendable {
-        /// The namespace of the cluster.
         public var namespace: String
-        /// The name of the cluster.
         public var name: String
         /// The position of the first byte in the snapshot.
         public var offset: Int64
-        /// The bytes.
         public var bytes: [UInt8]
     }
 

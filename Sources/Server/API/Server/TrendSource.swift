@@ -7,7 +7,6 @@ public struct TrendSource: Sendable {
 
     let read: Reading
 
-    /// Creates a source.
     public init(_ read: @escaping Reading) { self.read = read }
 
     /// The source of a server without clusters.

@@ -8,7 +8,6 @@ import Synchronization
 /// A session has two secrets, and a request needs both. A browser sends the cookie also to other ports of the same host,
 /// and with requests of pages from there; only the dashboard's own pages can read the key.
 final class BrowserSessions: Sendable {
-    /// The secrets of a new session.
     struct Secrets: Sendable {
         let cookie: String
         let key: String
@@ -61,7 +60,6 @@ final class BrowserSessions: Sendable {
         return requester.map { ($0.expires ?? now) > now } ?? false
     }
 
-    /// Ends a session.
     func end(_ session: [UInt8]) {
         state.withLock { $0.sessions[session] = nil }
     }

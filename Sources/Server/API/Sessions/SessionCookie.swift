@@ -1,6 +1,5 @@
 import Transport
 
-/// The cookie of a browser session.
 struct SessionCookie: Sendable {
     /// Whether clients use https.
     let isEncrypted: Bool

@@ -2,7 +2,6 @@ import Model
 
 /// A value in a record that may name something outside its namespace.
 package struct Claim: Sendable, Hashable {
-    /// What a value names.
     package enum Subject: Sendable, Hashable {
         /// The backups of a namespace in a storage.
         case backups(namespace: String)
@@ -18,13 +17,11 @@ package struct Claim: Sendable, Hashable {
         case clusterID(String)
         /// The data of a deleted cluster, by the uid of its record.
         case deletedCluster(String)
-        /// An owner of the record.
         case owner(kind: String, name: String, uid: String)
     }
 
     /// The field with the value.
     let field: FieldPath
-    /// What the value names.
     package let subject: Subject
 }
 

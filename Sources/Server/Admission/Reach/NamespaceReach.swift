@@ -9,9 +9,7 @@ import Model
 /// switch, a number, a duration or a known word are always allowed. Two clusters that were started with the same flags
 /// have the same ID, and so count as one. A cluster that a migration creates has the limit of that migration.
 struct NamespaceReach: Sendable {
-    /// The namespace of the record.
     let namespace: String
-    /// The clusters of all namespaces.
     var clusters: ManagedClusters = ManagedClusters([])
     /// The namespace that each directory, flag, deleted cluster and owner is known to belong to.
     var homes: [Claim.Subject: String] = [:]

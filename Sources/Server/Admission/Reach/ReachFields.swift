@@ -16,7 +16,6 @@ package enum ReachFields {
         "metadata.annotations": .annotations, "metadata.ownerReferences[]": .owner,
     ]
 
-    /// The fields of each kind.
     static let byKind: [Kind: [String: Meaning]] = [
         EtcdCluster.kind: [
             "spec.endpoints[]": .address, "spec.endpointMap[].reachable": .address, "spec.metricsURLs[]": .address,

@@ -10,7 +10,6 @@ struct ReachGrants: Sendable, Equatable {
     /// The value with which an administrator lifts the limit.
     static let everything: String = "all"
 
-    /// The grants.
     var entries: Set<String> = []
 
     /// The grants in the value of the annotation; nil if the record has no limit.
@@ -24,6 +23,5 @@ struct ReachGrants: Sendable, Equatable {
     /// The value of the annotation.
     var text: String { Value.array(entries.sorted().map { .string($0) }).json }
 
-    /// Whether the record was granted a right.
     func allows(_ right: ReachRight) -> Bool { entries.contains(right.grant) }
 }

@@ -15,7 +15,6 @@ struct EventBook {
         let time: Timestamp
     }
 
-    /// The identity of an event.
     struct Key: Hashable, Sendable {
         let uid: String
         let type: String
@@ -24,7 +23,6 @@ struct EventBook {
         let message: String
     }
 
-    /// An event to write.
     struct Entry: Sendable {
         let object: ObjectReference
         let type: String
@@ -54,7 +52,6 @@ struct EventBook {
     private var recent: [Topic: Recent] = [:]
     private var pending: [Key: Entry] = [:]
 
-    /// Adds an occurrence.
     mutating func add(_ occurrence: Occurrence) {
         let now = occurrence.time
         let topic = Topic(uid: occurrence.object.uid, type: occurrence.type, reason: occurrence.reason)

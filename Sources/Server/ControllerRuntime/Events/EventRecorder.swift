@@ -19,11 +19,9 @@ public actor EventRecorder: Component {
         /// The interval at which old events are removed.
         public var pruneInterval: Duration = .seconds(300)
 
-        /// The defaults.
         public init() {}
     }
 
-    /// The name in logs.
     public nonisolated let name = "event recorder"
     private let store: RecordStore
     private let options: Options
@@ -71,12 +69,10 @@ public actor EventRecorder: Component {
         (signals, signal) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
     }
 
-    /// Records a normal event.
     public nonisolated func normal(_ record: some Resource, _ reason: String, _ message: String) {
         say("Normal", ObjectReference(to: record), reason, message)
     }
 
-    /// Records a warning.
     public nonisolated func warning(_ record: some Resource, _ reason: String, _ message: String) {
         say("Warning", ObjectReference(to: record), reason, message)
     }

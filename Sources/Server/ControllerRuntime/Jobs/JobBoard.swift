@@ -11,7 +11,6 @@ public import Telemetry
 /// A job that is started again after a failure waits first (``JobFailures``), whatever has woken its record. The end of
 /// a job wakes the record, so a step that starts a missing job would otherwise repeat a failure without any pause.
 public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
-    /// The state of a job.
     enum State: Sendable {
         /// The job waits for others to end, or for the delay after its last failure.
         case waiting
@@ -55,7 +54,6 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
     /// The number of results that are kept if no caller takes them; the oldest are dropped first.
     private static var keptResults: Int { 4096 }
 
-    /// The name of this group of jobs.
     public nonisolated let name: String
     private let limit: Int
     private let wakeups: Wakeups
@@ -184,7 +182,6 @@ public actor JobBoard<Progress: Sendable, Output: Sendable>: Component {
         return isClear
     }
 
-    /// How many jobs are waiting and running.
     public var counts: (waiting: Int, running: Int) { (line.count, runningCount) }
 
     // MARK: Work

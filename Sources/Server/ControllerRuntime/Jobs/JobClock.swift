@@ -11,7 +11,6 @@ public protocol JobClock: Sendable {
     func sleep(for duration: Duration) async throws
 }
 
-/// The clocks of the operating system.
 public struct SystemClock: JobClock {
     public init() {}
 

@@ -14,7 +14,6 @@ public struct ChangeFilter: Sendable {
         isWanted(old.document, new.document)
     }
 
-    /// Every change.
     public static let any = ChangeFilter { _, _ in true }
 
     /// All changes except those of the status and of the store's own fields: what clients change, and finalizers.
@@ -24,7 +23,6 @@ public struct ChangeFilter: Sendable {
         declared(old) != declared(new)
     }
 
-    /// Changes of the status.
     public static let status = ChangeFilter { old, new in old["status"] != new["status"] }
 
     /// Changes of the generation, that is, of the spec.
@@ -47,7 +45,6 @@ public struct ChangeFilter: Sendable {
         ChangeFilter { left.isWanted($0, $1) && right.isWanted($0, $1) }
     }
 
-    /// Changes that the filter rejects.
     public static prefix func ! (filter: ChangeFilter) -> ChangeFilter {
         ChangeFilter { !filter.isWanted($0, $1) }
     }

@@ -7,7 +7,6 @@ public import Telemetry
 /// Changes, wake-ups, timers and failures all add records to one queue, which holds each record once. A pass always
 /// reads the whole record, so a missed change does no harm as long as a later one adds the record again.
 public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component where Time.Duration == Duration {
-    /// The type of the records.
     public typealias Object = Work.Object
 
     private let reconciler: Work
@@ -52,10 +51,8 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
         wakeups.listen(for: Object.kind) { queue.add($0) }
     }
 
-    /// The name in logs.
     public var name: String { "\(Object.kind.name) loop" }
 
-    /// How many records are waiting, running and timed.
     public var counts: (waiting: Int, running: Int, timed: Int) { queue.counts }
 
     /// Runs until the task is cancelled.

@@ -1,6 +1,5 @@
 internal import Telemetry
 
-/// The metrics of one loop.
 struct LoopMetrics: Sendable {
     private let kind: String
     private let passes: Labelled<Counter>

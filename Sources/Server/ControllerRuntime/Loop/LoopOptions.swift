@@ -1,12 +1,10 @@
 public import Model
 
-/// Options of a reconcile loop.
 public struct LoopOptions: Sendable {
     /// How many records are processed at once.
     public var workers = 8
     /// The time limit of a pass; a longer pass is cancelled and counts as failed.
     public var timeout: Duration = .seconds(60)
-    /// The delay after failures.
     public var backoff: Backoff = Backoff(first: .milliseconds(500), cap: .seconds(120))
     /// The random variation of that delay, so that records that failed together are not retried together.
     public var retryJitter: Jitter = Jitter(0.2)
@@ -23,6 +21,5 @@ public struct LoopOptions: Sendable {
     /// This is only for reconcilers that change no member: the others store each step before they take it.
     public var continuesUnstored: Bool = false
 
-    /// The defaults.
     public init() {}
 }

@@ -1,8 +1,6 @@
 /// Timers in the order in which they are due: a binary heap from which each timer can be removed.
 struct TimerHeap<Key: Sendable, Instant: InstantProtocol>: Sendable {
-    /// The identity of a timer.
     struct ID: Hashable, Sendable {
-        /// When it is due.
         let moment: Instant
         fileprivate let number: UInt64
     }
@@ -12,13 +10,11 @@ struct TimerHeap<Key: Sendable, Instant: InstantProtocol>: Sendable {
     private var removed: Set<ID> = []
     private var lastNumber: UInt64 = 0
 
-    /// The number of active timers.
     var count: Int { heap.count - removed.count }
 
     /// When the next timer is due.
     var earliest: Instant? { heap.first?.id.moment }
 
-    /// Adds a timer.
     mutating func insert(_ key: Key, at moment: Instant) -> ID {
         lastNumber += 1
         let id = ID(moment: moment, number: lastNumber)

@@ -28,7 +28,6 @@ public final class WorkQueue<Key: Hashable & Sendable, Time: Clock>: Sendable wh
     private let changed: AsyncStream<Void>.Continuation
     private let origin: Time.Instant
 
-    /// Creates an empty queue.
     public init(clock: Time, backoff: Backoff = LoopOptions().backoff, jitter: Jitter = LoopOptions().retryJitter) {
         self.clock = clock
         self.backoff = backoff
@@ -57,7 +56,6 @@ public final class WorkQueue<Key: Hashable & Sendable, Time: Clock>: Sendable wh
         changed.yield()
     }
 
-    /// How many keys are waiting, running and timed.
     public var counts: (waiting: Int, running: Int, timed: Int) {
         state.withLock { ($0.waitingCount, $0.runningCount, $0.timerCount) }
     }

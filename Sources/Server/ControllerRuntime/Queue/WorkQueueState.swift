@@ -45,14 +45,11 @@ struct WorkQueueState<Key: Hashable & Sendable, Instant: InstantProtocol>: Senda
 
     /// The number of waiting keys, without those that were added while running.
     private(set) var waitingCount = 0
-    /// The number of keys with a timer.
     var timerCount: Int { timers.count }
     /// When the last returned key was due; nil if it was not added by its timer.
     private(set) var lastDue: Instant?
-    /// The number of running keys.
     private(set) var runningCount = 0
 
-    /// When the next timer is due.
     var nextDue: Instant? { timers.earliest }
 
     /// When the owner of the queue checks it again without a signal; nil if it does not.

@@ -5,7 +5,6 @@ import Store
 
 /// Why a machine cannot be invited or cannot join, as a clause.
 public struct HostAccessProblem: Error, Equatable, CustomStringConvertible {
-    /// The problem and its remedy.
     public let description: String
 }
 

@@ -16,7 +16,6 @@ public actor HostAccess: Component {
     public static let namespace = "lodestone-system"
     static let authorityName = "host-authority"
 
-    /// The name in logs.
     public nonisolated let name = "certificates of machines"
 
     let store: RecordStore
@@ -90,7 +89,6 @@ public actor HostAccess: Component {
         return end - now() < lifetime / 3
     }
 
-    /// Issues the certificate of a machine for its request.
     func issue(_ request: String, for host: EtcdHost) async throws -> (certificate: String, authority: String) {
         let authority = try await authority()
         let certificate = try authority.issueServerCertificate(

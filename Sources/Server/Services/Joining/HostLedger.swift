@@ -21,7 +21,6 @@ package struct HostLedger {
         self.store = store
     }
 
-    /// The uids of the records.
     func uids() async throws(StoreError) -> [String] {
         guard let secret = try await secret() else { return [] }
         return Array(secret.data.keys)

@@ -18,7 +18,6 @@ public final class PastKeys: Sendable {
         /// Reads the keys of a Secret in a namespace.
         package let keyring: @Sendable (BackupEncryption?, String) async throws -> BackupKeyring?
 
-        /// Creates the access.
         package init(
             storage:
                 @escaping @Sendable (BackupStorageSpec, EtcdCluster, EtcdBackup?) async throws -> any BackupStorage,

@@ -5,7 +5,6 @@ import Observers
 struct KeptProfile: Sendable, Equatable {
     /// The shortest time between two profiles of a member.
     static let interval: Duration = .seconds(6 * 3600)
-    /// How long a profile is kept.
     static let lifetime: Duration = .seconds(30 * 86400)
     /// The number of profiles of one type that are kept of a member.
     static let mostOfMember: Int = 4
@@ -14,7 +13,6 @@ struct KeptProfile: Sendable, Equatable {
 
     /// The directory of the cluster.
     var folder: String
-    /// When the profile was taken.
     var time: Timestamp
     /// The member and the type of the profile.
     var series: String
@@ -24,7 +22,6 @@ struct KeptProfile: Sendable, Equatable {
     /// The name of the file, such as `20261226T113000Z-orders-1-heap.pb.gz`.
     var name: String { "\(time.description.filter { $0 != "-" && $0 != ":" })-\(series).pb.gz" }
 
-    /// The series of a member's profiles of one type.
     static func series(of member: String, _ profile: MemberProfile) -> String {
         "\(MemberPageSource.fileName(of: member))-\(profile.rawValue)"
     }

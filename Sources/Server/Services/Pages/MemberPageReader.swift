@@ -28,7 +28,6 @@ public final class MemberPageReader: Sendable {
         (self.store, self.finder, self.shelf, self.target) = (store, finder, shelf, target)
     }
 
-    /// Reads a page.
     public func answer(_ query: MemberPageQuery) async -> MemberPageAnswer {
         defer { requests.subtract(1, ordering: .relaxed) }
         guard requests.add(1, ordering: .relaxed).newValue <= Self.mostRequests else {

@@ -7,7 +7,6 @@ package import Telemetry
 ///
 /// Every controller runs it, because a former leader has profiles too.
 package struct ProfileSweeper: Component {
-    /// The name in logs.
     package let name: String = "profile sweeper"
     private let shelf: ProfileShelf
     private let store: RecordStore

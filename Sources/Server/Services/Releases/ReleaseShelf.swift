@@ -71,7 +71,6 @@ package struct ReleaseShelf: ReleaseSource, Component {
 
     // MARK: For hosts
 
-    /// The releases that were added.
     package func releases() async throws -> [EtcdReleaseSpec] {
         try await store.readable(EtcdRelease.self).objects.map(\.spec)
     }

@@ -23,7 +23,6 @@ struct FormerStates: Sendable {
     private var readers: [(number: UInt64, end: ContinuousClock.Instant?)] = []
     private var lastReader: UInt64 = 0
 
-    /// The number of stored states.
     var count: Int { records.count }
 
     /// Returns the fresh state that a record had under a revision.

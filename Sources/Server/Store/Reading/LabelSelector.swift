@@ -8,7 +8,6 @@ public struct LabelSelector: Sendable, Equatable {
         case isAny(String, of: Set<String>)
         /// The label does not exist, or has none of these values.
         case isNone(String, of: Set<String>)
-        /// The label exists.
         case exists(String)
         /// The label does not exist.
         case isMissing(String)
@@ -17,7 +16,6 @@ public struct LabelSelector: Sendable, Equatable {
     /// The conditions; an empty list selects every record.
     public var requirements: [Requirement]
 
-    /// Creates a selector from conditions.
     public init(_ requirements: [Requirement] = []) {
         self.requirements = requirements
     }

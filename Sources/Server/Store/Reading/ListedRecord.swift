@@ -48,7 +48,6 @@ public struct ListedRecord: Sendable {
         }
     }
 
-    /// The document's `metadata` as JSON.
     public var metadataJSON: [UInt8] {
         switch source {
         case .memory(let record): record.metadataJSON

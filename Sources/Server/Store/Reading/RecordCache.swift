@@ -12,7 +12,6 @@ import Synchronization
 final class RecordCache: Sendable {
     /// What the cache knows about a name.
     enum Entry: Sendable {
-        /// The record exists.
         case present(Record)
         /// No record has this name.
         case absent

@@ -197,7 +197,6 @@ actor RecordReader {
         WHERE id IN (SELECT record FROM owners WHERE owner = ?1) ORDER BY id
         """
 
-    /// The existing owners of a record.
     private static let ownersStatement =
         "SELECT uid FROM records WHERE uid IN (SELECT owner FROM owners WHERE record = ?1)"
 

@@ -2,7 +2,6 @@ public import Model
 
 /// The selection of records for a list or a watch.
 public struct StoreQuery: Sendable {
-    /// The kind.
     public var kind: Kind
     /// The namespace; nil for all.
     public var namespace: String?
@@ -44,7 +43,6 @@ public struct StoreQuery: Sendable {
     }
 }
 
-/// A list of records at one revision.
 public struct RecordList: Sendable {
     /// The records, in order of namespace and name.
     public let records: [Record]
@@ -90,7 +88,6 @@ public struct ContinueToken: Sendable, Equatable {
     /// The same place at the newest revision; records that changed in between may appear twice or be missing.
     public var inconsistent: ContinueToken { ContinueToken(revision: nil, namespace: namespace, name: name) }
 
-    /// The token as text, for clients.
     public var text: String {
         Base64.encode(Array("\(revision ?? -1)\n\(namespace)\n\(name)".utf8))
     }

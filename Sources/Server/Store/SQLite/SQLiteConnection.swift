@@ -5,13 +5,11 @@ internal import CSQLite
 /// It is deliberately not `Sendable`: each connection belongs to one actor, so no two threads use it at the same time.
 /// For this reason SQLite's own locking is switched off. Statements are compiled once and kept.
 final class SQLiteConnection {
-    /// How a database is opened.
     enum Mode {
         /// For reading and writing; the file is created if it does not exist.
         case create
         /// For reading and writing a file that must exist.
         case write
-        /// For reading only.
         case read
     }
 
@@ -109,7 +107,6 @@ final class SQLiteConnection {
         try first("SELECT value FROM meta WHERE name = ?1", [.text(name)]) { $0.integer(0) } ?? 0
     }
 
-    /// Sets a number of the table `meta`.
     func setMeta(_ name: String, _ value: Int64) throws(SQLiteError) {
         try run("INSERT OR REPLACE INTO meta (name, value) VALUES (?1, ?2)", [.text(name), .integer(value)])
     }
@@ -157,7 +154,6 @@ struct SQLiteRow {
         self.statement = statement
     }
 
-    /// Whether the column is NULL.
     func isNull(_ column: Int32) -> Bool {
         sqlite3_column_type(statement, column) == SQLITE_NULL
     }
@@ -181,13 +177,9 @@ struct SQLiteRow {
 
 /// A value bound to a statement.
 enum SQLiteValue {
-    /// NULL.
     case null
-    /// A whole number.
     case integer(Int64)
-    /// Text.
     case text(String)
-    /// Bytes.
     case bytes([UInt8])
 }
 
@@ -224,7 +216,6 @@ struct SQLiteError: Error, Sendable, Equatable, CustomStringConvertible {
         SQLiteError(code: SQLITE_AUTH, message: message)
     }
 
-    /// The class of the error.
     var reason: Reason {
         switch code & 0xFF {
         case SQLITE_FULL: .full

@@ -10,7 +10,6 @@ public struct RecordKey: Sendable, Equatable, CustomStringConvertible, CustomDeb
 
     /// The name: 16 hexadecimal digits derived from the key, so that different keys have different names.
     public let id: String
-    /// The creation time.
     public let created: Timestamp
     let bytes: [UInt8]
 
@@ -24,13 +23,10 @@ public struct RecordKey: Sendable, Equatable, CustomStringConvertible, CustomDeb
         id = Hex.encode(name)
     }
 
-    /// Creates a random key.
     static func fresh(at now: Timestamp) -> RecordKey? {
         RecordKey(bytes: RandomBytes.make(count: AESGCM.keyByteCount), created: now.wholeSeconds)
     }
 
-    /// The name.
     public var description: String { "key \(id)" }
-    /// The name.
     public var debugDescription: String { description }
 }

@@ -17,7 +17,6 @@ public struct RecordKeyFile: Sendable {
     /// The largest size of a key file in bytes; a larger file is rejected.
     private static let limit = 1 << 20
 
-    /// The path of the file.
     public let path: String
 
     /// Reads the keys, the encrypting key first; nil if the file does not exist.

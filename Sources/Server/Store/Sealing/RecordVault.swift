@@ -16,7 +16,6 @@ final class RecordVault: Sendable {
         self.keyFile = keyFile
     }
 
-    /// Returns the document in its stored form.
     func stored(_ document: [UInt8], of id: RecordID, at revision: Int64) -> [UInt8] {
         guard kinds.contains(id.kind.tableName), let sealingKey else { return document }
         return SealedDocument.seal(document, of: id, at: revision, with: sealingKey)

@@ -39,7 +39,6 @@ public struct LogIdentity: Sendable, Equatable {
     /// The name of a key that every controller needs to decrypt confidential records; empty without such kinds.
     public let keyID: String
 
-    /// Creates an identity.
     public init(number: Int64, keyID: String) {
         self.number = number
         self.keyID = keyID
@@ -52,14 +51,11 @@ public struct LoggedChange: Sendable, Equatable {
     public let kind: String
     /// The namespace; empty for kinds without one.
     public let namespace: String
-    /// The name.
     public let name: String
-    /// The revision of the change.
     public let revision: Int64
     /// The document as stored, encrypted if it is confidential; nil for a deletion.
     public let document: [UInt8]?
 
-    /// Creates a change.
     public init(kind: String, namespace: String, name: String, revision: Int64, document: [UInt8]?) {
         self.kind = kind
         self.namespace = namespace
@@ -84,7 +80,6 @@ public struct LoggedCommit: Sendable, Equatable {
     /// The position in the log; before the commit is appended, the one that it was decided on.
     public var position: Int64 = 0
 
-    /// Creates a commit.
     public init(base: Int64, revision: Int64, changes: [LoggedChange], term: Int64? = nil, position: Int64 = 0) {
         self.base = base
         self.revision = revision
@@ -105,7 +100,6 @@ public struct LogPage: Sendable {
     /// Where the next page begins, in the log's own form; nil after the last page.
     public let next: [UInt8]?
 
-    /// Creates a page.
     public init(records: [LoggedChange], revision: Int64, position: Int64, next: [UInt8]?) {
         self.records = records
         self.revision = revision

@@ -22,7 +22,6 @@ public protocol MovableLog: CommitLog {
 public struct StoreDigest: Sendable, Equatable {
     /// The newest revision.
     public internal(set) var revision: Int64 = 0
-    /// The number of records.
     public internal(set) var records = 0
     /// Combines the SHA-256 of all records, with their names and revisions, whatever their order.
     public internal(set) var bytes = [UInt8](repeating: 0, count: 32)

@@ -2,15 +2,11 @@ internal import Model
 
 /// One entry of the change log.
 struct Change: Sendable {
-    /// The type of a change.
     enum Kind: Int64, Sendable {
         /// No change: a former state that is kept because a later entry refers to it.
         case base = 0
-        /// The record was created.
         case added = 1
-        /// The record was modified.
         case modified = 2
-        /// The record was deleted.
         case deleted = 3
     }
 

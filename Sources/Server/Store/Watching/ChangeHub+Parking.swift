@@ -7,7 +7,6 @@ struct ParkedWatch: Sendable {
     /// The revision up to which the watch has read all changes by itself.
     let position: Int64
 
-    /// Delivers the changes of one round to the receiver.
     fileprivate func deliver(_ round: ChangeHub.Round) {
         let former = max(position, round.start)
         guard !round.gaps.contains(feed.query.kind.tableName) else {

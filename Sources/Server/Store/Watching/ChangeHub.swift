@@ -85,7 +85,6 @@ final class ChangeHub: Sendable {
         state.withLock { state in state.parked.values.reduce(state.waiters.count) { $0 + $1.count } }
     }
 
-    /// Returns a number for a new watcher.
     func makeWatcher() -> UInt64 {
         state.withLock { state in
             state.lastWatcher += 1
@@ -182,7 +181,6 @@ final class ChangeHub: Sendable {
         }
     }
 
-    /// Ends all watches.
     func end() {
         let (waiters, parked) = state.withLock { state in
             state.isEnded = true

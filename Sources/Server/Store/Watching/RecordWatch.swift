@@ -1,10 +1,8 @@
 internal import Model
 
-/// An event of a watch.
 public enum RecordWatchEvent: Sendable, Equatable {
     /// A record was created, started to match the selectors, or is part of the initial state.
     case added(Record)
-    /// A record was modified.
     case modified(Record, from: Record)
     /// A record was deleted or no longer matches; its last matching state with the revision of the change.
     case deleted(Record)
@@ -22,7 +20,6 @@ public enum RecordWatchEvent: Sendable, Equatable {
     }
 }
 
-/// The start of a watch.
 public enum WatchStart: Sendable, Equatable {
     /// The watch starts with all existing records, sent as added, and continues with changes.
     case present
@@ -50,7 +47,6 @@ public struct RecordWatch: AsyncSequence, Sendable {
         feed.hub.askBookmark(for: feed.watcher)
     }
 
-    /// Returns the iterator.
     public func makeAsyncIterator() -> Iterator {
         Iterator(feed)
     }
@@ -104,7 +100,6 @@ public struct RecordWatch: AsyncSequence, Sendable {
         }
     }
 
-    /// The iterator of a watch.
     public struct Iterator: AsyncIteratorProtocol {
         /// The number of records or log entries read from the file at a time.
         private static let stretch = 256

@@ -47,7 +47,6 @@ struct RecordDraft {
         set { if kind.hasStatus { body["status"] = newValue } }
     }
 
-    /// Whether the record is being deleted.
     var isDeleting: Bool { metadata.deletionTimestamp != nil }
 
     /// The uids of the records that own this one.

@@ -96,7 +96,6 @@ final class RecordTransaction {
         return row
     }
 
-    /// Returns the records that have `uid` as an owner.
     func dependents(of uid: String) throws(StoreError) -> [Row] {
         try rows("id IN (SELECT record FROM owners WHERE owner = ?1)", [.text(uid)])
     }
@@ -106,12 +105,10 @@ final class RecordTransaction {
         try rows("namespace = ?1", [.text(namespace)], limit: limit)
     }
 
-    /// Returns the records of a kind in a namespace.
     func rows(of kind: Kind, in namespace: String) throws(StoreError) -> [Row] {
         try rows("kind = ?1 AND namespace = ?2", [.text(kind.tableName), .text(namespace)])
     }
 
-    /// Returns the number of records of a kind in a namespace.
     func count(_ kind: Kind, in namespace: String) throws(StoreError) -> Int {
         let count = try first(
             "SELECT count(*) FROM records WHERE kind = ?1 AND namespace = ?2",
@@ -131,7 +128,6 @@ final class RecordTransaction {
         return found
     }
 
-    /// Whether a record with this uid exists.
     func exists(uid: String) throws(StoreError) -> Bool {
         try first("SELECT 1 FROM records WHERE uid = ?1", [.text(uid)]) != nil
     }
@@ -169,7 +165,6 @@ final class RecordTransaction {
         let bytes: [UInt8]
     }
 
-    /// Adds a record.
     func insert(_ draft: RecordDraft) throws(StoreError) -> Record {
         var draft = draft
         let next = nextState(of: &draft)
@@ -191,7 +186,6 @@ final class RecordTransaction {
         try log(.added, next, previous: nil)
     }
 
-    /// Replaces the content of a record.
     func replace(_ row: Row, with draft: RecordDraft) throws(StoreError) -> Record {
         var draft = draft
         let next = nextState(of: &draft)

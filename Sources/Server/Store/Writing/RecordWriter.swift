@@ -23,7 +23,6 @@ actor RecordWriter {
 
     /// Why a commit did not happen, or is not visible yet.
     enum Setback: Error {
-        /// The commit failed.
         case failed(StoreError)
         /// Another controller has reached this revision; the writes must be decided again.
         case overtaken(Int64)

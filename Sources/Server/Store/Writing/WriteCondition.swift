@@ -44,7 +44,6 @@ public struct StoredRecords {
         self.transaction = transaction
     }
 
-    /// Returns the number of records of a kind in a namespace.
     public func count(_ kind: Kind, in namespace: String) throws(StoreError) -> Int {
         try transaction.count(kind, in: namespace)
     }

@@ -4,11 +4,9 @@ public struct WriteFigures: Sendable, Equatable {
     public internal(set) var writes = 0
     /// Commits that are on disk.
     public internal(set) var commits = 0
-    /// Commits that failed.
     public internal(set) var failedCommits = 0
     /// Records that were created, modified or deleted.
     public internal(set) var changes = 0
-    /// The total duration of all commits.
     public internal(set) var commitTime = Duration.zero
 
     mutating func add(_ writes: Int, changes: Int, took: Duration) {

@@ -203,7 +203,6 @@ final class CurlMulti {
         lodestone_curl_multi_set_timer(handle, curlSetTimer)
     }
 
-    /// The releases of libcurl and its libraries.
     static var libraryReleases: String { String(cString: curl_version()) }
 
     /// Closes all connections, after all transfers were removed.

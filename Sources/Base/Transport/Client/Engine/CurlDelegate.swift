@@ -8,7 +8,6 @@ protocol CurlDelegate: AnyObject {
     func openSocket(for transfer: Transfer, family: Int32, type: Int32, transportProtocol: Int32) -> Int32
     /// Closes the socket of a connection that was open. Other sockets are closed without this call.
     func closeSocket(_ socket: Int32)
-    /// Starts to watch the socket.
     func watch(socket: Int32, tag: Int, reads: Bool, writes: Bool)
     /// Stops watching the socket.
     func forget(socket: Int32)

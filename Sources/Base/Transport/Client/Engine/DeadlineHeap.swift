@@ -5,13 +5,10 @@
 struct DeadlineHeap {
     private var entries: [(instant: ContinuousClock.Instant, transfer: Transfer)] = []
 
-    /// The earliest deadline.
     var earliest: ContinuousClock.Instant? { entries.first?.instant }
 
-    /// The number of transfers with a deadline.
     var count: Int { entries.count }
 
-    /// Sets or changes the deadline of a transfer.
     mutating func set(_ transfer: Transfer, to instant: ContinuousClock.Instant) {
         if let index = transfer.heapIndex {
             entries[index].instant = instant

@@ -36,7 +36,6 @@ final class EndpointPool: @unchecked Sendable {
         }
     }
 
-    /// The endpoint of the server.
     let endpoint: Endpoint
     /// The protocol.
     let family: Family
@@ -46,7 +45,6 @@ final class EndpointPool: @unchecked Sendable {
     let connectTo: String?
     private let farewell: @Sendable (EndpointPool.Key, [Int]) -> Void
 
-    /// The identity of a pool.
     struct Key: Hashable, Sendable {
         let endpoint: Endpoint
         let family: Family
@@ -80,7 +78,6 @@ final class EndpointPool: @unchecked Sendable {
     /// The numbers of the gRPC connections that stay open without a call.
     var keptConnections: [Int] { idleConnections + (sharedConnection.map { [$0] } ?? []) }
 
-    /// The identity of the pool.
     var key: Key { Key(endpoint: endpoint, family: family) }
 
     /// Whether libcurl probably has an idle connection.
@@ -124,7 +121,6 @@ final class EndpointPool: @unchecked Sendable {
     /// Records a new connection to this server.
     func opened() { connections += 1 }
 
-    /// Records a closed connection.
     func closed() { connections -= 1 }
 
     /// Records that an attempt uses a connection.

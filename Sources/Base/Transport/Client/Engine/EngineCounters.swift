@@ -17,7 +17,6 @@ public struct HTTPEngineStatistics: Sendable, Hashable {
     ///
     /// It is higher than the number of calls if some were retried.
     public var attempts: Int
-    /// The number of connections that were opened.
     public var connectionsOpened: Int
     /// The number of open connections, including idle ones.
     public var openConnections: Int

@@ -69,7 +69,6 @@ extension EngineLoop {
         }
     }
 
-    /// Handles the deadline of a transfer.
     func deadlinePassed(of transfer: Transfer, now: ContinuousClock.Instant) {
         switch transfer.phase {
         case .waiting:

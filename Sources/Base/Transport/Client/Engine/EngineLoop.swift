@@ -11,9 +11,7 @@ import Synchronization
 final class EngineLoop: @unchecked Sendable {
     /// The commands of other threads.
     enum Command: Sendable {
-        /// Starts a transfer.
         case start(Transfer)
-        /// Cancels a transfer.
         case cancel(Transfer)
         /// Continues a transfer whose observer has space again or has something to send again.
         case resume(Transfer, sending: Bool)
@@ -35,7 +33,6 @@ final class EngineLoop: @unchecked Sendable {
         var isClosed = false
     }
 
-    /// The counters of the engine.
     let counters = EngineCounters()
     let poller: Poller
     private let inbox = Mutex(Inbox())
@@ -48,9 +45,7 @@ final class EngineLoop: @unchecked Sendable {
     /// Whether a set may contain finished transfers.
     private var mayHaveFinished: [Bool]
     var timers: [ContinuousClock.Instant?]
-    /// All transfers with a deadline.
     var deadlines = DeadlineHeap()
-    /// The transfers in libcurl.
     var running: [ObjectIdentifier: Transfer] = [:]
     /// The open sockets of libcurl with their pools.
     var sockets: [Int32: OpenSocket] = [:]

@@ -103,9 +103,7 @@ public final class HTTPEngine: Sendable {
     }
 }
 
-/// Starts the thread of the engine.
 private enum EngineThread {
-    /// The arguments of the thread.
     private final class Start {
         let loop: EngineLoop
         let name: String

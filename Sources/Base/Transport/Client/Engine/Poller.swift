@@ -5,9 +5,7 @@ import Glibc
 ///
 /// The value contains only two file descriptors. Only one thread may wait, and none may use it after `close()`.
 package struct Poller: Sendable {
-    /// An event on a socket.
     package struct Event {
-        /// The socket.
         package let descriptor: Int32
         /// The number with which the socket was registered.
         let tag: Int

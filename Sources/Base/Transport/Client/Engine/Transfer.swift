@@ -3,13 +3,11 @@
 /// `@unchecked Sendable` is correct because other threads only pass on the reference and read the constants `request`
 /// and `pool`. Everything else is used only by the engine's thread, and before the start by the creator.
 final class Transfer: @unchecked Sendable {
-    /// The state of a transfer.
     enum Phase {
         /// Created, but not yet passed to the engine's thread.
         case created
         /// Waiting for a free connection.
         case waiting
-        /// Running in libcurl.
         case running(CurlEasy)
         /// Given to a connection for gRPC, which may not be open yet.
         case connected(GRPCConnection)
@@ -17,9 +15,7 @@ final class Transfer: @unchecked Sendable {
         case finished
     }
 
-    /// The request.
     let request: TransferRequest
-    /// The pool of the server.
     let pool: EndpointPool
     /// The observer; nil after the end, which breaks the reference cycle.
     var observer: (any TransferObserver)?

@@ -1,6 +1,4 @@
-/// Why a transfer failed.
 enum TransferFailure: Error, Sendable, Hashable {
-    /// The caller cancelled the transfer.
     case cancelled
     /// The deadline passed while the transfer waited for a free connection.
     case deadlineWhileWaiting
@@ -10,7 +8,6 @@ enum TransferFailure: Error, Sendable, Hashable {
     case deadlineWhileRunning
     /// The server sent nothing for longer than allowed.
     case silence(Duration)
-    /// The engine is shut down.
     case engineStopped
     /// The process has no free file descriptor.
     case noDescriptors
@@ -45,7 +42,6 @@ enum TransferFailure: Error, Sendable, Hashable {
         case authority = 77
     }
 
-    /// Creates the failure of a connection.
     init(_ cause: Cause, _ detail: String) { self = .library(code: cause.rawValue, detail: detail) }
 
     /// Whether the connection caused the failure, so that another connection may succeed.

@@ -6,7 +6,6 @@ protocol TransferObserver: AnyObject, Sendable {
     func received(headerLine: UnsafeRawBufferPointer)
     /// Receives one header or trailer of HTTP/2.
     func received(name: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer)
-    /// Receives a part of the body.
     func received(body: UnsafeRawBufferPointer) -> BodyVerdict
     /// Supplies the next part of a streamed request.
     func supplyBody(into buffer: UnsafeMutableRawBufferPointer) -> BodySupply
@@ -43,11 +42,9 @@ enum BodySupply: Sendable, Equatable {
     case bytes(Int)
     /// There is no data now. The observer calls `EngineLoop.resume` later.
     case later
-    /// The body is complete.
     case end
 }
 
-/// The result of a transfer.
 struct TransferOutcome: Sendable {
     /// Why the transfer failed; nil if the answer is complete.
     var failure: TransferFailure?

@@ -2,7 +2,6 @@ import HTTP2
 
 /// A request in the form that the engine uses for all protocols.
 struct TransferRequest: Sendable {
-    /// The kind of an exchange.
     enum Kind: Sendable {
         /// A request and its answer on a connection of the pool, both before the deadline.
         case call
@@ -12,17 +11,13 @@ struct TransferRequest: Sendable {
         case connect
     }
 
-    /// The body of a request.
     enum Body: Sendable {
-        /// No body.
         case none
-        /// A complete body.
         case bytes(PinnedBody)
         /// A body that the observer supplies in parts, with its size if it is known.
         case streamed(byteCount: Int?)
     }
 
-    /// The kind of the exchange.
     var kind: Kind
     /// The HTTP method, such as GET or POST.
     var method: String
@@ -32,7 +27,6 @@ struct TransferRequest: Sendable {
     var headers: [String] = []
     /// The headers for gRPC, with the method and the path.
     var fields: HTTP2Headers = HTTP2Headers()
-    /// The body.
     var body: Body = .none
     /// When the transfer must be finished.
     ///

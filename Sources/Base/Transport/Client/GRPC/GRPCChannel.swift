@@ -7,7 +7,6 @@ import Synchronization
 /// large calls run at the same time, each on its own connection, which later calls use again. Calls of the lane `shared`
 /// use one connection together, and streams have separate ones. When the last copy is released, its idle connections are closed.
 public struct GRPCChannel: Sendable {
-    /// The endpoint of the server.
     public let endpoint: Endpoint
     private let engine: HTTPEngine
     private let pool: EndpointPool

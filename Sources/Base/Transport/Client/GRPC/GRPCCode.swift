@@ -2,7 +2,6 @@
 public enum GRPCCode: Int, Sendable, Hashable, CaseIterable, CustomStringConvertible {
     /// Success. It is never the code of an error.
     case ok = 0
-    /// The caller cancelled the call.
     case cancelled = 1
     /// The error has no other code.
     case unknown = 2
@@ -12,7 +11,6 @@ public enum GRPCCode: Int, Sendable, Hashable, CaseIterable, CustomStringConvert
     case deadlineExceeded = 4
     /// The requested object does not exist.
     case notFound = 5
-    /// The object to create already exists.
     case alreadyExists = 6
     /// The caller has no permission.
     case permissionDenied = 7

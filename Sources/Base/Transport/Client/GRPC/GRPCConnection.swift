@@ -5,19 +5,15 @@ import HTTP2
 /// It passes bytes between the session and the observers of its transfers, and collects the transfers that have ended.
 /// `GRPCConnections` decides what becomes of them. Only the engine's thread uses it.
 final class GRPCConnection: HTTP2Delegate {
-    /// How an attempt ended.
     enum End {
-        /// The server ended its answer.
         case answered
         /// The server is known not to have processed the request.
         case refused
-        /// The attempt failed.
         case failed(TransferFailure)
     }
 
     /// The tag of its events, and its name in its pool.
     let number: Int
-    /// The endpoint of the server.
     let endpoint: Endpoint
     /// Whether calls use it at the same time.
     let isShared: Bool

@@ -54,7 +54,6 @@ final class GRPCConnections {
         schedule(connection)
     }
 
-    /// Handles an event of a socket.
     func handle(_ event: Poller.Event) {
         guard let connection = all[event.tag] else { return }
         perform(on: connection) { () throws(TransferFailure) in try connection.link.handle(event) }

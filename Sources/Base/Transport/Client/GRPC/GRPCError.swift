@@ -1,10 +1,8 @@
 /// An error of a gRPC call.
 public struct GRPCError: Error, Sendable, Hashable, CustomStringConvertible {
-    /// The kind of the error.
     public let code: GRPCCode
     /// The message of the server, or a description of the connection problem.
     public let message: String
-    /// The URL of the server.
     public let endpoint: String
     /// Whether the request reached the server.
     public let wasSent: Sent

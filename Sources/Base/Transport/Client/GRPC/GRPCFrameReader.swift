@@ -10,7 +10,6 @@ struct GRPCFrameReader {
         /// The message is longer than `limit`.
         case tooLong(byteCount: Int)
 
-        /// The failure as a sentence.
         var sentence: String {
             switch self {
             case .compressed: "the server sent a compressed message, which this client does not accept"

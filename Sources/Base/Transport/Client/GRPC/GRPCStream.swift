@@ -8,9 +8,7 @@ import HTTP2
 /// megabyte is buffered. The sequence ends when the server ends the call successfully, and throws `GRPCError`
 /// otherwise. Only one task should read it. Cancelling the reading task or releasing the object cancels the call.
 public final class GRPCStream: AsyncSequence, Sendable {
-    /// A message of the server.
     public typealias Element = GRPCMessage
-    /// The error type.
     public typealias Failure = GRPCError
 
     private let call: GRPCStreamCall
@@ -69,7 +67,6 @@ public final class GRPCStream: AsyncSequence, Sendable {
         engine.loop.post(.cancel(transfer))
     }
 
-    /// Starts reading.
     public func makeAsyncIterator() -> Iterator { Iterator(stream: self) }
 
     /// Reads the messages of a stream.

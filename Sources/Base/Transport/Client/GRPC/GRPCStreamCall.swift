@@ -16,7 +16,6 @@ final class GRPCStreamCall: TransferObserver, @unchecked Sendable {
         self.verdict = verdict
     }
 
-    /// Waits for the next message.
     func next(onRoom: () -> Void) async -> Result<GRPCMessage?, GRPCError> { await queue.next(onRoom: onRoom) }
 
     /// Ends the stream for its reader and deletes unread messages.

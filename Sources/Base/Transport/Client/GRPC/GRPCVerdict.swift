@@ -30,7 +30,6 @@ struct GRPCVerdict {
     /// The error for an answer that the client rejected.
     func badAnswer(_ sentence: String) -> GRPCError { transport(.internal, sentence, .yes) }
 
-    /// The error of a cancelled call.
     var cancelled: GRPCError { transport(.cancelled, TransferFailure.cancelled.sentence, .unknown) }
 
     private func error(status code: GRPCCode, _ message: String, isComplete: Bool) -> GRPCError? {

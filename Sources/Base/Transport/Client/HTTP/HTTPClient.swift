@@ -3,7 +3,6 @@
 /// Copies of a client, and separate clients for the same endpoint, share their connections. Up to eight requests run at
 /// the same time. Streams have separate connections. Redirects are not followed.
 public struct HTTPClient: Sendable {
-    /// The endpoint of the server.
     public let endpoint: Endpoint
     private let engine: HTTPEngine
     private let pool: EndpointPool

@@ -2,9 +2,7 @@
 ///
 /// An answer with a status of 400 or higher is not an error.
 public struct HTTPClientError: Error, Sendable, Hashable, CustomStringConvertible {
-    /// The kinds of errors.
     public enum Kind: Sendable, Hashable {
-        /// The caller cancelled the request.
         case cancelled
         /// No complete answer arrived in time.
         case deadlineExceeded
@@ -21,11 +19,8 @@ public struct HTTPClientError: Error, Sendable, Hashable, CustomStringConvertibl
         let sentence: String
     }
 
-    /// The kind of the error.
     public let kind: Kind
-    /// A sentence with the problem.
     public let message: String
-    /// The URL of the server.
     public let endpoint: String
     /// Whether the request reached the server.
     public let wasSent: Sent

@@ -33,7 +33,6 @@ public struct HTTPClientRequest: Sendable {
     /// Streams have no limit.
     public var maximumAnswerByteCount: Int
 
-    /// Creates a request.
     public init(
         method: String = "GET", path: String, headers: [(name: String, value: String)] = [], body: [UInt8]? = nil,
         timeout: Duration = .seconds(10), idleTimeout: Duration? = nil, awaitsPermission: Bool = false,

@@ -2,7 +2,6 @@
 public struct HTTPClientResponse: Sendable {
     /// The status and the header fields.
     public let head: HTTPClientHead
-    /// The body.
     public let body: [UInt8]
 
     /// The status, 200 or higher.

@@ -6,7 +6,6 @@
 public struct HTTPClientStream: AsyncSequence, Sendable {
     /// A part of the body.
     public typealias Element = [UInt8]
-    /// The error type.
     public typealias Failure = HTTPClientError
 
     /// The status and the header fields.
@@ -28,7 +27,6 @@ public struct HTTPClientStream: AsyncSequence, Sendable {
     /// A waiting reader receives an error of the kind `cancelled`.
     public func cancel() { body.cancel() }
 
-    /// Starts reading.
     public func makeAsyncIterator() -> Iterator { Iterator(body: body) }
 
     /// Reads the parts of a body.

@@ -6,7 +6,6 @@ import Synchronization
 /// Calls that are sent together leave in one piece, and answers are returned in groups. Only one thread may use the
 /// pipeline, and it may block, like a thread of `BlockingTask`. Every thread can ring the bell.
 public final class GRPCPipeline {
-    /// The answer to a call.
     public struct Answer: Sendable {
         /// The number of the call, counted from 0 in the order of sending.
         public let number: Int
@@ -49,7 +48,6 @@ public final class GRPCPipeline {
         let answer: Mutex<NameLookup.Answer?> = Mutex(nil)
     }
 
-    /// The endpoint of the server.
     public let endpoint: Endpoint
     private let bell: Bell
     private let headers: HTTP2Headers

@@ -9,7 +9,6 @@ final class OrderedCalls: HTTP2Delegate {
     let verdict: GRPCVerdict
     /// The connection, whose owner keeps it as long as it uses the calls.
     unowned var link: HTTP2Link?
-    /// The answers that are complete.
     var answers: [GRPCPipeline.Answer] = []
     /// Why the connection cannot be used any more.
     var failure: TransferFailure?

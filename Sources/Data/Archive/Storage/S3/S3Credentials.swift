@@ -20,7 +20,6 @@ public struct S3Credentials: Sendable, Equatable, CustomStringConvertible, Custo
 
     /// A text without the keys.
     public var description: String { "S3 credentials" }
-    /// The same as `description`.
     public var debugDescription: String { description }
     /// A mirror without children, so that `dump` shows no key.
     public var customMirror: Mirror { Mirror(self, children: [Mirror.Child]()) }

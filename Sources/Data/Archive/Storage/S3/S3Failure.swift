@@ -4,17 +4,14 @@ import Transport
 
 /// A request that failed: the object storage rejected it or did not answer.
 struct S3Failure: Error {
-    /// The kinds of failures.
     enum Cause {
         /// The answer of the server: its status, and the code and message of its XML if it has one.
         case answer(status: Int, code: String, message: String)
-        /// No answer.
         case none(HTTPClientError)
         /// An answer that is not valid, with the reason.
         case malformed(String)
     }
 
-    /// The cause of the failure.
     let cause: Cause
     /// The region that the server reports; nil if it reports none.
     var region: String?
@@ -116,7 +113,6 @@ struct S3Failure: Error {
         "AuthorizationHeaderMalformed", "PermanentRedirect", "TemporaryRedirect", "IllegalLocationConstraintException",
     ]
 
-    /// Converts the failure to an error of the archive.
     func archiveError(_ subject: String, in place: S3Place) -> ArchiveError {
         var converted =
             switch cause {

@@ -3,7 +3,6 @@ import Transport
 
 /// Lists the objects, uploads and parts in a bucket, page by page.
 package struct S3Listing: Sendable {
-    /// An object in a listing.
     package struct Object {
         package let name: String
         let byteCount: Int
@@ -17,7 +16,6 @@ package struct S3Listing: Sendable {
         let begun: Timestamp
     }
 
-    /// A part that arrived.
     struct Part: Equatable {
         let number: Int
         let tag: String

@@ -34,7 +34,6 @@ public struct S3Options: Sendable {
     /// The maximum number of parts in S3.
     static let mostParts = 10_000
 
-    /// Creates the default options.
     public init() {}
 
     /// The part size for a file.

@@ -2,9 +2,7 @@ public import Transport
 
 /// The location of objects in an object storage, with the credentials to access it.
 public struct S3Place: Sendable {
-    /// The endpoint of the server.
     public let endpoint: Endpoint
-    /// The bucket.
     public let bucket: String
     /// The first part of all keys, without slashes at its start and end; empty if there is none.
     public let prefix: String
@@ -12,7 +10,6 @@ public struct S3Place: Sendable {
     public let region: String
     /// Whether the bucket is part of the path instead of the host name.
     public let usesPathStyle: Bool
-    /// The credentials of the user.
     package let credentials: S3Credentials
 
     /// Creates a location.

@@ -18,7 +18,6 @@ package struct S3Request: Sendable {
     var query: [String: String] = [:]
     /// The header fields, except those of the signature.
     package var headers: [(name: String, value: String)] = []
-    /// The body.
     private(set) var body: [UInt8]?
     /// The SHA-256 of the body in hexadecimal, which the server compares with the received body.
     private(set) var digest = Self.emptyDigest
@@ -34,7 +33,6 @@ package struct S3Request: Sendable {
         self.query = query
     }
 
-    /// Sets the body and its digest.
     package mutating func setBody(_ bytes: [UInt8]) {
         body = bytes
         digest = Hex.encode(SHA256.hash(bytes))
@@ -50,7 +48,6 @@ package struct S3Request: Sendable {
         return true
     }
 
-    /// The signed HTTP request.
     func signed(for place: S3Place, at time: Timestamp, _ options: S3Options) -> HTTPClientRequest {
         let path = place.path(of: name)
         // The signature requires the parameters in the order of their encoded names. Servers encode path and query

@@ -84,7 +84,6 @@ extension S3Storage {
 
 /// Reads ranges of a staging file.
 final class StagedBytes: Sendable {
-    /// The path of the file.
     let path: String
     /// The size of the file.
     let byteCount: Int
@@ -99,7 +98,6 @@ final class StagedBytes: Sendable {
 
     deinit { close(descriptor) }
 
-    /// All bytes of a range.
     func read(_ range: Range<Int>) throws(ArchiveError) -> [UInt8] {
         var code: Int32 = 0
         let bytes = [UInt8](unsafeUninitializedCapacity: range.count) { buffer, count in

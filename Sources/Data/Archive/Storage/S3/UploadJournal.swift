@@ -7,23 +7,17 @@ import System
 /// A later process can use it to resume the upload, or to abort it if the writer no longer runs. It also distinguishes
 /// uploads of this machine from those of other writers.
 struct UploadJournal {
-    /// The suffix of journal files.
     static let suffix = ".upload"
 
-    /// The content of a journal.
     struct Entry: Structure, Equatable {
-        /// The name of the object within the bucket.
         var name = ""
-        /// The upload ID that the storage assigned.
         var uploadID = ""
-        /// The token that identifies the object of this upload.
         var token = ""
         /// The size of the staged file in bytes.
         var byteCount: Int64 = 0
         /// The size of the parts in bytes.
         var partByteCount: Int64 = 0
 
-        /// The fields.
         static let fields: [Field<Entry>] = [
             Field("name", \.name, "The name of the object within the bucket.", required: true),
             Field("uploadID", \.uploadID, "The upload ID that the storage assigned.", required: true),
@@ -33,10 +27,8 @@ struct UploadJournal {
         ]
     }
 
-    /// The path of the journal.
     let path: String
 
-    /// The journal of a staging file.
     init(besides stagingPath: String) {
         path = stagingPath + Self.suffix
     }
@@ -46,7 +38,6 @@ struct UploadJournal {
         self.path = path
     }
 
-    /// The path of the staging file.
     var stagingPath: String { String(path.dropLast(Self.suffix.count)) }
 
     /// The content; nil if there is no journal or it is incomplete.

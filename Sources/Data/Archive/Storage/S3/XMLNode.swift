@@ -13,7 +13,6 @@ struct XMLNode: Equatable {
     /// The first child with a name.
     func child(_ name: String) -> XMLNode? { children.first { $0.name == name } }
 
-    /// All children with a name.
     func all(_ name: String) -> [XMLNode] { children.filter { $0.name == name } }
 
     /// Escapes a text for use between tags.

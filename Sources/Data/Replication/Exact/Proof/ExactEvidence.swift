@@ -4,9 +4,7 @@ public import Model
 public struct ExactEvidence: Sendable, Hashable {
     /// The hash of one member's key-value store.
     public struct MemberHash: Sendable, Hashable {
-        /// The URL of the member.
         public var endpoint: String
-        /// The ID of the member.
         public var memberID: MemberID
         /// The `HashKV` of the member at the compared revision.
         public var hash: UInt32
@@ -15,7 +13,6 @@ public struct ExactEvidence: Sendable, Hashable {
         /// Only hashes with the same compaction can be compared.
         public var compactRevision: Int64
 
-        /// Creates the hash of a member.
         public init(endpoint: String, memberID: MemberID, hash: UInt32, compactRevision: Int64) {
             self.endpoint = endpoint
             self.memberID = memberID
@@ -24,7 +21,6 @@ public struct ExactEvidence: Sendable, Hashable {
         }
     }
 
-    /// The compared revision.
     public var revision: Int64
     /// The revision of the hashes, if the later revisions were compared one by one.
     public var hashRevision: Int64?
@@ -32,15 +28,10 @@ public struct ExactEvidence: Sendable, Hashable {
     public var isByKeys: Bool = false
     /// The number of keys, if they were counted.
     public var keys: Int64?
-    /// The members of the source.
     public var source: [MemberHash] = []
-    /// The members of the destination.
     public var destination: [MemberHash] = []
-    /// The number of compared leases.
     public var leasesCompared = 0
-    /// The number of compared users.
     public var usersCompared = 0
-    /// The number of compared roles.
     public var rolesCompared = 0
     /// All differences between the two clusters.
     public var differences: [ExactDifference] = []
@@ -48,7 +39,6 @@ public struct ExactEvidence: Sendable, Hashable {
     /// Whether there is no difference and at least one member of each cluster was compared.
     public var isEqual: Bool { differences.isEmpty && !source.isEmpty && !destination.isEmpty }
 
-    /// Creates an empty result.
     public init(revision: Int64) {
         self.revision = revision
     }
@@ -86,7 +76,6 @@ public enum ExactDifference: Sendable, Hashable, CustomStringConvertible {
     /// Authentication is enabled on only one side.
     case authentication(source: Bool, destination: Bool)
 
-    /// The difference in one sentence.
     public var description: String {
         switch self {
         case .hash(let member, let expected, let found):

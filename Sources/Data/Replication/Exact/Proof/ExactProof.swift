@@ -9,7 +9,6 @@ import Transport
 /// members of one cluster are therefore requested one after the other, and both clusters in parallel. Only hashes with the same compaction can
 /// be compared. A destination that is behind is compacted to the revision of the source, but never further.
 public struct ExactProof: Sendable {
-    /// The options of a proof.
     public struct Options: Sendable {
         /// How long a member may take to reach the revision and to compute its hash.
         public var timeout: Duration = .seconds(60)
@@ -22,7 +21,6 @@ public struct ExactProof: Sendable {
         /// Only a destination that compacts by itself needs this.
         public var mayCompareKeys: Bool = false
 
-        /// Creates the default options.
         public init() {}
     }
 

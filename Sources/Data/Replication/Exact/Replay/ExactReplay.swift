@@ -75,7 +75,6 @@ final class ExactReplay {
         }
     }
 
-    /// The name of the destination in errors.
     var name: String { ClusterHead.name(destination) }
 
     /// Whether the replay continues after an error; the recording continues while a full destination gets room.

@@ -28,7 +28,6 @@ struct ReplayGuard {
         var created: Int64
     }
 
-    /// The effect of a revision.
     private struct Effect {
         var revision: Int64
         /// The keys that it wrote, including those that it then deleted.

@@ -61,7 +61,6 @@ struct ReplayWindow {
     /// When the oldest change that is not applied was received.
     var oldest: Int64? { underWay.first?.seenAt ?? ready.first?.seenAt }
 
-    /// The last revision that was sent.
     private(set) var lastSent: Int64 = 0
 
     mutating func prepare(_ item: Item) { ready.append(item) }

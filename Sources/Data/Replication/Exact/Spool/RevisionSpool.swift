@@ -11,14 +11,12 @@ import Synchronization
 /// the end, which is removed when the directory is opened again. The data is not flushed to disk after every revision,
 /// because after a power failure the source still has the lost changes.
 public final class RevisionSpool: Sendable {
-    /// The options of the storage.
     public struct Options: Sendable {
         /// The segment size in bytes at which another segment is started.
         ///
         /// Only whole segments can be deleted.
         public var segmentByteCount = 32 << 20
 
-        /// Creates the default options.
         public init() {}
     }
 
@@ -41,7 +39,6 @@ public final class RevisionSpool: Sendable {
         var listeners: [Int: @Sendable () -> Void] = [:]
     }
 
-    /// The path of the directory.
     public let directory: String
     private let options: Options
     private let state: Mutex<State>

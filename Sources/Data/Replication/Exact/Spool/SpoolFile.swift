@@ -10,7 +10,6 @@ enum SpoolFile {
         return descriptor
     }
 
-    /// Writes all bytes at an offset.
     static func write(_ bytes: [UInt8], to descriptor: Int32, at offset: Int, path: String) throws(ReplicationError) {
         do { try File.write(bytes, to: descriptor, path, at: offset) } catch {
             throw failure(path, "it cannot be written", error.code)
@@ -28,7 +27,6 @@ enum SpoolFile {
         }
     }
 
-    /// The size of an open file.
     static func size(of descriptor: Int32) -> Int { Int(max(lseek(descriptor, 0, SEEK_END), 0)) }
 
     /// The names in a directory that end with `suffix`, sorted.

@@ -26,7 +26,6 @@ enum SpoolFrame {
     enum Failure: Error {
         /// The frame is incomplete. At least `needed` bytes are required.
         case short(needed: Int)
-        /// The frame is damaged.
         case damaged
     }
 
@@ -45,7 +44,6 @@ enum SpoolFrame {
             events.removeAll()
         }
 
-        /// Adds an event.
         mutating func add(_ kind: WatchEvent.Kind, _ pair: KeyValueView) {
             events.message(kind == .put ? 1 : 2) { writer in
                 writer.bytes(1, pair.key)

@@ -3,7 +3,6 @@ import Model
 
 /// The segment files: their names and the end of their complete frames.
 enum SpoolSegment {
-    /// The suffix of segment files.
     static let suffix = ".revisions"
     private static let digits = 20
 

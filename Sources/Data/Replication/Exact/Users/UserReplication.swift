@@ -11,12 +11,9 @@ import Transport
 public final class UserReplication: Sendable {
     /// The auth revisions of both clusters.
     public struct Mark: Sendable, Equatable {
-        /// That of the source.
         public let source: Int64
-        /// That of the destination.
         public let destination: Int64
 
-        /// Creates a mark.
         public init(source: Int64, destination: Int64) { (self.source, self.destination) = (source, destination) }
     }
 
@@ -56,7 +53,6 @@ public final class UserReplication: Sendable {
     private let wakeup: Wakeup = Wakeup()
     private let state: Mutex<State> = Mutex(State())
 
-    /// Creates a replication.
     public init(source: End, destination: End, passwords: @escaping Passwords) {
         (self.source, self.destination, self.passwords) = (source, destination, passwords)
     }

@@ -24,7 +24,6 @@ struct WireError: Error, Equatable, CustomStringConvertible {
         description = "\(expected) was expected instead of \(found?.typeName ?? "nothing")"
     }
 
-    /// Creates an error with its clause.
     init(_ description: String) {
         self.description = description
     }
@@ -76,7 +75,6 @@ struct WireField<Root>: Sendable {
 
 /// A list whose first element names its form, such as the case of an enumeration; further elements are ignored.
 struct WireParts {
-    /// The name of the form.
     let name: String
     private var rest: ArraySlice<Value>
 
@@ -95,7 +93,6 @@ struct WireParts {
         return try Content.read(element == .null ? nil : element)
     }
 
-    /// Writes a list.
     static func write<each Content: WireValue>(_ name: String, _ contents: repeat each Content) -> Value {
         var elements: [Value] = [.string(name)]
         repeat elements.append((each contents).written)

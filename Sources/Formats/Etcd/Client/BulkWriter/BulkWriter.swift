@@ -39,7 +39,6 @@ public final class BulkWriter {
         /// The condition prevents late requests of an earlier process from being applied.
         public var condition: Compare?
 
-        /// Creates the default options.
         public init() {}
     }
 
@@ -47,7 +46,6 @@ public final class BulkWriter {
     public struct Summary: Sendable, Hashable {
         /// The number of written or deleted keys.
         public var operations = 0
-        /// The number of transactions.
         public var transactions = 0
         /// The size of all transactions in bytes.
         public var bytes = 0

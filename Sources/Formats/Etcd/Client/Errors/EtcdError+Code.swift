@@ -16,7 +16,6 @@ extension EtcdError {
         case invalidArgument
 
         // Revisions
-        /// The revision was compacted.
         case compacted
         /// The member has not reached the revision yet.
         case futureRevision
@@ -86,7 +85,6 @@ extension EtcdError {
         case unavailable
         /// The TLS verification of the client or the member failed.
         case untrusted
-        /// The caller cancelled the call.
         case cancelled
         /// The cluster has the alarm CORRUPT, or the member reports data loss.
         case corrupt

@@ -1,12 +1,9 @@
 public import Transport
 
-/// An error of a call to etcd.
 public struct EtcdError: Error, Sendable, Hashable, CustomStringConvertible {
-    /// The kind of the error.
     public let code: Code
     /// The message of etcd, or a description of the connection problem.
     public let message: String
-    /// The URL of the member.
     public let endpoint: String
     /// Whether the request reached the member, as far as the client knows.
     public let wasSent: Sent
@@ -15,7 +12,6 @@ public struct EtcdError: Error, Sendable, Hashable, CustomStringConvertible {
     /// The revision up to which history is compacted, with `Code.compacted` if etcd reports it.
     public let compactRevision: Int64?
 
-    /// Creates an error.
     public init(
         _ code: Code, _ message: String, endpoint: String, wasSent: Sent = .yes, isIdempotent: Bool = false,
         compactRevision: Int64? = nil

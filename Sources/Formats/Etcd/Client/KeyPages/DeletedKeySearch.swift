@@ -2,7 +2,6 @@
 ///
 /// A watch from an old revision would make the member read all later changes of all keys, and delay its writers.
 public struct DeletedKeySearch: Sendable {
-    /// What a search found.
     public enum Result: Sendable, Equatable {
         /// The key existed until this revision deleted it.
         case deleted(at: Int64)

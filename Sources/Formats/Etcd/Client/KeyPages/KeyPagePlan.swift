@@ -51,8 +51,6 @@ struct KeyPagePlan {
     }
 
     /// Continues after a range that was read completely.
-    ///
-    /// - Parameter keys: The keys in it.
     mutating func complete(_ keys: [[UInt8]]) {
         guard let cut else {
             isDone = true

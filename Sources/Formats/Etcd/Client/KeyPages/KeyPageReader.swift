@@ -6,11 +6,9 @@ public struct KeyPageReader: Sendable {
         public var revision: Int64
         /// The keys, without their values.
         public var keys: [KeyValue] = []
-        /// Whether more keys follow.
         public var hasMore = false
         /// Where the next page begins; nil without keys.
         public var end: Position?
-        /// The number of requests.
         public var requests = 0
     }
 
@@ -23,7 +21,6 @@ public struct KeyPageReader: Sendable {
         public let key: [UInt8]
         let trail: KeyTrail
 
-        /// Creates the place after a key.
         public init(after key: [UInt8]) {
             self.init(after: key, KeyTrail())
         }

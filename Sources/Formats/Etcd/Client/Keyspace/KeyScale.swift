@@ -11,14 +11,12 @@ struct KeyScale: Sendable, Hashable {
     /// The bytes at that position.
     let alphabet: KeyAlphabet
 
-    /// Creates a scale.
     init(depth: Int, steps: Double, alphabet: KeyAlphabet) {
         self.depth = depth
         self.steps = max(steps, 1)
         self.alphabet = alphabet
     }
 
-    /// The scale multiplied by `factor`.
     func widened(by factor: Double) -> KeyScale {
         var (depth, steps) = (depth, steps * factor)
         let size = Double(max(alphabet.count, 2))

@@ -80,7 +80,6 @@ struct KeyspacePlan {
         pieces = [Piece(start: range.start, end: range.upperBound, state: .uncut(Cutting(group: 0, scale: nil)))]
     }
 
-    /// Whether everything was delivered.
     var isFinished: Bool { pieces.isEmpty }
 
     /// The next request to send; nil if enough requests or answers are pending.

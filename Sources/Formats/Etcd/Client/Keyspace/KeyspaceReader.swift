@@ -8,7 +8,6 @@
 /// The first request covers the whole range. This costs the member about 0.4 µs per key (40 ms for 100,000 keys, 4 s
 /// for ten million), during which it takes no writes. For keyspaces with millions of keys a snapshot causes less load.
 public struct KeyspaceReader: Sendable {
-    /// The options of a reader.
     public struct Options: Sendable {
         /// How many pages are requested or kept at the same time.
         ///
@@ -27,19 +26,15 @@ public struct KeyspaceReader: Sendable {
         /// How many times every member is tried before a request fails.
         public var rounds = 4
 
-        /// Creates the default options.
         public init() {}
     }
 
     /// The number and size of the keys that were read.
     public struct Summary: Sendable, Hashable {
-        /// The revision that was read.
         public var revision: Int64
-        /// The number of keys.
         public var keys = 0
         /// The size of all answers in bytes.
         public var bytes = 0
-        /// The number of requests.
         public var requests = 0
     }
 

@@ -7,7 +7,6 @@ import Transport
 public struct RangePage: Sendable {
     /// The header with the member and the revision.
     public let header: ResponseHeader
-    /// The number of keys in the page.
     public let keyCount: Int
     /// Whether the limit excluded keys.
     public let hasMore: Bool

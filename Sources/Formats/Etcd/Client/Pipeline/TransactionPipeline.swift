@@ -8,7 +8,6 @@ package import Transport
 /// would otherwise overtake the others, and all their conditions would be false. Only one thread may use the pipeline,
 /// as described in `GRPCPipeline`.
 package final class TransactionPipeline {
-    /// The result of a transaction.
     package enum Outcome: Sendable, Hashable {
         /// Its conditions were true. The value is the member's revision afterwards; if the transaction wrote anything,
         /// it is its revision.

@@ -8,7 +8,6 @@ import Transport
 public struct SnapshotStream: AsyncSequence, Sendable {
     /// A piece of the file.
     public typealias Element = SnapshotChunk
-    /// The error type.
     public typealias Failure = EtcdError
 
     private let stream: GRPCStream
@@ -19,10 +18,8 @@ public struct SnapshotStream: AsyncSequence, Sendable {
         self.endpoint = endpoint
     }
 
-    /// Cancels the transfer.
     public func cancel() { stream.cancel() }
 
-    /// Starts reading.
     public func makeAsyncIterator() -> Iterator { Iterator(stream, endpoint) }
 
     /// Reads the pieces of a snapshot.

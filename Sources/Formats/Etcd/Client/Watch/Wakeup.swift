@@ -15,7 +15,6 @@ package final class Wakeup: Sendable {
     /// Creates a signal that was not sent.
     package init() {}
 
-    /// Sends the signal.
     package func wake() {
         let waiting = state.withLock { state -> CheckedContinuation<Void, Never>? in
             if case .awaited(let continuation) = state {

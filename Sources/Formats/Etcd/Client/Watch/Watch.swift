@@ -5,9 +5,7 @@
 /// the reading task ends. Only one task can read a watch. A slow reader delays only its own watch. Releasing the object
 /// ends the watch.
 public final class Watch: AsyncSequence, Sendable {
-    /// A batch of changes.
     public typealias Element = WatchBatch
-    /// The error type.
     public typealias Failure = EtcdError
 
     private let key: Int
@@ -25,12 +23,10 @@ public final class Watch: AsyncSequence, Sendable {
     /// Whether the member confirmed the watch on the current connection, so that it keeps all later changes for it.
     package var isEstablished: Bool { stream.isEstablished(key) }
 
-    /// Ends the watch.
     public func cancel() {
         stream.remove(key)
     }
 
-    /// Starts reading.
     public func makeAsyncIterator() -> Iterator { Iterator(watch: self) }
 
     /// Reads the batches of a watch.
@@ -50,7 +46,6 @@ public final class Watch: AsyncSequence, Sendable {
         }
     }
 
-    /// Waits for the next batch.
     public func next() async throws(EtcdError) -> WatchBatch {
         let (batch, madeRoom) = try await buffer.next(endpoint: stream.endpointName)
         if madeRoom { stream.hasRoom(key) }

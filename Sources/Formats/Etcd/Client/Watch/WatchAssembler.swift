@@ -8,7 +8,6 @@ struct WatchAssembler: Sendable {
     /// The parts of an incomplete revision.
     private var held: [WatchSegment] = []
 
-    /// Creates an assembler for a watch that starts at `revision`.
     init(startingAt revision: Int64) {
         nextRevision = revision
     }

@@ -28,7 +28,6 @@ public struct WatchBatch: Sendable {
         for segment in segments { try segment.forEachEvent(body) }
     }
 
-    /// Copies of the events.
     public var events: [WatchEvent] {
         var events: [WatchEvent] = []
         events.reserveCapacity(eventCount)

@@ -1,16 +1,11 @@
-/// The options of a watch.
 public struct WatchOptions: Sendable, Hashable {
-    /// Kinds of events.
     public enum Events: Sendable, Hashable {
         /// Writes and deletions.
         case all
-        /// Writes only.
         case puts
-        /// Deletions only.
         case deletions
     }
 
-    /// The wanted events.
     public var events: Events
     /// Whether events contain the previous value of the key.
     public var includesPrevious: Bool
@@ -20,7 +15,6 @@ public struct WatchOptions: Sendable, Hashable {
     /// members it would be wrong.
     public var reportsProgress: Bool
 
-    /// Creates options.
     public init(events: Events = .all, includesPrevious: Bool = false, reportsProgress: Bool = false) {
         self.events = events
         self.includesPrevious = includesPrevious

@@ -20,7 +20,6 @@ enum WatchRequest {
         return writer.bytes
     }
 
-    /// Cancels a watch.
     static func cancel(_ number: Int64) -> [UInt8] {
         var writer = ProtobufWriter()
         writer.message(2) { $0.int64(1, number) }

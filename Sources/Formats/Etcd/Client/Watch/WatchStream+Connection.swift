@@ -3,11 +3,9 @@ import Synchronization
 import Transport
 
 extension WatchStream {
-    /// The result of one connection.
     struct Connection {
         /// Why the connection ended or could not be opened.
         let failure: EtcdError
-        /// The token that the connection used.
         var token: AuthSession.Token?
         /// Whether the member may have forgotten the token, so that a new one could help.
         var doubtsToken = false

@@ -9,7 +9,6 @@ import Transport
 /// the member loses its leader, the stream connects to the next member. There it starts every watch again after the
 /// last delivered revision.
 public final class WatchStream: Sendable {
-    /// The options of a stream.
     public struct Options: Sendable {
         /// How often the stream checks that the member is alive.
         public var heartbeat: Duration = .seconds(10)
@@ -18,7 +17,6 @@ public final class WatchStream: Sendable {
         /// The longest pause between two attempts to connect.
         public var maximumPause: Duration = .seconds(5)
 
-        /// Creates the default options.
         public init() {}
     }
 
@@ -98,7 +96,6 @@ public final class WatchStream: Sendable {
     /// Whether the member confirmed a watch on the current connection.
     func isEstablished(_ key: Int) -> Bool { state.withLock { $0.table.isEstablished(key) } }
 
-    /// Ends a watch.
     func remove(_ key: Int) {
         let buffer = state.withLock { state in
             if let message = state.table.remove(key) { state.connection?.send(message) }

@@ -9,7 +9,6 @@ import Model
 struct WatchTable: Sendable {
     /// An action that follows from a message.
     enum Effect: Sendable {
-        /// Deliver a batch to the reader of a watch.
         case deliver(Int, WatchBatch)
         /// Report to the reader of a watch that it has ended.
         case fail(Int, EtcdError)
@@ -43,7 +42,6 @@ struct WatchTable: Sendable {
     /// Whether the server may reject a watch because it has forgotten the token.
     private var doubtsToken = false
 
-    /// The number of watches.
     var count: Int { entries.count }
 
     /// Whether the server confirmed a watch on the current connection.
@@ -124,7 +122,6 @@ struct WatchTable: Sendable {
         return [creation, WatchRequest.cancel(number), WatchRequest.progress]
     }
 
-    /// Removes all watches.
     mutating func removeAll() {
         disconnect()
         entries = [:]

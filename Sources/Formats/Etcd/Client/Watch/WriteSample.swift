@@ -6,7 +6,6 @@ public struct WriteSample: Sendable, Equatable {
         public internal(set) var name: [UInt8] = []
         /// The number of writes, including deletions.
         public internal(set) var writes = 0
-        /// The number of deletions.
         public internal(set) var deletions = 0
         /// The size of the written keys and values in bytes.
         public internal(set) var bytes = 0
@@ -20,20 +19,17 @@ public struct WriteSample: Sendable, Equatable {
 
     /// When a sample ends; the first limit counts.
     public struct Limit: Sendable {
-        /// The longest time.
         public var duration = Duration.seconds(10)
         /// The largest number of writes.
         public var writes = 20_000
         /// The largest size of the written keys and values.
         public var byteCount = 16 << 20
 
-        /// Creates the default limits.
         public init() {}
     }
 
     /// How long the writes were counted.
     public internal(set) var duration = Duration.zero
-    /// All writes together.
     public private(set) var total = Prefix()
     private var counts: [[UInt8]: Prefix] = [:]
     private let grouping: KeyGrouping

@@ -19,7 +19,6 @@ package struct CRC32C: Equatable {
         state = ~value
     }
 
-    /// Adds bytes.
     package mutating func update(_ bytes: UnsafeRawBufferPointer) {
         guard let base = bytes.baseAddress else { return }
         if Self.hasInstruction {

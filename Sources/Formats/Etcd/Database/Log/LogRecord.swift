@@ -5,7 +5,6 @@
 struct LogRecord {
     /// The IDs of the member and its cluster.
     static let metadata: UInt64 = 1
-    /// An entry of the raft log.
     static let entry: UInt64 = 2
     /// The term, the vote and the committed index of the member.
     static let state: UInt64 = 3
@@ -14,7 +13,6 @@ struct LogRecord {
     /// The index and the term of a snapshot.
     static let snapshot: UInt64 = 5
 
-    /// The type of the content.
     var type: UInt64 = 0
     /// The checksum of all contents up to this one.
     var checksum: UInt32 = 0

@@ -1,7 +1,6 @@
 /// A set of small numbers, stored as one bit each.
 struct Bitmap {
     private var words: [UInt64] = []
-    /// The number of elements.
     private(set) var count = 0
 
     /// Adds a number.

@@ -45,7 +45,6 @@ struct BucketWriter {
         last = Array(key)
     }
 
-    /// Adds an entry.
     mutating func add(_ key: [UInt8], _ value: [UInt8], isBucket: Bool = false) throws(DatabaseError) {
         try key.span.withUnsafeBytes { (key) throws(DatabaseError) in
             try value.span.withUnsafeBytes { (value) throws(DatabaseError) in

@@ -1,13 +1,11 @@
 /// All changes of one revision, in the order of the transaction.
 public struct RevisionChange: Sendable, Hashable {
-    /// The revision.
     public var revision: Int64
     /// The changes.
     ///
     /// There is always at least one, because every revision of etcd contains a change.
     public var events: [WatchEvent]
 
-    /// Creates the changes of a revision.
     public init(revision: Int64, events: [WatchEvent]) {
         self.revision = revision
         self.events = events
@@ -24,7 +22,6 @@ public struct RevisionChange: Sendable, Hashable {
 /// The functions must be called in this order: `init`, `add` for each change, `finish`. All of them block their thread.
 /// If one throws, or if the replay is released before its end, the file is deleted.
 public struct DatabaseReplay {
-    /// The revision of the new database.
     public let revision: Int64
     /// The last revision that was added.
     public private(set) var reached: Int64

@@ -6,12 +6,10 @@ public struct ReplayedLeases: Sendable, Hashable {
     public var timesToLive: [Int64: Int64]
     /// The leases that were granted after the snapshot and had not ended.
     public var granted: Set<Int64>
-    /// The leases that had ended.
     public var ended: Set<Int64>
     /// Whether `granted` is complete, so that all other leases of the snapshot had ended.
     public var isComplete = false
 
-    /// Creates the state of leases.
     public init(timesToLive: [Int64: Int64] = [:], granted: Set<Int64> = [], ended: Set<Int64> = []) {
         self.timesToLive = timesToLive
         self.granted = granted

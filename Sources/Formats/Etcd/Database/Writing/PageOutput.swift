@@ -163,7 +163,6 @@ final class PageOutput {
 
 /// A page that is not written yet: a table of elements, followed by their keys and values.
 struct PageNode {
-    /// An element of the table.
     struct Element {
         var keySize: Int
         var valueSize = 0
@@ -182,7 +181,6 @@ struct PageNode {
     /// The size of the page in bytes.
     var byteCount: Int { PageHeader.size + elements.count * PageElement.size + data.count }
 
-    /// The first key.
     var firstKey: [UInt8] { elements.first.map { Array(data[0..<$0.keySize]) } ?? [] }
 
     /// Whether another entry fits.
@@ -203,7 +201,6 @@ struct PageNode {
         data.append(contentsOf: key)
     }
 
-    /// Removes the last child of a branch.
     mutating func removeLastChild() -> (key: [UInt8], page: UInt64) {
         let last = elements.removeLast()
         defer { data.removeLast(last.keySize) }

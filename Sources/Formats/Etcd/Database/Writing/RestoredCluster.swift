@@ -7,7 +7,6 @@ package import Model
 /// they were restored, and etcd keeps a member with other data out. Half of the cluster ID shows from which cluster the
 /// data came.
 package struct RestoredCluster: Sendable, Equatable {
-    /// The cluster ID.
     package let id: ClusterID
     /// The members with their new IDs, in the order of the IDs.
     package let members: [EtcdMember]
