@@ -3,7 +3,7 @@ import Testing
 
 @testable import Plans
 
-/// The decisions about gateways during changes; `GatewaySimulationTests` has their order under faults.
+/// The decisions about gateways during changes; `HandoverSimulationTests` has their order under faults.
 struct GatewayHandoverTests {
     private static func gateway(_ name: String, of cluster: String) -> EtcdGateway {
         var (gateway, route) = (EtcdGateway(), GatewayRoute())

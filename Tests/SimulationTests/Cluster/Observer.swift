@@ -120,7 +120,8 @@ final class Observer {
                     $0.name == member.name || !member.clientURL.isEmpty && $0.endpoint == member.clientURL
                         || $0.peerURL == member.peerURL
                 } ?? cluster.status.learners.first { $0.peerURL == member.peerURL }
-            member.clientURL = own?.endpoint ?? member.clientURL
+            // An imported member has no endpoint until it has announced one.
+            if let endpoint = own?.endpoint, !endpoint.isEmpty { member.clientURL = endpoint }
             if member.name.isEmpty { member.name = own?.name ?? member.id.text }
             return member
         }
@@ -149,7 +150,8 @@ final class Observer {
             old.mayRun && !members.contains { $0.name == old.name || $0.endpoint == old.endpoint }
         }.map(\.name)
         observation.learners = listing.learners.map(probe)
-        observation.knownFreezes = []
+        observation.knownFreezes = Set(controller.store.migrations.all.map(\.freezeTag))
+        if observation.knownFreezes?.isEmpty == false { controller.migrations.note(freezes: observation.freezes) }
         return observation
     }
 

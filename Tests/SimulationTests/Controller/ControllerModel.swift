@@ -39,6 +39,7 @@ final class ControllerModel {
     private(set) lazy var backups = BackupModel(self)
     private(set) lazy var inspections = InspectionModel(self)
     private(set) lazy var gateways = GatewayModel(self)
+    private(set) lazy var migrations = MigrationModel(self)
 
     private var loops: [any AnyLoop] = []
     private var boards: [any AnyBoard] = []
@@ -52,6 +53,7 @@ final class ControllerModel {
 
     /// Creates the features that act without being asked; their loops get their turns in this order.
     private func start() {
+        _ = migrations
         _ = clusters
         _ = budget
         _ = backups

@@ -233,9 +233,10 @@ final class RestoreModel {
             // The password in the Secret can be newer than the backup.
             let users = serving.first?.data?.state.keys.users ?? Users()
             let isLoggedIn = users.isEnabled && controller.connections.client(of: cluster).isLoggedIn(by: users)
-            guard !restore.authEnabled || isLoggedIn else { break }
+            let isMigrated = cluster.spec.restore?.migrationRef != nil
+            guard !restore.authEnabled || isLoggedIn || isMigrated else { break }
             // A migration compares its destination with the source itself.
-            if cluster.spec.restore?.migrationRef == nil { try verify(serving, restore) }
+            if !isMigrated { try verify(serving, restore) }
             verified.insert(cluster.status.incarnation)
             return RestoreResult(clusterID: serving.first?.data?.raft.id)
         case .opening: return RestoreResult(clusterID: serving.first?.data?.raft.id)
