@@ -85,6 +85,7 @@ struct CutOverTests {
             case .compare:
                 var proof = MigrationProof()
                 proof.verdict = verdict
+                proof.differenceCount = verdict == .different ? 1 : 0
                 return .proof(proof)
             case .sleep(let duration):
                 time += duration
