@@ -71,7 +71,7 @@ struct RestoreWork: Job {
     /// Runs the members at private addresses, and checks the data of each.
     private func start(_ handle: JobHandle<RestoreProgress>) async throws -> RestoreResult {
         var (health, target) = try await serveFenced(handle)
-        if let choice = cluster.recoveredChoice, choice.isBackup || choice.loss != .exact,
+        if cluster.mayRecoverFormerUsers,
             try await users.renew(in: cluster, behind: restore.fence, hasUsers: restore.authEnabled)
         {
             (health, target) = try await serveFenced(handle)

@@ -12,6 +12,17 @@ extension EtcdCluster {
         return recovery.choices.first { $0.name == recovery.approved }
     }
 
+    /// Whether that data may have former users and passwords.
+    ///
+    /// A change of users has no revision, so only the newest raft log is known to contain all of them.
+    package var mayRecoverFormerUsers: Bool {
+        guard let choice = recoveredChoice else { return false }
+        let isOvertaken: Bool = (status.recovery?.choices ?? []).contains { other in
+            (other.raftTerm ?? 0, other.raftIndex ?? 0) > (choice.raftTerm ?? 0, choice.raftIndex ?? 0)
+        }
+        return choice.isBackup || choice.loss != .exact || choice.lostRevisions ?? 0 > 0 || isOvertaken
+    }
+
     /// The last revision in the change log after a backup; nil if the log does not continue from this backup.
     package func loggedRevision(behind backup: EtcdBackup) -> Int64? {
         guard let log = status.backup?.log, log.gapTime == nil, log.storage == backup.status.storage,

@@ -4,6 +4,8 @@ import Model
 
 /// A person who runs `lodestone recover` whenever the cluster has no quorum, and believes what it states.
 final class Rescuer {
+    /// The data that is approved if it is among the choices; otherwise mostly the best one is.
+    var favourite: String?
     private let simulator: Simulator
     private let user: User
     private var lastRequest: Timestamp?
@@ -31,7 +33,8 @@ final class Rescuer {
         let (operation, recovery) = (cluster.status.operation, cluster.status.recovery)
         if operation?.type == .survey, operation?.state == .succeeded, let choices = recovery?.choices {
             let usable = choices.filter { $0.revision != nil }
-            if let choice = life.chance(70) ? usable.first : life.pick(usable) { return approve(choice) }
+            let wanted = usable.first { $0.name == favourite }
+            if let choice = wanted ?? (life.chance(70) ? usable.first : life.pick(usable)) { return approve(choice) }
         }
         guard simulator.main.raft?.hasQuorum != true || cluster.isRecoveryBegun,
             lastRequest.map({ life.now - $0 >= .seconds(10) }) ?? true

@@ -227,7 +227,7 @@ final class RestoreModel {
             return result
         case .restoring: try createData(of: cluster)
         case .starting:
-            if let choice = cluster.recoveredChoice, choice.isBackup || choice.loss != .exact {
+            if cluster.mayRecoverFormerUsers {
                 try controller.users.renew(in: cluster, behind: restore.fence, hasUsers: restore.authEnabled)
             }
             // The password in the Secret can be newer than the backup.

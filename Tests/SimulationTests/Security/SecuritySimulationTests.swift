@@ -22,7 +22,7 @@ enum PasswordScenario: Scenario {
 
     static func live(_ life: Life) {
         let simulator = Simulator(life, hosts: life.either(1, 1, 4)) { cluster in
-            cluster.spec.size = life.either(1, 1, 3)
+            cluster.spec.size = life.index % 4 == 2 ? 3 : life.either(1, 1, 3)
             if life.chance(30) { cluster.spec.tls = .withOwnAuthority }
         }
         let (user, cluster, controller) = (User(simulator), simulator.main, simulator.controller)
@@ -30,7 +30,8 @@ enum PasswordScenario: Scenario {
         user.turnUsers(on: true)
         controller.mishaps = ControllerModel.Mishaps(
             kills: life.either(0, 10, 25), lostAnswers: life.either(0, 30), lostWrites: life.either(0, 15))
-        if life.index.isMultiple(of: 2) { return recover(simulator, user) }
+        if life.index % 4 == 0 { return recoverFromBackup(simulator, user) }
+        if life.index % 4 == 2 { return recoverFromStraggler(simulator, user) }
         for _ in 0..<life.draw(2...4) where !life.hasFailed {
             simulator.run(steps: life.draw(0...12))
             _ = cluster.record.map { try? controller.connections.hold($0) }
@@ -54,7 +55,7 @@ enum PasswordScenario: Scenario {
     }
 
     /// The password changes after the backup from which the cluster is recovered.
-    private static func recover(_ simulator: Simulator, _ user: User) {
+    private static func recoverFromBackup(_ simulator: Simulator, _ user: User) {
         let (life, cluster, mishaps) = (simulator.life, simulator.main, simulator.controller.mishaps)
         simulator.settle()
         _ = cluster.record.map { try? simulator.controller.connections.hold($0) }
@@ -66,6 +67,28 @@ enum PasswordScenario: Scenario {
         for home in cluster.homes { simulator.faults.strike(.lostData, home) }
         simulator.controller.mishaps = mishaps
         Rescuer(simulator).rescue(disturbedFor: life.draw(0...30))
+    }
+
+    /// The password changes while a member is cut off, from whose data the cluster is recovered.
+    private static func recoverFromStraggler(_ simulator: Simulator, _ user: User) {
+        let (life, cluster) = (simulator.life, simulator.main)
+        simulator.settle()
+        guard let straggler = life.pick(cluster.homes), let record = cluster.record else { return }
+        // Without writes, nothing but the raft log shows that the member is behind.
+        cluster.clients.writeChance = life.either(0, 40)
+        straggler.isIsolated = true
+        simulator.world.connect()
+        user.changePassword()
+        let password = simulator.store.password(of: record)
+        let isChanged = simulator.run(atMost: 40) {
+            simulator.controller.connections.client(of: record).password == password
+        }
+        life.require(isChanged, .passwordWorks, "the password waits for a member that is cut off")
+        for home in cluster.homes where home !== straggler { simulator.faults.strike(.panics, home) }
+        straggler.isIsolated = false
+        let rescuer = Rescuer(simulator)
+        rescuer.favourite = straggler.name
+        rescuer.rescue(disturbedFor: 0)
     }
 }
 
