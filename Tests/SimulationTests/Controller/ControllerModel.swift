@@ -36,6 +36,7 @@ final class ControllerModel {
     private(set) lazy var drills = DrillModel(self)
     private(set) lazy var budget = BudgetModel(self)
     private(set) lazy var autopilot = AutopilotModel(self)
+    private(set) lazy var rollouts = RolloutModel(self)
     private(set) lazy var backups = BackupModel(self)
     private(set) lazy var inspections = InspectionModel(self)
     private(set) lazy var gateways = GatewayModel(self)
@@ -55,6 +56,7 @@ final class ControllerModel {
     private func start() {
         _ = migrations
         _ = clusters
+        _ = rollouts
         _ = budget
         _ = backups
         _ = inspections

@@ -73,3 +73,13 @@ extension BudgetStage: ModelledStage {
         }
     }
 }
+
+extension RecordStore {
+    /// Stores a budget for so many members of the whole fleet.
+    func limitDisruptions(to total: Int) {
+        var budget = EtcdDisruptionBudget()
+        budget.metadata.name = EtcdDisruptionBudget.onlyName
+        budget.spec = DisruptionLimits(perHost: nil, total: total)
+        budgets.create(budget)
+    }
+}

@@ -35,9 +35,7 @@ enum BudgetScenario: Scenario {
     static func live(_ life: Life) {
         let simulator = Simulator(life, hosts: 4) { ClusterScenario.configure(&$0, size: 3, life) }
         let (controller, user, rival) = (simulator.controller, User(simulator), Rival())
-        var budget = EtcdDisruptionBudget()
-        (budget.metadata.name, budget.spec) = (EtcdDisruptionBudget.onlyName, DisruptionLimits(perHost: nil, total: 1))
-        simulator.store.budgets.create(budget)
+        simulator.store.limitDisruptions(to: 1)
         simulator.run(atMost: 30) { simulator.gap == nil }
         func check() {
             guard let status = simulator.main.record?.status else { return }

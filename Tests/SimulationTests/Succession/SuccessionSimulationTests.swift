@@ -58,9 +58,10 @@ enum SuccessionScenario: Scenario {
             delete(source, in: simulator)
             restore(backup, in: simulator).requireReachable(like: reach, hasNewAuthority: true)
         case .recovery:
-            // At least one machine on the network is left.
+            // Even if the machines of all members are lost, one on the network is left.
+            let isTotal = life.index / ways.count % 3 == 0
             for home in source.homes {
-                simulator.faults.strike(home.host.isOwn || life.chance(30) ? .lostData : .lostHost, home)
+                simulator.faults.strike(!home.host.isOwn && (isTotal || life.chance(50)) ? .lostHost : .lostData, home)
             }
             Rescuer(simulator).rescue(disturbedFor: life.draw(0...30))
             source.requireReachable(like: reach)
@@ -83,11 +84,7 @@ enum SuccessionScenario: Scenario {
     }
 
     private static func restore(_ backup: EtcdBackup, in simulator: Simulator) -> SimulatedCluster {
-        let copy = simulator.addCluster("copy") { cluster in
-            var restore = ClusterRestore()
-            (restore.backupRef, restore.inherit) = (LocalReference(name: backup.metadata.name), true)
-            (cluster.spec.size, cluster.spec.restore) = (1, restore)
-        }
+        let copy = simulator.addCopy(of: backup)
         simulator.run(steps: simulator.life.draw(0...25))
         simulator.controller.restores.failures = 0
         simulator.settle()

@@ -4,7 +4,7 @@ import Plans
 /// A fleet whose clusters restart one member after the other within the real budget of disruption.
 ///
 /// Its clusters are a few fields, and no records with passes: a rollout takes hours, and real passes over a thousand
-/// clusters would take as long as all other scenarios together.
+/// clusters would take as long as all other scenarios together. ``RolloutScenario`` has a few whole clusters.
 final class WaveFleet {
     /// What the new release does to a cluster.
     enum Harm: String, CaseIterable {

@@ -29,6 +29,11 @@ import Testing
         await Simulation<SmallFleet>.check(lives: 12, long: 600)
     }
 
+    @Test("A rollout upgrades whole clusters, one member of the fleet at a time")
+    func wholeClusters() async {
+        await Simulation<RolloutScenario>.check(lives: 3, long: 300)
+    }
+
     @Test("With 1,000 clusters on 100 hosts, a release that harms one in ten stops in the first wave that meets one")
     func largeFleet() async {
         await Simulation<LargeFleet>.check(lives: 1, long: 10)

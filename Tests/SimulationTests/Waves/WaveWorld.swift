@@ -2,16 +2,13 @@ import Model
 import Plans
 
 /// A rollout over a `WaveFleet`, with a controller that is killed and users who interfere.
-final class WaveWorld {
+final class WaveWorld: RolloutFleet {
     private static let name = "new"
     private static let tick: Duration = .seconds(30)
 
     private let life: Life
     private let fleet: WaveFleet
     private let simulator: Simulator
-    private lazy var loop = simulator.controller.addLoop(over: simulator.store.rollouts) { [unowned self] in
-        try reconcile(&$0)
-    }
     /// The versions that the rollout has written, by cluster.
     private var writes: [Int: [String]] = [:]
     /// The clusters whose version a user has set.
@@ -36,7 +33,8 @@ final class WaveWorld {
         simulator.store.rollouts.create(rollout)
         simulator.controller.mishaps.lostWrites = 8
         simulator.controller.onKill(fleet.changeLeader)
-        loop.didStore = { [unowned self] in check($0, since: $1) }
+        simulator.controller.rollouts.fleet = self
+        simulator.controller.rollouts.loop.didStore = { [unowned self] in check($0, since: $1) }
     }
 
     private var rollout: EtcdRollout { simulator.store.rollouts[Self.name] ?? EtcdRollout() }
@@ -54,7 +52,7 @@ final class WaveWorld {
             guard simulator.controller.isRunning else { continue }
             fleet.pass(lost: 5)
             interfere()
-            loop.wakeAll()
+            simulator.controller.rollouts.loop.wakeAll()
             simulator.controller.work()
             let isSilent =
                 rollout.status.message.hasSuffix("not observed recently")
@@ -112,22 +110,7 @@ final class WaveWorld {
         }
     }
 
-    private func reconcile(_ rollout: inout EtcdRollout) throws -> Outcome {
-        var now = life.now
-        let outcome = try simulator.controller.run(WaveStep.self, &rollout, &now) { _, _ in
-            var facts = WaveFacts()
-            for cluster in fleet.clusters { facts.subjects[cluster.subject.cluster.displayName] = cluster.subject }
-            return facts
-        } perform: { effect, _, facts in
-            switch effect {
-            case .tryOut(let writes): for write in writes { facts.trials[write.cluster] = .accepted([]) }
-            case .write(let write): if life.chance(10) { life.count("lost write") } else { make(write) }
-            // The fleet keeps its reads, is inspected in every tick, and has no backups.
-            case .rememberReads, .inspect, .backUp: break
-            }
-        }
-        return outcome ?? .settled
-    }
+    var subjects: [WaveSubject] { fleet.clusters.map(\.subject) }
 
     private func check(_ rollout: EtcdRollout, since base: EtcdRollout) {
         if rollout.status.message != base.status.message { life.note(rollout.status.message) }
@@ -141,7 +124,8 @@ final class WaveWorld {
         }
     }
 
-    private func make(_ write: AuthoredWrite) {
+    func make(_ write: AuthoredWrite) {
+        guard !life.chance(10) else { return life.count("lost write") }
         let (index, version) = (Self.index(write.name), write.patch["version"]?.string ?? "")
         guard write.generation == fleet.clusters[index].subject.cluster.metadata.generation else { return }
         let stored = rollout.status.clusters.first { $0.name == write.cluster }?.state

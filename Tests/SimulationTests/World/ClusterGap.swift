@@ -74,14 +74,16 @@ struct ClusterGap {
         return left.map { "the data of \($0.name) on \($0.host.name) is not in quarantine" }
     }
 
-    /// Whether the password really works is an invariant of its own.
+    /// Whether etcd really accepts the password is an invariant of its own.
     private func gapOfUsers(in cluster: EtcdCluster) -> String? {
         let (controller, condition) = (subject.controller, cluster.status.conditions[.usersReady])
         guard cluster.spec.auth?.enabled ?? false else { return condition.map { "UsersReady: \($0.message)" } }
         guard condition?.status == .true else { return "UsersReady: \(condition?.message ?? "it is missing")" }
         // A password that changes during a job is found only by the second pass after it.
-        let isOutdated = controller.users.book(of: cluster)?.rootPassword != controller.store.password(of: cluster)
-        let isBusy = controller.clusters.loop.isWoken(subject.name) || !controller.users.isIdle(cluster) || isOutdated
+        guard controller.users.book(of: cluster)?.rootPassword == controller.store.password(of: cluster) else {
+            return "the password in the Secret is not applied"
+        }
+        let isBusy = controller.clusters.loop.isWoken(subject.name) || !controller.users.isIdle(cluster)
         return isBusy ? "the controller has not finished with the users" : nil
     }
 }

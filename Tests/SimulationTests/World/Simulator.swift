@@ -65,6 +65,15 @@ final class Simulator {
         return cluster(name)
     }
 
+    /// Stores the record of a cluster of one member that inherits the data and the settings of a backup.
+    func addCopy(of backup: EtcdBackup) -> SimulatedCluster {
+        addCluster("copy") { cluster in
+            var restore = ClusterRestore()
+            (restore.backupRef, restore.inherit) = (LocalReference(name: backup.metadata.name), true)
+            (cluster.spec.size, cluster.spec.restore) = (1, restore)
+        }
+    }
+
     /// Starts members that others run, and stores a record with their endpoints.
     @discardableResult
     func addImportedCluster(_ name: String, size: Int = 1, _ configure: (inout EtcdCluster) -> Void = { _ in })
@@ -133,9 +142,13 @@ final class Simulator {
         faults.end(all: true)
         controller.mishaps = ControllerModel.Mishaps()
         let intact = world.homes.filter { $0.data != nil && store.clusters[$0.cluster]?.isDrill != true }
+        var lastGap = ""
         let isReached = run(atMost: patience) {
             help()
-            return gap == nil
+            guard let gap else { return true }
+            if gap != lastGap { life.note("not yet: \(gap)") }
+            lastGap = gap
+            return false
         }
         guard !life.hasFailed || isReached else { return }
         life.require(isReached, .converges, gap ?? "")

@@ -47,10 +47,13 @@ final class World {
     init(_ life: Life, hosts count: Int, isControllerOnLoopback: Bool) {
         self.life = life
         storages = [ModelStorage.defaultDirectory, "/other"].map { ModelStorage($0, in: life) }
+        // Names break ties in placement, which a controller on loopback then wins.
+        let prefix = isControllerOnLoopback ? "machine" : "host"
         hosts = (0..<count).map {
             let isOnLoopback = count == 1 || $0 == 0 && isControllerOnLoopback
             return Host(
-                name: $0 == 0 ? HostName.own : "host-\($0)", address: isOnLoopback ? "127.0.0.1" : "10.0.0.\($0 + 1)")
+                name: $0 == 0 ? HostName.own : "\(prefix)-\($0)",
+                address: isOnLoopback ? "127.0.0.1" : "10.0.0.\($0 + 1)")
         }
     }
 
