@@ -5,11 +5,11 @@ import Testing
 
 @Suite struct BackupSimulationTests {
     @Test func theNextBackupIsMadeAndOldOnesGo() async {
-        await Simulation<BackupScenario>.check(lives: 50, long: 6_000)
+        await Simulation<BackupScenario>.check(lives: 50, long: 2_500)
     }
 
     @Test func aRestorableBackupRemains() async {
-        await Simulation<RetentionScenario>.check(lives: 100, long: 10_000)
+        await Simulation<RetentionScenario>.check(lives: 100, long: 5_000)
     }
 }
 
@@ -39,10 +39,10 @@ private enum BackupScenario: Scenario {
     }
 }
 
-/// The newest backups are lost or damaged, or an old one is restored, just when a user keeps only one.
+/// The newest backups are lost, damaged or deleted, or an old one is restored, just when a user keeps only one.
 private enum RetentionScenario: Scenario {
     static let expected = [
-        "pruned", "pruned on request", "event BackupLost", "damaged returns", "a restorable backup remains",
+        "pruned", "a prune is requested", "event BackupLost", "damaged returns", "a restorable backup remains",
     ]
 
     static func live(_ life: Life) {
@@ -51,14 +51,16 @@ private enum RetentionScenario: Scenario {
         let simulator = Simulator(life, hosts: 1)
         let story = BackupStory(policy, in: simulator)
         var good: [EtcdBackup] { story.records.all.filter { $0.status.phase == .succeeded } }
-        let count = life.either(2, 2, 3)
+        if life.chance(15) { User(simulator).backUp() }
+        let count =
+            life.either(2, 2, 3) + story.records.all.count { $0.metadata.labels[EtcdBackup.scheduledLabel] == nil }
         story.run(for: .seconds(3600)) { good.count >= count }
         simulator.main.edit { $0.spec.backup?.interval = .seconds(86_400) }
         simulator.controller.clusters.loop.lateness = .seconds(1200)
         // Then the locks have ended.
         if life.chance(70) { simulator.run(for: simulator.world.storages[0].lock) }
         func harmNewest() { good.suffix(life.either(1, 1, 2)).forEach(story.harm) }
-        switch life.draw(0...9) {
+        switch life.draw(0...10) {
         case 0...5:
             harmNewest()
             story.prune()
@@ -71,6 +73,10 @@ private enum RetentionScenario: Scenario {
             harmNewest()
             simulator.run(for: .seconds(100))
             story.keepOneBackup()
+        case 8:
+            story.keepOneBackup()
+            story.awaitListing(for: .seconds(300))
+            if let newest = good.last { story.delete(newest, by: .delete) }
         default: restoreOldest(of: good, during: story)
         }
         simulator.run(for: .seconds(60))

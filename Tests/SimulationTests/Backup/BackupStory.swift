@@ -75,15 +75,17 @@ final class BackupStory: Activity {
             simulator.main.edit { $0.spec.backup?.storage = world.storages[present === world.storages[0] ? 1 : 0].spec }
         case 8, 9: changePolicy()
         case 10: User(simulator).backUp()
-        case 11:
-            guard let backup else { return }
-            life.note("USER \(backup.name) is deleted")
-            records.edit(backup.name) { $0.spec.deletionPolicy = life.either(.retain, .delete) }
-            records.delete(backup.name)
+        case 11: if let backup { delete(backup, by: life.either(.retain, .delete)) }
         case 12: prune()
         default: if !controller.backups.logs.outrunRecording(of: cluster) { controller.kill() }
         }
         simulator.main.wake()
+    }
+
+    func delete(_ backup: EtcdBackup, by policy: DeletionPolicy) {
+        life.note("USER \(backup.name) is deleted with the policy \(policy.rawValue)")
+        records.edit(backup.name) { $0.spec.deletionPolicy = policy }
+        records.delete(backup.name)
     }
 
     private func isolateMember() {

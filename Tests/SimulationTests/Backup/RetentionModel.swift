@@ -43,7 +43,7 @@ final class RetentionModel {
 
     /// Asks the controller what a policy removes, like `RetentionAdviser`, and deletes that, as the command does.
     func prune(_ cluster: EtcdCluster, keeping retention: BackupRetention?) {
-        life.note("USER the backups are pruned")
+        life.count("a prune is requested", "USER the backups are pruned")
         let schedule = ScheduleFacts(of: cluster, in: controller.store, at: life.now)
         let question = RequestedRetention(retention, of: cluster, schedule, at: life.now)
         guard controller.isRunning, case .list(let present, let former, let names, _) = question.listing,

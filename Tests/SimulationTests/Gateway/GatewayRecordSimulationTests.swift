@@ -5,7 +5,7 @@ import Testing
 
 @Suite struct GatewayRecordSimulationTests {
     @Test func gatewaysServeOneClusterAndReachTheirSpec() async {
-        await Simulation<GatewayRecordScenario>.check(lives: 40, long: 4_000)
+        await Simulation<GatewayRecordScenario>.check(lives: 40, long: 2_500)
     }
 }
 

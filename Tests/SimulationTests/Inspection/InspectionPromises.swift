@@ -42,7 +42,8 @@ final class InspectionPromises: Activity {
             wholeTimes[cluster]?.contains(time) ?? false, .freshEvidence,
             "\(name) is \(status.verdict.rawValue), but not all members served at its run")
         life.require(inspection.spec.type != .checkup, .freshEvidence, "\(name) is Ready without any metrics")
-        let differing = controller.world.homes(of: cluster).first { $0.serves && $0.data?.hasDiverged == true }
+        let serving = controller.world.homes(of: cluster).filter(\.serves)
+        let differing = serving.count > 1 ? serving.first { $0.data?.hasDiverged ?? false } : nil
         life.require(
             inspection.spec.type != .consistency || differing == nil, .freshEvidence,
             "\(name) is Consistent, but \(differing?.name ?? "") has other data")

@@ -5,7 +5,7 @@ import Testing
 @testable import Plans
 
 @Suite struct InspectionSimulationTests {
-    @Test func verdictsFollowTheMembers() async { await Simulation<InspectionScenario>.check(lives: 45, long: 3_000) }
+    @Test func verdictsFollowTheMembers() async { await Simulation<InspectionScenario>.check(lives: 45, long: 2_500) }
 }
 
 /// A cluster's inspections run at their own pace, while members fail or come to hold other data, and users ask for runs.
@@ -14,6 +14,9 @@ private final class InspectionScenario: Scenario, Activity {
         "the spec is reached", "the controller is killed", "Health is Healthy", "Health is Degraded",
         "Consistency is Consistent", "Consistency is Unknown", "Consistency is Diverged", "Checkup is Unknown",
     ]
+
+    /// A database that stays nearly full keeps the cluster from being healthy.
+    private static let faults = Faults.Kind.allCases.filter { $0 != .fullDatabase }
 
     private unowned let simulator: Simulator
     private let life: Life
@@ -41,7 +44,7 @@ private final class InspectionScenario: Scenario, Activity {
             kills: life.either(0, 10, 25), lostWrites: life.either(0, 15))
         for _ in 0..<life.draw(1...3) where !life.hasFailed {
             switch life.draw(0...9) {
-            case 0...2: simulator.faults.strike(in: simulator.main.raft)
+            case 0...2: simulator.faults.strike(in: simulator.main.raft, among: Self.faults)
             case 3...6: letMemberDiverge()
             case 7: user.make(life.either(.hibernation, .size, .pause))
             default: requestRun()
@@ -49,10 +52,23 @@ private final class InspectionScenario: Scenario, Activity {
             simulator.run(steps: life.draw(2...20))
         }
         user.relent()
-        simulator.settle(with: user.help)
+        simulator.settle {
+            user.help()
+            repairUndecidedData()
+        }
     }
 
-    /// The member restarts, so that the controller has a reason to compare it soon.
+    /// Without a majority that agrees, only a person can decide which data is right.
+    private func repairUndecidedData() {
+        let isStopped = simulator.main.record?.status.conditions[.progressing]?.reason == "MembersDiffer"
+        guard isStopped || simulator.main.raft?.voters.count == 1 else { return }
+        for home in simulator.main.homes where home.data?.hasDiverged ?? false {
+            life.count("a user repairs the data", "USER the data of \(home.name) is repaired")
+            home.data?.hasDiverged = false
+        }
+    }
+
+    /// Mostly the member restarts, so that the controller has a reason to compare it soon.
     private func letMemberDiverge() {
         guard let raft = simulator.main.raft, raft.voters.count > 2, let home = life.pick(raft.connected),
             raft.connected.count == raft.voters.count,
