@@ -75,7 +75,8 @@ final class MigrationPromises: Activity {
 
     private func check(cluster: EtcdCluster?, after former: EtcdCluster?) {
         life.require(
-            cluster?.status.restore?.phase != .succeeded || hasCompleted, .oneWriter,
+            cluster?.spec.restore?.migrationRef == nil || cluster?.status.restore?.phase != .succeeded || hasCompleted,
+            .oneWriter,
             "the destination serves before the cut-over")
         // The members of a Local cluster stop with its record.
         guard cluster == nil, former?.spec.provider == .imported else { return }

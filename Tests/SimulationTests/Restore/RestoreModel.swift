@@ -280,7 +280,10 @@ final class RestoreModel {
     /// The members that serve: all of them, or a quorum in a failover.
     private func serve(_ run: MemberEffect, _ cluster: EtcdCluster, _ restore: ClusterRestoreStatus) throws -> [Home] {
         try controller.members.perform(run, for: cluster)
-        let serving = cluster.plannedMembers.compactMap { world.home(of: $0, in: cluster) }.filter(\.serves)
+        // A member whose host was silent when the others were stopped still runs at its private address.
+        let serving = cluster.plannedMembers.compactMap { member in
+            restore.phase == .opening ? world.listener(at: member.endpoint) : world.home(of: member, in: cluster)
+        }.filter(\.serves)
         let isFailover = migration(of: cluster)?.spec.goal == .failedOver && !cluster.isRaised(restore)
         guard serving.count == cluster.plannedMembers.count || isFailover && !serving.isEmpty else {
             throw RestoreFailure("MembersDoNotServe", "\(serving.count) restored members serve", .again)
