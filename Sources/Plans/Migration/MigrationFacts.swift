@@ -51,6 +51,8 @@ package struct MigrationFacts: Sendable {
     package var users: MigrationUsers?
     /// The record that has the name of this migration's way back, or the migration that this one reverses.
     package var partner: EtcdMigration?
+    /// Whether the destination is the old source of another migration, which clients can reach.
+    var isWayBack: Bool = false
     /// The cluster ID in the source's record; empty if it has none.
     var sourceClusterID: String = ""
     /// The job that freezes the source for method Snapshot, after a failover, or at the end of the way back.
@@ -133,6 +135,7 @@ package struct MigrationFacts: Sendable {
         func name(_ kind: MigrationJobID.Kind) -> String { MigrationJobID(kind, status, isOpen: isOpen).name }
         func state(_ kind: MigrationJobID.Kind) -> MigrationJobState { jobs[name(kind)] ?? .none }
         self.jobs = jobs
+        isWayBack = migration.spec.reverses != nil
         (verification, sourceClusterID) = (state(.verify), source?.status.clusterID ?? "")
         (check, recording, following) = (state(.check), state(.record), state(.follow))
         (recovery, leaseKeeping, proof) = (state(.applyRecorded), state(.keepLeases), state(.prove))

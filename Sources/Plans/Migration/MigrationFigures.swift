@@ -16,12 +16,12 @@ enum MigrationFigures {
             status.sourceTime = [seen.time, status.sourceTime].compactMap(\.self).max()
         }
         (status.lagRevisions, status.lag) = (nil, nil)
-        if let progress = facts.progress { take(progress, &status, isShared: facts.hasOtherControllers, at: now) }
+        if let progress = facts.progress { take(progress, &status, facts, at: now) }
         if let elsewhere = status.recordedElsewhere, elsewhere <= status.keptRevision { status.recordedElsewhere = nil }
     }
 
     private static func take(
-        _ progress: MigrationProgress, _ status: inout EtcdMigrationStatus, isShared: Bool, at now: Timestamp
+        _ progress: MigrationProgress, _ status: inout EtcdMigrationStatus, _ facts: MigrationFacts, at now: Timestamp
     ) {
         if status.recordedAfter == nil { status.recordedAfter = progress.recordedAfter }
         let known = max(progress.sourceRevision, progress.recorded ?? 0, status.sourceRevision ?? 0)
@@ -29,7 +29,7 @@ enum MigrationFigures {
         if progress.hearsSource { status.sourceTime = now.wholeSeconds }
         if let recorded = progress.recorded, status.phase != .seeding {
             // A former leader has recorded more than this one.
-            if isShared, let former = status.recorded, former > recorded {
+            if facts.hasOtherControllers, let former = status.recorded, former > recorded {
                 status.recordedElsewhere = max(former, status.recordedElsewhere ?? 0)
             }
             status.recorded = recorded
@@ -38,8 +38,10 @@ enum MigrationFigures {
             status.progress = progress.isFollowing ? 100 : Int64(100 * progress.part)
             (status.keys, status.rate) = (progress.keys, progress.rate)
         }
-        // Without the source, the recorded changes are still applied.
-        if progress.isFollowing || progress.keys == nil && progress.applied > 0 { status.applied = progress.applied }
+        // Without the source, the recorded changes are still applied. That reports the destination's revision, which on
+        // a way back may be the write of a client.
+        let isReplayed: Bool = progress.keys == nil && progress.applied > 0 && !facts.isWayBack
+        if progress.isFollowing || isReplayed { status.applied = progress.applied }
         guard progress.isFollowing else { return }
         status.failures = 0
         guard progress.hearsSource else { return }

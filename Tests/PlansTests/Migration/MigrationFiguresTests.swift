@@ -65,6 +65,20 @@ struct MigrationFiguresTests {
                 == "the source was last seen at revision 100: an unknown number of later writes would be lost")
     }
 
+    @Test(
+        "Without its source, a way back does not count the revision of the old source as copied",
+        arguments: [(false, false, 101), (true, false, 100), (true, true, 101)] as [(Bool, Bool, Int64)])
+    func wayBack(isWayBack: Bool, isFollowing: Bool, applied: Int64) {
+        var migration = standby()
+        migration.spec.reverses = isWayBack ? LocalReference(name: "move") : nil
+        var facts = MigrationFacts(migration, source: nil, destination: nil, jobs: [:])
+        facts.progress = MigrationProgress()
+        facts.progress?.applied = 101
+        facts.progress?.isFollowing = isFollowing
+        MigrationFigures.update(&migration.status, by: facts, at: Self.now)
+        #expect(migration.status.applied == applied)
+    }
+
     @Test("Changes that only a former leader has are not promised, and are remembered until this one has them")
     func formerLeader() {
         var (status, facts) = (standby().status, MigrationFacts())

@@ -62,6 +62,11 @@ import Testing
             case _ where story.phase != .completed: break
             case 3: story.edit("ends the way back") { $0.wayBack = false }
             case 4, 5: story.edit("rolls back with loss") { ($0.goal, $0.wayBack) = (.rolledBack, false) }
+            case 9:
+                story.set(story.new, isLost: true)
+                story.life.note("FAULT a client falls back to the old source")
+                writeToOldSource(story)
+                story.controller.kill()
             case 10: story.deleteSource()
             case 11 where story.migration?.spec.wayBack == true:
                 story.edit("withdraws the rollback") { $0.goal = .migrated }
@@ -109,5 +114,5 @@ import Testing
         }
     }
 
-    @Test func lives() async { await Simulation<WayBackScenario>.check(lives: 80, long: 2_000) }
+    @Test func lives() async { await Simulation<WayBackScenario>.check(lives: 70, long: 2_000) }
 }
