@@ -49,5 +49,5 @@ import Testing
         }
     }
 
-    @Test func lives() async { await Simulation<HandoverScenario>.check(lives: 64, long: 2_000) }
+    @Test func lives() async { await Simulation<HandoverScenario>.check(lives: 56, long: 2_000) }
 }

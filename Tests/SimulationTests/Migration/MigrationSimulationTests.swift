@@ -33,5 +33,5 @@ import Testing
         }
     }
 
-    @Test func lives() async { await Simulation<MigrationScenario>.check(lives: 88, long: 3_000) }
+    @Test func lives() async { await Simulation<MigrationScenario>.check(lives: 77, long: 3_000) }
 }

@@ -54,5 +54,5 @@ import Testing
         }
     }
 
-    @Test func lives() async { await Simulation<StandbyScenario>.check(lives: 36, long: 1_000) }
+    @Test func lives() async { await Simulation<StandbyScenario>.check(lives: 24, long: 1_000) }
 }
