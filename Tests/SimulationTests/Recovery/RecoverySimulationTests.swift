@@ -102,6 +102,8 @@ enum LostCityScenario: Scenario {
         }
         controller.mishaps = ControllerModel.Mishaps(
             kills: life.either(0, 10, 25), lostAnswers: life.either(0, 0, 30), lostWrites: life.either(0, 0, 15))
+        // The cluster also has a backup, which is older.
+        rescuer.favourite = learner.name
         rescuer.rescue(disturbedFor: life.draw(10...45))
         life.require(
             simulator.main.raft?.state.keys.continues(kept) ?? false, .writesKept,
