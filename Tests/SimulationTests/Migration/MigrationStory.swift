@@ -196,10 +196,22 @@ final class MigrationStory {
         checkSuccessor()
     }
 
+    /// The user lifts an alarm that arrived too late for its deleted way back, once the status names it.
+    private func liftReportedFreeze() {
+        let (alarms, progress) = (controller.migrations.alarms, new.record?.status.conditions[.progressing])
+        guard back == nil, let raft = new.raft, progress?.message.contains("has no record here") ?? false else {
+            return
+        }
+        for tag in raft.state.alarms.map(\.memberID) where alarms.late.contains(tag) { alarms.lift(tag, in: raft) }
+    }
+
     /// The cluster that serves in the end reaches its spec, and a destination admits the clients of its source.
     private func checkSuccessor() {
         guard phase == .completed, new.record?.spec.restore != nil, !life.hasFailed else { return }
-        let isReached = simulator.run(atMost: 400) { new.gap == nil }
+        let isReached = simulator.run(atMost: 400) {
+            liftReportedFreeze()
+            return new.gap == nil
+        }
         life.require(isReached, .converges, "new: \(new.gap ?? "")")
         guard isReached else { return }
         new.requireWorkingPassword()
