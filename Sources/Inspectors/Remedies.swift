@@ -151,9 +151,8 @@ struct Remedies {
 
     /// For a slow member.
     func checkDisk(of names: [String]) -> Remedy {
-        // 10 ms is the limit that etcd's documentation gives for the 99th percentile.
         "Check the disk latency and the CPU load of \(names.listed): 99 % of the writes in "
-            + "etcd_disk_wal_fsync_duration_seconds must take less than 10 ms."
+            + "etcd_disk_wal_fsync_duration_seconds must take less than \(DiskLimits.syncMilliseconds) ms."
     }
 
     /// For a database that is at its quota, or close to it.

@@ -26,7 +26,7 @@ struct CommandGroup: Sendable {
         CommandGroup(
             title: "Find problems",
             rows: [
-                ("Health and settings", ["report", "inspect", "advise", "advisories", "versions"]),
+                ("Health and settings", ["report", "inspect", "advise", "advisories", "versions", "check"]),
                 ("Logs and traffic", ["logs", "top", "diagnose"]),
                 ("Stored data", ["keys", "value", "changes"]),
             ]),

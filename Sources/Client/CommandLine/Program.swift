@@ -37,7 +37,7 @@ public struct Program: Sendable {
         SnapshotInspectCommand.self, SnapshotSaveCommand.self,
         SnapshotVerifyCommand.self, SnapshotDiffCommand.self, SnapshotExportCommand.self,
         ReportCommand.self, StatusCommand.self, TopCommand.self,
-        DashboardCommand.self, InspectCommand.self, WaitCommand.self, CheckCommand.self,
+        DashboardCommand.self, InspectCommand.self, WaitCommand.self, CheckCommand.self, CheckDiskCommand.self,
         AdviseCommand.self, AdvisoriesCommand.self, DiagnoseCommand.self,
         LoadCommand.self, HostInviteCommand.self, HostRemoveCommand.self,
         HostListCommand.self, HostCordonCommand.self, HostUncordonCommand.self, HostDrainCommand.self,

@@ -39,6 +39,8 @@ struct HostCheck: Check {
             "a finding if a member with a larger heap, or with a memory limit, gets transparent huge pages"),
     ]
     let series = LatencyCheck.fsync.series + [SkewCheck.memory]
+
+    static let memoryFileSystems: Set<String> = ["ramfs", "tmpfs"]
     /// The counters only show which disks the check `latency` judges.
     let comparesCounters = false
 
@@ -99,7 +101,6 @@ private struct HostFindings {
         "afs", "beegfs", "ceph", "cifs", "fuse.ceph-fuse", "fuse.glusterfs", "fuse.sshfs", "lustre", "nfs", "nfs4",
         "smb3",
     ]
-    private static let memoryFileSystems: Set<String> = ["ramfs", "tmpfs"]
 
     var all: [Finding] {
         shortages + slowDisks + wrongClocks + unsuitableFileSystems + hugePages + saturatedDisks + mountOptions
@@ -179,7 +180,7 @@ private struct HostFindings {
             remedy: { "Move the members' data on \($0) to a local disk." })
         // Tests and trials do this on purpose.
         let inMemory = finding(
-            .hostDataInMemory, .info, on: hosts.filter { isOn(Self.memoryFileSystems, $0) },
+            .hostDataInMemory, .info, on: hosts.filter { isOn(HostCheck.memoryFileSystems, $0) },
             { "\($0.metadata.name) has the members' data in memory (\($0.status.fileSystem ?? "?"))" },
             effect: "a restart of the machine deletes it",
             remedy: { "Move the members' data on \($0) to a disk." })

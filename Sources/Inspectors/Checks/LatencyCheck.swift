@@ -18,7 +18,7 @@ struct LatencyCheck: Check {
     let summary = "slow disks, a slow network between members and busy CPUs; names the layer at fault"
     let causedByWork: Set<FindingCode> = [.logDiskSlow, .databaseSlow, .networkSlow, .heartbeatUnfit]
     let limits = [
-        CheckLimit("fsyncMilliseconds", 128, 1...8192, "a warning if 1 % of the writes to the log take longer"),
+        LatencyCheck.fsyncLimit,
         CheckLimit("commitMilliseconds", 256, 1...8192, "a warning if 1 % of the writes to the database take longer"),
         CheckLimit(
             "roundTripMilliseconds", 50, 1...3276,
@@ -26,6 +26,8 @@ struct LatencyCheck: Check {
     ]
     var series: [MetricSeries] { Self.fsync.series + Self.commit.series + Self.roundTrip.series }
 
+    static let fsyncLimit: CheckLimit = CheckLimit(
+        "fsyncMilliseconds", 128, 1...8192, "a warning if 1 % of the writes to the log take longer")
     private static let diskEdges = [
         "0.001", "0.002", "0.004", "0.008", "0.016", "0.032", "0.064", "0.128", "0.256", "0.512", "1.024", "2.048",
         "4.096", "8.192",
@@ -42,7 +44,7 @@ struct LatencyCheck: Check {
     /// Fewer slow writes say nothing: one in an idle cluster would be 100 %.
     ///
     /// The number of all writes does not count, because the slower a disk is, the fewer there are.
-    private static let fewestSlowWrites = 10.0
+    static let fewestSlowWrites = 10.0
     /// etcd takes two samples in 30 s for each peer, each one already an average.
     private static let fewestSlowRoundTrips = 4.0
     /// In a cluster of three, half of what a fast member measures are messages to the slow one.

@@ -12,7 +12,7 @@ struct GrammarTests {
         "rollout list", "rollout status", "snapshot inspect", "snapshot save", "snapshot verify", "snapshot diff",
         "snapshot export", "report", "status", "top", "ui", "inspect", "wait", "check", "advise", "advisories",
         "diagnose", "host list", "budget", "versions", "etcd list", "controller list", "token list", "context list",
-        "context show", "completion", "version",
+        "context show", "completion", "version", "check disk",
     ]
 
     /// The commands whose time limit is for no work of the controller: they only wait, or work in their own process.
