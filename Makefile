@@ -65,6 +65,7 @@ bench:
 	@scripts/setup --bench
 	@scripts/bench
 	@scripts/bench snapshot restore --keys 3600000
+	@Benchmarks/disk.py .build/release/lodestone .build
 
 # PREFIX is the place, DESTDIR a directory in front of it for packages, BUILT an existing executable to install. Without
 # BUILT the program is built, unless it already is a full build of this commit: root may have no compiler on its PATH.
