@@ -124,9 +124,11 @@ struct UserWork: Job {
         if let error = failure as? EtcdError, error.code == .wrongPassword, let auth = cluster.spec.auth {
             throw AccessProblem(
                 reason: "RootPasswordUnknown",
-                description:
-                    "neither the last password of root nor that in Secret \"\(auth.secretRef.name)\" is valid; "
-                    + "write the present one into the Secret")
+                description: auth.enabled
+                    ? "neither the last password of root nor that in Secret \"\(auth.secretRef.name)\" is valid; "
+                        + "write the present one into the Secret"
+                    : "the last password of root is not valid; write the present one into Secret "
+                        + "\"\(auth.secretRef.name)\", and set spec.auth.enabled to true until the users are applied")
         }
         throw failure
     }
