@@ -3,7 +3,7 @@ package import Model
 /// Who may touch the members of a cluster, and the stages of its pass.
 ///
 /// The mode follows from the record alone; the first case that applies counts.
-package enum ClusterMode: CaseIterable, Sendable {
+package enum ClusterMode: Int, CaseIterable, Sendable {
     case deleting
     /// The data that is left is compared, or the former members were given up. Members that were started now could form
     /// an empty cluster.
@@ -75,8 +75,11 @@ package enum ClusterMode: CaseIterable, Sendable {
     }
 
     /// The stages of a pass in this mode, in their order.
-    package var stages: [any ClusterStage.Type] {
-        switch self {
+    package var stages: [any ClusterStage.Type] { Self.unfolded[rawValue] }
+
+    /// The lists of all cases, which every pass would otherwise unfold again.
+    private static let unfolded: [[any ClusterStage.Type]] = allCases.map { mode in
+        switch mode {
         case .deleting: Deleting.stages
         case .recovering: Recovering.stages
         case .imported: Imported.stages

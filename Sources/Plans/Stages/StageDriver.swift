@@ -15,51 +15,63 @@ package struct StageDriver<Decider: Stage> {
     }
 
     private enum State {
-        case reading
         case deciding
-        /// The step has the effects that are still to be done; `isTaken` says whether the record is already its own.
-        case performing(Step<Decider.Record, Decider.Effect>, isTaken: Bool)
+        case performing
         case failing(any Error)
         case ended(Result<Outcome?, any Error>)
     }
 
-    private var state: State = .reading
+    private var state: State = .deciding
+    /// The state after the effects.
+    private var sequel: State = .deciding
+    /// Nil until they are read.
     private var facts: Decider.Facts?
+    /// The effects that are still to be done.
+    private var effects: [Decider.Effect] = []
+    /// The step whose record and events wait for these effects.
+    private var waiting: Step<Decider.Record, Decider.Effect>?
 
     package init() {}
 
     /// Decides as far as possible without the caller; only this changes the record.
     package mutating func next(_ record: inout Decider.Record, _ pass: inout Decider.Pass) -> Turn {
         while true {
-            switch (state, facts) {
-            case (.ended(let end), _): return .end(end)
-            case (.failing(let error), _):
+            var events: [StepEvent] = []
+            switch state {
+            case .deciding:
+                guard let facts else { return .read }
+                let step: Step<Decider.Record, Decider.Effect> = Decider.step(record, facts, in: &pass)
+                effects = step.effects
+                sequel = Self.state(after: step)
+                state = effects.isEmpty ? sequel : .performing
+                if step.countsIfEffectFails || effects.isEmpty {
+                    record = step.record
+                    events = step.events
+                } else {
+                    waiting = step
+                }
+            case .performing:
+                if let effect = effects.first, let facts { return .perform(effect, facts) }
+                state = sequel
+                if let step = waiting.take() {
+                    record = step.record
+                    events = step.events
+                }
+            case .failing(let error):
                 let step: Step<Decider.Record, Never> = Decider.step(record, after: error, in: &pass)
-                record = step.record
                 state = .ended(step.failure.map { .failure($0) } ?? .success(step.next))
-                if !step.events.isEmpty { return .record(step.events) }
-            case (.reading, _), (_, nil): return .read
-            case (.deciding, let facts?): state = .performing(Decider.step(record, facts, in: &pass), isTaken: false)
-            case (.performing(let step, false), _) where step.countsIfEffectFails || step.effects.isEmpty:
                 record = step.record
-                state = .performing(step, isTaken: true)
-                if !step.events.isEmpty { return .record(step.events) }
-            case (.performing(let step, _), let facts?):
-                if let effect = step.effects.first { return .perform(effect, facts) }
-                state = Self.state(after: step)
+                events = step.events
+            case .ended(let end): return .end(end)
             }
+            if !events.isEmpty { return .record(events) }
         }
     }
 
     /// Completes the turn `read` or `perform`.
     package mutating func take(_ answer: Decider.Facts) {
         var answer: Decider.Facts = answer
-        if case .performing(var step, let isTaken) = state {
-            Decider.note(step.effects.removeFirst(), in: &answer)
-            state = .performing(step, isTaken: isTaken)
-        } else {
-            state = .deciding
-        }
+        if case .performing = state { Decider.note(effects.removeFirst(), in: &answer) }
         facts = answer
     }
 

@@ -14,7 +14,7 @@ import Model
 /// | what a host does with processes, homes and its quarantine | `MemberHostConformance` |
 /// | a killed controller | `KilledControllerTests` |
 /// | faults of hosts | `MachineFaultTests`, `MachineFailureTests` |
-/// | Pods that end, return and lose their claim | the tests in `Tests/EndToEndTests/Rigs/Pods` |
+/// | Pods that end, return and lose their claim | the tests in `Tests/EndToEndTests/Pools` |
 /// | full databases, operations | `OperationTests` |
 /// | an empty member has the same cluster ID; lost writes and raised revisions | `LostHistoryTests`, `RecoverTests` |
 ///
