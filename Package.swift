@@ -69,6 +69,7 @@ let package = Package(
         cLibrary("CYAML", from: "libyaml-dev"),
         cLibrary("CZlib", from: "zlib1g-dev"),
         cLibrary("CZstd", from: "libzstd-dev"),
+        .systemLibrary(name: "CMalloc", path: "Sources/Base/CLibraries/CMalloc"),
         .systemLibrary(name: "CPlatform", path: "Sources/Base/CLibraries/CPlatform"),
         .target(
             name: "CBuild", path: "Sources/Base/CLibraries/CBuild",
@@ -169,6 +170,7 @@ let package = Package(
                 "Model", "Telemetry", "Transport", "Crypto", "Manifests", "Store", "Etcd", "EtcdStore", "Archive",
                 "Hosts", "Inspectors", "ControllerRuntime", "Members", "Admission", "Services", "Controller", "API",
                 "Client", "Build", "CPlatform", "KeyRestore", "Gateway", "System", "Threads", "Trends", "Plans",
+                "CMalloc",
             ], swiftSettings: service),
 
         // Programs that compare with stock tools; scripts/bench runs them.

@@ -52,6 +52,7 @@ struct ControllerService {
     func run() async throws {
         umask(0o077)
         Self.raiseFileLimit()
+        Heap.returnFreeMemory()
         let data = try Self.directory(command.dataDirectory)
         logger.info(
             "The controller starts",

@@ -86,6 +86,7 @@ struct HostCommand: Command {
     private func serve(_ logger: Logger) async throws {
         umask(0o077)
         ControllerService.raiseFileLimit()
+        Heap.returnFreeMemory()
         let data = try ControllerService.directory(dataDirectory)
         guard let identity = try identity(in: data) else {
             throw CommandFailure(
