@@ -26,6 +26,7 @@ final class MigrationBoard: Sendable {
         var progress: MigrationProgress
         /// Since when the replication has been waiting.
         var waitingSince: ContinuousClock.Instant?
+        var catchUp: CatchUpWindow
     }
 
     private struct Freezes {
@@ -128,7 +129,7 @@ final class MigrationBoard: Sendable {
     func note(_ progress: MigrationProgress, of uid: String) {
         allProgress.withLock { all in
             let since = progress.failure == nil ? nil : all[uid]?.waitingSince ?? .now
-            all[uid] = Report(progress: progress, waitingSince: since)
+            all[uid] = Report(progress: progress, waitingSince: since, catchUp: all[uid]?.catchUp ?? CatchUpWindow())
         }
     }
 
@@ -139,6 +140,16 @@ final class MigrationBoard: Sendable {
             report.progress.lastingFailure = report.progress.failure
         }
         return report.progress
+    }
+
+    /// Adds the present progress to the window of a migration, and returns the window.
+    func sampleCatchUp(of migration: EtcdMigration, at now: Timestamp) -> CatchUpWindow {
+        allProgress.withLock { all in
+            guard var report = all[migration.metadata.uid] else { return CatchUpWindow() }
+            report.catchUp.note(report.progress, of: migration, at: now)
+            all[migration.metadata.uid] = report
+            return report.catchUp
+        }
     }
 
     /// Removes the progress of a replication that has ended.

@@ -19,6 +19,7 @@ struct MigrationReader: Sendable {
         let progress = board.progress(of: migration.metadata.uid)
         var facts = MigrationFacts(migration, source: source, destination: destination, jobs: await jobs(of: migration))
         (facts.progress, facts.seesFreeze) = (progress, board.seesFreeze(migration.freezeTag))
+        facts.catchUp = board.sampleCatchUp(of: migration, at: now)
         (facts.isVerified, facts.users) = (board.verified(migration) != nil, board.users(of: migration))
         if let name = migration.spec.reverses?.name ?? migration.status.wayBack.map({ _ in migration.wayBackName }) {
             facts.partner = try await ends.store.find(EtcdMigration.self, named: name, in: migration.metadata.namespace)

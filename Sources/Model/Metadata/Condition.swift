@@ -31,6 +31,8 @@ public struct ConditionType: OpenName {
     public static let proven: ConditionType = "Proven"
     /// The destination of a migration is not refilled repeatedly.
     public static let steady: ConditionType = "Steady"
+    /// The destination of a migration applies revisions faster than the source makes them; only while it is behind.
+    public static let catchingUp: ConditionType = "CatchingUp"
     /// The old source follows the destination, so that a rollback keeps all writes.
     public static let wayBack: ConditionType = "WayBack"
     /// The migration has frozen its source, which rejects writes.

@@ -31,6 +31,8 @@ package struct MigrationFacts: Sendable {
     }
     /// The last reported progress of the replication.
     package var progress: MigrationProgress?
+    /// The recent progress of that replication; it starts empty with every replication.
+    package var catchUp: CatchUpWindow = CatchUpWindow()
     /// The job that checks source and destination before the start.
     var check: MigrationJobState = .none
     /// The job that records the source's changes until the destination exists.

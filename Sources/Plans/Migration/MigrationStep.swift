@@ -75,7 +75,10 @@ package struct MigrationStep {
         MigrationFigures.update(&step.record.status, by: facts, at: now)
         if MigrationRefill.isStable(status, at: now) { status.refills = 0 }
         WayBackFigures.update(&step.record, by: facts.partner)
-        guard let outcome = take(MigrationPlan.next(step.record, facts, at: now)) else { return nil }
+        let decision: MigrationPlan.Decision = MigrationPlan.next(step.record, facts, at: now)
+        guard let outcome = take(decision) else { return nil }
+        let isWaiting: Bool = if case .wait = decision { true } else { false }
+        CatchUpFigures.show(facts.catchUp, in: &step, isWaiting: isWaiting, at: now)
         WayBackStep.keepLeases(&self)
         status.rollbackUntil = status.lacksMovedKeys ? nil : step.record.wayBackEnds
         MigrationConditions.set(in: &step.record, failure: facts.progress?.lastingFailure, at: now)

@@ -29,7 +29,8 @@ enum WayBackFigures {
                 wayBack.message = status.message
             } else {
                 wayBack.state = .notInStep
-                let cause = status.failures > 0 ? status.message : synced?.message ?? status.message
+                let hasDetails: Bool = status.failures > 0 || status.conditions[.catchingUp] != nil
+                let cause = hasDetails ? status.message : synced?.message ?? status.message
                 wayBack.message = "from \(spec.destinationRef.name) to \(spec.sourceRef.name): \(cause)"
             }
         }

@@ -38,6 +38,18 @@ struct MigrationReportTests {
     }
 
     @Test(
+        "Only a migration that cannot catch up gets a finding before its first comparison",
+        arguments: [(.false, true), (.true, false), (.unknown, false)] as [(ConditionStatus, Bool)])
+    func catchingUp(status: ConditionStatus, isReported: Bool) {
+        var migration = migration(.replaying, [Condition(.catchingUp, status, reason: "Any", message: "both rates")])
+        migration.status.proof = nil
+        migration.spec.sourceRef = LocalReference(name: "orders")
+        let finding = MigrationReport(migration, at: Self.now).finding?.finding
+        #expect((finding?.message.hasSuffix(": both rates") == true) == isReported)
+        #expect((finding?.remedySteps.description.hasPrefix("Reduce the writes to orders") == true) == isReported)
+    }
+
+    @Test(
         "Different data is critical until all differences are accepted",
         arguments: [([], 1, .critical), (["Leases"], 1, .ok), (["Leases"], 2, .critical), (["Users"], 1, .critical)]
             as [([String], Int64, ReportState)])

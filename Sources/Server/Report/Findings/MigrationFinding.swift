@@ -16,11 +16,20 @@ enum MigrationFinding {
         if report.phase == .failed {
             remedy += " If you do not need the migration any more, run \(metadata.command("delete em \(name)"))."
         }
+        let losing: Condition? = migration.status.conditions[.catchingUp].flatMap { $0.status == .false ? $0 : nil }
+        if losing != nil, report.state != .critical { remedy = catchUpRemedy(metadata, report) }
         var finding = Finding(
             .migrationProblem, report.state == .critical ? .critical : .warning,
             "migration \(name) to \(report.destination): \(trouble(of: migration, report, stall))", remedy: remedy)
-        finding.since = stall?.lastTransitionTime
+        finding.since = (stall ?? losing)?.lastTransitionTime
         return finding
+    }
+
+    private static func catchUpRemedy(_ metadata: ObjectMeta, _ report: MigrationReport) -> Remedy {
+        var remedy: Remedy = "Reduce the writes to \(report.source) below the rate that \(report.destination) applies."
+        remedy += " Or give \(report.destination) faster disks, or a faster connection to the controller."
+        remedy += " Then run \(metadata.command("migrate watch \(metadata.name)")) to see the time left."
+        return remedy
     }
 
     /// The report with the cause of its finding, if that is an outage of the source or of the destination.
@@ -47,7 +56,7 @@ enum MigrationFinding {
     /// The conditions that are not met, or else the message of the report.
     private static func trouble(of migration: EtcdMigration, _ report: MigrationReport, _ stall: Condition?) -> String {
         let conditions = migration.status.conditions
-        let types: [ConditionType] = [.proven, .synced, .sourceFrozen, .steady, .wayBack]
+        let types: [ConditionType] = [.proven, .catchingUp, .synced, .sourceFrozen, .steady, .wayBack]
         let unmet: [Condition] = types.compactMap { type in
             // A source that accepts writes is no problem by itself.
             guard let condition = conditions[type], condition.status == .false, condition.reason != "NotFrozen",
