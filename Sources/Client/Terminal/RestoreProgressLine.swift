@@ -45,8 +45,9 @@ extension RestoreProgressLine {
             case .cutOver: 96
             case .completed, .failed, .cancelled, .rolledBack: 100
             }
-        let lag = status.lagRevisions.map { status.phase.isOver ? "" : "; \($0) revisions behind" } ?? ""
         let message = status.message.isEmpty ? "waiting for the controller" : status.presentWork
+        let needsLag: Bool = !status.phase.isOver && !message.contains("revisions behind")
+        let lag: String = status.lagRevisions.map { needsLag ? "; \($0) revisions behind" : "" } ?? ""
         try show(status.phase.rawValue, percent, message + lag)
     }
 }
