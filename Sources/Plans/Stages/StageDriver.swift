@@ -24,7 +24,7 @@ package struct StageDriver<Decider: Stage> {
     private var state: State = .deciding
     /// The state after the effects.
     private var sequel: State = .deciding
-    /// Nil until they are read.
+    /// Nil until they are read, and while the caller has them; facts can be large, so they are moved and not copied.
     private var facts: Decider.Facts?
     /// The effects that are still to be done.
     private var effects: [Decider.Effect] = []
@@ -39,8 +39,9 @@ package struct StageDriver<Decider: Stage> {
             var events: [StepEvent] = []
             switch state {
             case .deciding:
-                guard let facts else { return .read }
-                let step: Step<Decider.Record, Decider.Effect> = Decider.step(record, facts, in: &pass)
+                guard let known = facts.take() else { return .read }
+                let step: Step<Decider.Record, Decider.Effect> = Decider.step(record, known, in: &pass)
+                facts = known
                 effects = step.effects
                 sequel = Self.state(after: step)
                 state = effects.isEmpty ? sequel : .performing
@@ -51,7 +52,7 @@ package struct StageDriver<Decider: Stage> {
                     waiting = step
                 }
             case .performing:
-                if let effect = effects.first, let facts { return .perform(effect, facts) }
+                if let effect = effects.first, let known = facts.take() { return .perform(effect, known) }
                 state = sequel
                 if let step = waiting.take() {
                     record = step.record
@@ -69,10 +70,9 @@ package struct StageDriver<Decider: Stage> {
     }
 
     /// Completes the turn `read` or `perform`.
-    package mutating func take(_ answer: Decider.Facts) {
-        var answer: Decider.Facts = answer
+    package mutating func take(_ answer: consuming Decider.Facts) {
         if case .performing = state { Decider.note(effects.removeFirst(), in: &answer) }
-        facts = answer
+        facts = consume answer
     }
 
     /// Completes the turn `read` or `perform` with an error; the remaining effects are left out.

@@ -1,7 +1,11 @@
+import Store
+
 /// The state of a work queue as a pure value: which keys are waiting, running and timed.
 ///
 /// Each key is stored once, however often it is added. A key that is added while it is running is processed again
 /// afterwards. Each key has at most one timer: the end of a pass sets it, and the start of the next pass clears it.
+///
+/// The loops are created in another module, so the compiler specialises only what is marked here.
 struct WorkQueueState<Key: Hashable & Sendable, Instant: InstantProtocol>: Sendable where Instant.Duration == Duration {
     /// The two queues.
     enum Lane: Sendable {
@@ -60,6 +64,7 @@ struct WorkQueueState<Key: Hashable & Sendable, Instant: InstantProtocol>: Senda
     }
 
     /// Adds `key` to a queue; an urgent key leaves the routine queue.
+    @_specialize(where Key == RecordID, Instant == ContinuousClock.Instant)
     mutating func add(_ key: Key, _ lane: Lane) {
         var entry = entries[key] ?? Entry()
         defer { entries[key] = entry }
@@ -86,6 +91,7 @@ struct WorkQueueState<Key: Hashable & Sendable, Instant: InstantProtocol>: Senda
     }
 
     /// Returns the next key to process; nil if none is ready at `now`.
+    @_specialize(where Key == RecordID, Instant == ContinuousClock.Instant)
     mutating func next(at now: Instant) -> Key? {
         while let key = timers.takeDue(at: now) {
             if var entry = entries[key] {
@@ -113,6 +119,7 @@ struct WorkQueueState<Key: Hashable & Sendable, Instant: InstantProtocol>: Senda
     }
 
     /// Ends the pass over `key`.
+    @_specialize(where Key == RecordID, Instant == ContinuousClock.Instant)
     mutating func finish(_ key: Key, _ disposition: Disposition) {
         guard var entry = entries[key], entry.isRunning else {
             preconditionFailure("\(key) was finished but not running")
