@@ -14,17 +14,17 @@ public struct EtcdBackup: SpecifiedResource {
     @usableFromInline var parts: RecordParts<EtcdBackupSpec, EtcdBackupStatus> = RecordParts()
 
     @inlinable public var metadata: ObjectMeta {
-        _read { yield parts.metadata.content }
+        unsafeAddress { parts.metadata.address }
         _modify { yield &parts.metadata.content }
     }
 
     @inlinable public var spec: EtcdBackupSpec {
-        _read { yield parts.spec.content }
+        unsafeAddress { parts.spec.address }
         _modify { yield &parts.spec.content }
     }
 
     @inlinable public var status: EtcdBackupStatus {
-        _read { yield parts.status.content }
+        unsafeAddress { parts.status.address }
         _modify { yield &parts.status.content }
     }
 

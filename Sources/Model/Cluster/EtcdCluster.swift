@@ -11,17 +11,17 @@ public struct EtcdCluster: SpecifiedResource {
     @usableFromInline var parts: RecordParts<EtcdClusterSpec, EtcdClusterStatus> = RecordParts()
 
     @inlinable public var metadata: ObjectMeta {
-        _read { yield parts.metadata.content }
+        unsafeAddress { parts.metadata.address }
         _modify { yield &parts.metadata.content }
     }
 
     @inlinable public var spec: EtcdClusterSpec {
-        _read { yield parts.spec.content }
+        unsafeAddress { parts.spec.address }
         _modify { yield &parts.spec.content }
     }
 
     @inlinable public var status: EtcdClusterStatus {
-        _read { yield parts.status.content }
+        unsafeAddress { parts.status.address }
         _modify { yield &parts.status.content }
     }
 

@@ -7,30 +7,41 @@ struct Box<Content: Sendable & Equatable>: Sendable, Equatable {
     /// Safe to share: only the single holder of a storage changes it.
     @usableFromInline
     final class Storage: @unchecked Sendable {
-        /// Exclusive access to the box already covers its content.
-        @usableFromInline @exclusivity(unchecked) var content: Content
+        @usableFromInline let address: UnsafeMutablePointer<Content>
 
         @usableFromInline
-        init(_ content: Content) { self.content = content }
+        init(_ content: Content) {
+            address = .allocate(capacity: 1)
+            address.initialize(to: content)
+        }
+
+        deinit {
+            address.deinitialize(count: 1)
+            address.deallocate()
+        }
     }
 
     @usableFromInline var storage: Storage
 
     init(_ content: Content) { storage = Storage(content) }
 
+    /// Only for an `unsafeAddress` accessor of the box's holder, which the compiler keeps alive during the access.
+    ///
+    /// Do not use `_read` instead. Without optimisation, Swift 6.3 yields a copy of a large value and uses it after it
+    /// was freed.
+    @inlinable var address: UnsafePointer<Content> { UnsafePointer(storage.address) }
+
     @inlinable var content: Content {
-        _read { yield storage.content }
+        unsafeAddress { address }
         _modify {
             if !isKnownUniquelyReferenced(&storage) { detach() }
-            yield &storage.content
+            yield &storage.address.pointee
         }
     }
 
     @usableFromInline @inline(never)
-    mutating func detach() { storage = Storage(storage.content) }
+    mutating func detach() { storage = Storage(content) }
 
     @usableFromInline
-    static func == (left: Box, right: Box) -> Bool {
-        left.storage === right.storage || left.storage.content == right.storage.content
-    }
+    static func == (left: Box, right: Box) -> Bool { left.storage === right.storage || left.content == right.content }
 }

@@ -11,17 +11,17 @@ public struct EtcdMigration: SpecifiedResource {
     @usableFromInline var parts: RecordParts<EtcdMigrationSpec, EtcdMigrationStatus> = RecordParts()
 
     @inlinable public var metadata: ObjectMeta {
-        _read { yield parts.metadata.content }
+        unsafeAddress { parts.metadata.address }
         _modify { yield &parts.metadata.content }
     }
 
     @inlinable public var spec: EtcdMigrationSpec {
-        _read { yield parts.spec.content }
+        unsafeAddress { parts.spec.address }
         _modify { yield &parts.spec.content }
     }
 
     @inlinable public var status: EtcdMigrationStatus {
-        _read { yield parts.status.content }
+        unsafeAddress { parts.status.address }
         _modify { yield &parts.status.content }
     }
 

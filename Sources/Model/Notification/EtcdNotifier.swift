@@ -12,17 +12,17 @@ public struct EtcdNotifier: SpecifiedResource {
     @usableFromInline var parts: RecordParts<EtcdNotifierSpec, EtcdNotifierStatus> = RecordParts()
 
     @inlinable public var metadata: ObjectMeta {
-        _read { yield parts.metadata.content }
+        unsafeAddress { parts.metadata.address }
         _modify { yield &parts.metadata.content }
     }
 
     @inlinable public var spec: EtcdNotifierSpec {
-        _read { yield parts.spec.content }
+        unsafeAddress { parts.spec.address }
         _modify { yield &parts.spec.content }
     }
 
     @inlinable public var status: EtcdNotifierStatus {
-        _read { yield parts.status.content }
+        unsafeAddress { parts.status.address }
         _modify { yield &parts.status.content }
     }
 

@@ -10,17 +10,17 @@ public struct EtcdHostPool: SpecifiedResource {
     @usableFromInline var parts: RecordParts<EtcdHostPoolSpec, EtcdHostPoolStatus> = RecordParts()
 
     @inlinable public var metadata: ObjectMeta {
-        _read { yield parts.metadata.content }
+        unsafeAddress { parts.metadata.address }
         _modify { yield &parts.metadata.content }
     }
 
     @inlinable public var spec: EtcdHostPoolSpec {
-        _read { yield parts.spec.content }
+        unsafeAddress { parts.spec.address }
         _modify { yield &parts.spec.content }
     }
 
     @inlinable public var status: EtcdHostPoolStatus {
-        _read { yield parts.status.content }
+        unsafeAddress { parts.status.address }
         _modify { yield &parts.status.content }
     }
 
