@@ -31,6 +31,12 @@ let bytes: [SwiftSetting] =
 /// For all that runs in a service.
 let service: [SwiftSetting] = isQuick ? unoptimised : bytes
 
+/// For the plans, and the modules that inline them.
+///
+/// Swift 6.3 crashes when it removes the copy of a record whose parts are read through their address (`Box`).
+let plans: [SwiftSetting] =
+    service + [.unsafeFlags(["-Xfrontend", "-enable-copy-propagation=false"], .when(configuration: .release))]
+
 /// For the modules on the path of each call through a gateway.
 ///
 /// The checks of exclusive access at run time cost a tenth of its CPU. Debug builds, and so the tests, keep them.
@@ -123,7 +129,7 @@ let package = Package(
             "Fleet/Trends",
             ["Model", "System", "Threads", "Telemetry", "Store", "Etcd", "Inspectors", "ControllerRuntime"]),
         library("Data/Past", ["Model", "System", "Threads", "Etcd", "Archive"]),
-        library("Plans", ["Model", "Inspectors"]),
+        library("Plans", ["Model", "Inspectors"], plans),
 
         // Layer 5: reconciling etcd, and the face to the outside.
         library(
@@ -131,22 +137,23 @@ let package = Package(
             [
                 "Model", "Threads", "Telemetry", "Transport", "Crypto", "Etcd", "Archive", "Hosts", "Observers",
                 "ControllerRuntime", "Plans",
-            ]),
+            ], plans),
         library(
-            "Server/Admission", ["Model", "Store", "Archive", "Hosts", "Inspectors", "Observers", "Plans", "Members"]),
+            "Server/Admission", ["Model", "Store", "Archive", "Hosts", "Inspectors", "Observers", "Plans", "Members"],
+            plans),
         library(
             "Server/Services",
             [
                 "Model", "System", "Threads", "Telemetry", "Crypto", "Store", "Etcd", "Archive", "Hosts", "Observers",
                 "ControllerRuntime", "Plans", "Members", "Past", "Kubernetes", "KeyRestore", "Inspectors",
-            ]),
+            ], plans),
         library(
             "Controller",
             [
                 "Model", "System", "Threads", "Telemetry", "Transport", "Crypto", "Store", "Etcd", "Archive",
                 "Replication", "Hosts", "Inspectors", "Observers", "Report", "ControllerRuntime", "Plans", "Members",
                 "Admission", "Services", "Past", "Traffic", "Trends", "Pods",
-            ]),
+            ], plans),
         library(
             "Server/API",
             [
@@ -171,7 +178,7 @@ let package = Package(
                 "Hosts", "Inspectors", "ControllerRuntime", "Members", "Admission", "Services", "Controller", "API",
                 "Client", "Build", "CPlatform", "KeyRestore", "Gateway", "System", "Threads", "Trends", "Plans",
                 "CMalloc",
-            ], swiftSettings: service),
+            ], swiftSettings: plans),
 
         // Programs that compare with stock tools; scripts/bench runs them.
         .executableTarget(
