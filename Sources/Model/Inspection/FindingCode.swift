@@ -198,6 +198,12 @@ public struct FindingCode: OpenName {
     public static let recordsFull: FindingCode = "RecordsFull"
     /// The etcd with the records is close to its quota.
     public static let recordsNearlyFull: FindingCode = "RecordsNearlyFull"
+    /// The last attempt to back up the controller's records and keys has failed.
+    public static let selfBackupFailing: FindingCode = "SelfBackupFailing"
+    /// The backup of the controller's records and keys is late, for example because its storage hangs.
+    public static let selfBackupOverdue: FindingCode = "SelfBackupOverdue"
+    /// A restored controller leaves a record alone, because its work may have ended after the controller's backup.
+    public static let recordHeld: FindingCode = "RecordHeld"
     /// Members run or have data on a machine, but no record exists for them.
     public static let orphanMembers: FindingCode = "OrphanMembers"
     /// The files of the API's certificate or of a client authority cannot be used.

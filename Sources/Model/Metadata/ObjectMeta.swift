@@ -1,5 +1,8 @@
 /// The metadata of a record (Kubernetes' `ObjectMeta`).
 public struct ObjectMeta: Structure {
+    /// The annotation of a restored record that gets no pass until a person removes it; its value is the reason.
+    package static let heldKey: String = "lodestone.dev/held"
+
     public var name = ""
     /// A prefix to which the server appends a random suffix when `name` is empty.
     public var generateName: String?

@@ -7,6 +7,8 @@ public struct Secret: Resource {
         hasStatus: false, isConfidential: true)
     /// The annotation that, set to `false`, allows deletion of a Secret that other records need.
     public static let deletionProtection = "lodestone.dev/deletion-protection"
+    /// The text in place of each value, for users without the right to reveal it.
+    package static let mask: String = "(masked: needs the right to reveal)"
     public var metadata = ObjectMeta()
     /// The values, in base64.
     public var data: [String: String] = [:]
@@ -62,6 +64,9 @@ public struct Secret: Resource {
         let text = data[key] ?? Self.otherNames[key]?.compactMap { data[$0] }.first { !$0.isEmpty }
         return text.flatMap { Base64.decode($0) }
     }
+
+    /// Whether the API has hidden the values from the user who read this Secret.
+    package var isMasked: Bool { data.values.contains(Base64.encode(Array(Self.mask.utf8))) }
 
     /// A value as text; nil if it is missing or not UTF-8.
     public func text(_ key: String) -> String? {

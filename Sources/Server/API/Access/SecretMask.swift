@@ -15,7 +15,7 @@ enum SecretMask {
     /// It is the same for every value, so it reveals nothing, not even the length.
     static let mask = Base64.encode(Array(text.utf8))
     /// The mask decoded, in the length that `kubectl describe` shows.
-    private static let text = "(masked: needs the right to reveal)"
+    private static let text: String = Secret.mask
     private static let annotation = "kubectl.kubernetes.io/last-applied-configuration"
 
     /// Masks the values of a Secret, also in the annotation in which `kubectl apply` stores its last configuration.
