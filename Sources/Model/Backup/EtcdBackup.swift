@@ -202,6 +202,7 @@ public struct BackupPolicy: Structure {
     /// The change log; if given, every change between backups is stored.
     public var log: ChangeLogPolicy?
     public var drill: DrillPolicy?
+    public var nodeFiles: NodeFilePolicy?
     public var suspend = false
 
     public init() {}
@@ -236,6 +237,10 @@ public struct BackupPolicy: Structure {
             "When trial restores of the newest backup are made. The first one runs as soon as a good backup "
                 + "exists, and one runs at a time in the whole fleet. A passed one is valid for two intervals, or 30 "
                 + "days without a schedule; then the report warns (DrillOverdue)."),
+        Field(
+            "nodeFiles", \.nodeFiles,
+            "The certificate authorities, keys, encryption configuration and token of Kubernetes' control-plane nodes. "
+                + "If given, each backup contains them. This needs encryption."),
         Field("suspend", \.suspend, "Whether scheduled backups are suspended."),
     ]
 
@@ -249,6 +254,12 @@ public struct BackupPolicy: Structure {
         }
         if interval == nil, schedule == nil {
             problems.append(FieldProblem(path, .required, "must have an interval or a schedule"))
+        }
+        if nodeFiles != nil, encryption == nil {
+            problems.append(
+                FieldProblem(
+                    path.appending("encryption"), .required,
+                    "must be given with nodeFiles, because these files contain the keys of Kubernetes"))
         }
         if let interval, jitter > interval {
             problems.append(

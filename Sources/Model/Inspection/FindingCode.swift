@@ -139,6 +139,10 @@ public struct FindingCode: OpenName {
     public static let backupLost: FindingCode = "BackupLost"
     /// Backups cannot be read, because their Secret does not contain their key.
     public static let backupKeyMissing: FindingCode = "BackupKeyMissing"
+    /// The newest backup lacks the files of the control-plane nodes, although `spec.backup.nodeFiles` asks for them.
+    public static let nodeFilesMissing: FindingCode = "NodeFilesMissing"
+    /// The data of the newest backup needs an encryption key, a token or an authority that its node files lack.
+    public static let nodeFilesOutdated: FindingCode = "NodeFilesOutdated"
     /// The storage refuses to delete backups that retention or a user has deleted.
     public static let backupDeletionRefused: FindingCode = "BackupDeletionRefused"
     /// The newest backup is of a member whose data differed from the others.

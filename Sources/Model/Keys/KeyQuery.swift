@@ -18,6 +18,8 @@ public struct KeyQuery: Sendable, Equatable {
     public var delimiter: UInt8?
     /// Whether the history continues in backups and the change log.
     public var readsLog: Bool = false
+    /// Whether a whole state comes with the files of the control-plane nodes.
+    public var includesNodeFiles: Bool = false
 
     /// Selects all keys of no cluster.
     public init() {}

@@ -19,6 +19,8 @@ public struct ConditionType: OpenName {
     public static let removed: ConditionType = "Removed"
     /// Every change between backups is stored.
     public static let logged: ConditionType = "Logged"
+    /// The backup contains the files of the control-plane nodes, and they fit its data.
+    public static let nodeFilesFit: ConditionType = "NodeFilesFit"
     /// All members hold the same data.
     public static let consistent: ConditionType = "Consistent"
     /// The cluster was restored, and its data matches the backup.

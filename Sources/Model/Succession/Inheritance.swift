@@ -30,7 +30,15 @@ public enum Inheritance {
         ("tuning", .inherited(takeTuning)),
         ("learners", .inherited { $0.learners = $0.learners ?? $1.learners }),
         ("restore", .own),
-        ("backup", .inherited { $0.backup = $0.backup ?? $1.backup }),
+        (
+            "backup",
+            .inherited {
+                guard $0.backup == nil else { return }
+                $0.backup = $1.backup
+                // These files start the members of the source, and only an import can renew them.
+                $0.backup?.nodeFiles = nil
+            }
+        ),
         ("inspections", .inherited { if $0.inspections == InspectionSwitches() { $0.inspections = $1.inspections } }),
         ("repair", .inherited { if $0.repair == .automatic { $0.repair = $1.repair } }),
         ("maintenance", .inherited { $0.maintenance = $0.maintenance ?? $1.maintenance }),
