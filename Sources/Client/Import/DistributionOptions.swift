@@ -30,12 +30,18 @@ struct DistributionOptions: Sendable {
         return "\"\(root == nil ? "--manifest" : "--root")\" needs one of \(all)"
     }
 
+    /// The places of the distribution's files; nil if none is named.
+    func layout(in session: Session) -> NodeLayout? {
+        guard isGiven else { return nil }
+        let root: String = (root.map(session.path) ?? "").split(separator: "/").map { "/\($0)" }.joined()
+        return NodeLayout(distribution: isKubeadm ? "kubeadm" : isK3s ? "k3s" : "rke2", files: NodeFiles(root: root))
+    }
+
     /// Reads the files of the distribution; nil if none is named.
     ///
     /// - Throws: `CommandFailure` if they name no etcd or cannot be read.
     func read(in session: Session) throws(CommandFailure) -> DistributionEtcd? {
-        guard isGiven else { return nil }
-        let files = NodeFiles(root: (root.map(session.path) ?? "").split(separator: "/").map { "/\($0)" }.joined())
+        guard let files = layout(in: session)?.files else { return nil }
         let manifest = manifest.map(session.path)
         if isKubeadm { return try KubeadmReader(files: files).read(manifest: manifest) }
         return try RancherReader(program: isK3s ? "k3s" : "rke2", files: files).read(manifest: manifest)

@@ -1,3 +1,4 @@
+import Archive
 import Inspectors
 import Manifests
 import Model
@@ -10,6 +11,7 @@ struct ImportCommand: Command {
     var members: MemberOptions = MemberOptions()
     var kubernetes: KubernetesOptions = KubernetesOptions()
     var protection: ProtectionOptions = ProtectionOptions()
+    var keepsNodeFiles: Bool = false
     var isDryRun: Bool = false
     var waits: Bool = true
     var timeout: Duration = .seconds(3600)
@@ -25,13 +27,15 @@ struct ImportCommand: Command {
 
         \(MemberOptions.discussion)
 
-        k3s and RKE2 cannot use a backup without their server token, which is not in etcd. The command compares the
-        token with the data and names its file. Keep a copy of that file on another machine.
+        Kubernetes also needs files that are not in etcd: certificate authorities, the keys of service accounts, the
+        encryption configuration, and the server token of k3s and RKE2. With --node-files, the command copies them into
+        the Secret NAME-node-files, and each backup contains them, encrypted. Run it on each control-plane node, and
+        again after these files change. Without the option, keep a copy of the files on another machine.
 
         \(KubernetesOptions.discussion)
 
-        The record gets the addresses that the members advertise, so the controller can run on another machine. Import
-        a cluster once, on any one of its nodes.
+        The record gets the addresses that the members advertise, so the controller can run on another machine.
+        Without --node-files, one import on any node is enough.
 
         You can run the command again, for example after the certificates were renewed. It then updates the Secret and
         the addresses, and changes only those backup settings that you give. It refuses a name that belongs to another
@@ -48,6 +52,9 @@ struct ImportCommand: Command {
         + ProtectionOptions.options.map { $0.within(\.protection) } + own
         + ConnectionOptions.options.map { $0.within(\.connection) }
     private static let own: [CommandOption<ImportCommand>] = [
+        CommandOption(
+            "node-files", \.keepsNodeFiles,
+            "Keep this node's authorities, keys and token in the encrypted backups; --node-files=false ends that"),
         CommandOption("dry-run", \.isDryRun, "Print the manifests, with the credentials; needs no controller"),
         CommandOption("wait", \.waits, "Wait for the first backup; --wait=false returns when the records exist"),
         CommandOption("timeout", \.timeout, "Maximum time to wait for the first backup"),
@@ -56,6 +63,9 @@ struct ImportCommand: Command {
     ]
     static let examples: [CommandExample] = [
         CommandExample("lodestone import prod --kubeadm", "Import the etcd of this control-plane node, as root."),
+        CommandExample(
+            "lodestone import prod --kubeadm --node-files --encryption-secret backup-keys",
+            "Also keep all that a restore on a new machine needs."),
         CommandExample(
             "lodestone import edge --k3s --s3-endpoint https://s3.example.com --s3-bucket etcd --s3-secret s3",
             "Import the etcd of k3s, with backups in a bucket."),
@@ -70,7 +80,11 @@ struct ImportCommand: Command {
     static let exitCodes: [ExitCode] = [.unreachable, .timedOut]
 
     func complaint() -> String? {
-        members.complaint() ?? kubernetes.complaint(besides: members.distribution) ?? protection.storage.complaint
+        if keepsNodeFiles, !members.distribution.isGiven {
+            return "\"--node-files\" needs one of \"--kubeadm\", \"--k3s\" and \"--rke2\""
+        }
+        return members.complaint() ?? kubernetes.complaint(besides: members.distribution)
+            ?? protection.storage.complaint
     }
 
     func run(in session: Session) async throws -> ExitCode {
@@ -79,14 +93,17 @@ struct ImportCommand: Command {
         if isDryRun { return try await printManifests(members, target, in: session) }
         let connection = try await connection.connect(in: session)
         let health = try await check(target, in: session)
-        try await TokenCheck(server: members.installed?.server, target: target).run(in: session, makesBackups: true)
+        let query: RecordQuery = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
+        let existing: EtcdCluster? = try await connection.client.find(query).map { try EtcdCluster(answer: $0) }
+        let node: NodeFileImport = try await readNode(members, target, existing: existing?.spec.backup, in: session)
         let isOnNode = (try? Endpoint(url: connection.client.server).isOnLoopback) ?? false
         let plan = plan(members, target, health, namespace: connection.namespace, isOnNode: isOnNode)
-        var writer = ImportWriter(plan: plan, connection: connection) { [output] in
+        var writer = ImportWriter(plan: plan, connection: connection, nodeFiles: node.secret(of: plan.metadata)) {
+            [output] in
             try session.console.state($0, besides: output)
         }
         do {
-            let stored = try await writer.write { fill(&$0, by: plan, in: session) }
+            let stored = try await writer.write(over: existing) { fill(&$0, by: plan, node, in: session) }
             for warning in try await warnings(stored, health, connection, isOnNode: isOnNode) {
                 try session.warnOnce(warning)
             }
@@ -99,7 +116,7 @@ struct ImportCommand: Command {
             let follower = ImportFollower(
                 connection: connection, clusterID: plan.clusterID, isServing: !health.servingMembers.isEmpty,
                 timeout: timeout)
-            try await follow(stored, after: writer.formerPolicy, with: follower, in: session)
+            try await follow(stored, after: writer, with: follower, in: session)
         } catch {
             throw try unfinished(error, writer, in: session)
         }
@@ -120,6 +137,17 @@ struct ImportCommand: Command {
         let search = KubernetesSearch(options: kubernetes, reader: reader, session: session)
         let etcd = try await search.find(completing: members)
         return (etcd.members, try etcd.target(in: session, command: Self.name))
+    }
+
+    /// Reads the files of this node if the backups are to contain them, and checks its token.
+    private func readNode(
+        _ members: MemberOptions, _ target: ClusterTarget, existing: BackupPolicy?, in session: Session
+    ) async throws -> NodeFileImport {
+        let node: NodeFileImport = try NodeFileImport(self, members, existing: existing, in: session)
+        try await TokenCheck(server: members.installed?.server, target: target).run(
+            in: session, makesBackups: node.set == nil)
+        try node.announce(in: session)
+        return node
     }
 
     /// Probes the members.
@@ -182,9 +210,10 @@ struct ImportCommand: Command {
             clusterID: health?.clusterID?.text ?? "")
     }
 
-    private func fill(_ record: inout EtcdCluster, by plan: ImportPlan, in session: Session) {
+    private func fill(_ record: inout EtcdCluster, by plan: ImportPlan, _ node: NodeFileImport, in session: Session) {
         plan.connect(&record)
         record.spec.backup = protection.policy(changing: record.spec.backup, given: session.givenOptions)
+        node.fill(&record.spec.backup)
     }
 
     private func printManifests(
@@ -196,20 +225,21 @@ struct ImportCommand: Command {
         } catch let failure as CommandFailure {
             for line in failure.description.split(separator: "\n") { try session.warnOnce(String(line)) }
         }
-        try await TokenCheck(server: members.installed?.server, target: target).run(in: session, makesBackups: true)
+        let node: NodeFileImport = try await readNode(members, target, existing: nil, in: session)
         let plan = plan(members, target, health, namespace: connection.namespace ?? "default", isOnNode: true)
         var record = EtcdCluster()
         record.metadata = plan.metadata
-        fill(&record, by: plan, in: session)
+        fill(&record, by: plan, node, in: session)
         _ = try EtcdCluster(document: record.manifest)
-        var documents = [plan.secret?.document, record.manifest].compactMap(\.self)
+        var documents = [plan.secret?.document, node.secret(of: plan.metadata)?.document, record.manifest].compactMap(
+            \.self)
         // Without a namespace, `apply` uses that of its context.
         for index in documents.indices where connection.namespace == nil {
             documents[index]["metadata"]?["namespace"] = nil
         }
         try session.console.write(
             output == .json ? output.text(of: .list(of: documents)) : documents.map(\.yaml).joined(separator: "---\n"))
-        if target.tls?.clientKey != nil || target.credentials != nil {
+        if target.tls?.clientKey != nil || target.credentials != nil || node.set != nil {
             try session.console.note("the Secret gives access to all data of the cluster; keep this output private")
         }
         return .success
@@ -248,10 +278,12 @@ struct ImportCommand: Command {
     }
 
     private func follow(
-        _ stored: EtcdCluster, after former: BackupPolicy?, with follower: ImportFollower, in session: Session
+        _ stored: EtcdCluster, after writer: ImportWriter, with follower: ImportFollower, in session: Session
     ) async throws {
         let reached = try await follower.reach(stored)
-        let needsRequest = ImportFollower.needsRequest(stored, after: former)
+        let needsRequest =
+            ImportFollower.needsRequest(stored, after: writer.formerPolicy)
+            || writer.hasNewNodeFiles && stored.status.backup?.lastSuccessTime != nil
         if needsRequest || reached.status.backup?.lastSuccessTime == nil {
             try session.console.note("waiting for the backup")
         }
@@ -267,6 +299,7 @@ struct ImportCommand: Command {
         try session.console.state(
             "etcdbackup/\(backup.metadata.name) holds revision \(status.revision ?? 0): \(status.location)",
             besides: output)
+        if let files = status.conditions[.nodeFilesFit], files.status != .true { try session.warnOnce(files.message) }
         try await follower.settle(cluster) {
             try session.console.note("waiting for the change log and the inspections")
         }

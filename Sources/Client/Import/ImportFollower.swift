@@ -72,6 +72,7 @@ struct ImportFollower: Sendable {
         guard status.failures == 0 else { return true }
         guard !status.lastBackup.isEmpty else { return cluster.spec.paused || policy?.suspend == true }
         return former?.storage != policy?.storage || former?.encryption != policy?.encryption
+            || former?.nodeFiles == nil && policy?.nodeFiles != nil
     }
 
     /// Waits for the first scheduled backup, and returns the newest good one.

@@ -106,8 +106,8 @@ struct ImportPlan: Sendable {
     /// Why an existing Secret must not be replaced; nil if `import` has made it for this record.
     func objection(to existing: Secret) -> String? {
         guard existing.metadata.labels[Self.secretLabel] != metadata.name else { return nil }
-        return "Secret \"\(secretName)\" exists and was not made by \"lodestone import\"; choose another name for the "
-            + "cluster"
+        return "Secret \"\(existing.metadata.name)\" exists and was not made by \"lodestone import\"; choose another "
+            + "name for the cluster"
     }
 
     /// Hosts and ports, which stay when a cluster gets TLS.

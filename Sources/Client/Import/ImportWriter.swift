@@ -4,6 +4,8 @@ import Model
 struct ImportWriter {
     let plan: ImportPlan
     let connection: Connection
+    /// The Secret with the files of this node; nil if the backups are not to contain them.
+    let nodeFiles: Secret?
     /// Shows what was done to one record.
     let show: (String) throws -> Void
     /// The records that are known to exist, as commands name them.
@@ -12,6 +14,8 @@ struct ImportWriter {
     private(set) var isRepeated: Bool = false
     /// The backup policy that the record had before; nil for a new record.
     private(set) var formerPolicy: BackupPolicy?
+    /// Whether the files of this node differ from those that the controller had.
+    private(set) var hasNewNodeFiles: Bool = false
 
     private var query: RecordQuery {
         RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: plan.metadata.name)
@@ -21,11 +25,13 @@ struct ImportWriter {
     ///
     /// The controller checks the record before the Secret is written, so a refusal leaves nothing behind.
     ///
-    /// - Parameter change: Fills in a new or an existing record.
+    /// - Parameters:
+    ///   - existing: The record with this name; nil if there is none.
+    ///   - change: Fills in a new or an existing record.
     /// - Returns: The stored record.
     /// - Throws: `CommandFailure` if an existing record is in the way, and `APIError`.
-    mutating func write(_ change: (inout EtcdCluster) -> Void) async throws -> EtcdCluster {
-        let existing = try await connection.client.find(query).map { try EtcdCluster(answer: $0) }
+    mutating func write(over existing: EtcdCluster?, _ change: (inout EtcdCluster) -> Void) async throws -> EtcdCluster
+    {
         (isRepeated, formerPolicy) = (existing != nil, existing?.spec.backup)
         let checked = try await store(existing, change, dryRun: true)
         if let name = checked.spec.backup?.encryption?.secretRef.name { try await demand(name, "--encryption-secret") }
@@ -35,6 +41,7 @@ struct ImportWriter {
             if let name = credentials?.name, !name.isEmpty { try await demand(name, "--s3-secret") }
         }
         if let secret = plan.secret { try await write(secret) }
+        if let nodeFiles { hasNewNodeFiles = try await write(nodeFiles, keepsOtherEntries: true) }
         let stored = try await store(existing, change, dryRun: false)
         try done("etcdcluster/\(plan.metadata.name)", isNew: existing == nil, isChanged: existing?.spec != stored.spec)
         return stored
@@ -66,19 +73,28 @@ struct ImportWriter {
             "\"\(option)\": Secret \"\(name)\" does not exist in namespace \(connection.namespace); create it first")
     }
 
-    private mutating func write(_ secret: Secret) async throws {
+    /// Creates or updates a Secret, and returns whether that has changed it.
+    @discardableResult
+    private mutating func write(_ secret: Secret, keepsOtherEntries: Bool = false) async throws -> Bool {
         let name = secret.metadata.name
         let query = RecordQuery(Secret.kind, namespace: connection.namespace, name: name)
         guard var found = try await connection.client.find(query) else {
             _ = try await connection.client.create(secret.document, query)
-            return try done("secret/\(name)", isNew: true, isChanged: true)
+            try done("secret/\(name)", isNew: true, isChanged: true)
+            return true
         }
         // The values are masked for users who may write Secrets but not read them.
+        let former: Value? = found["data"]
         found["data"] = secret.document["data"]
         if let objection = plan.objection(to: try Secret(answer: found)) { throw CommandFailure(objection) }
+        // A mask that is written back keeps its value.
+        for (entry, value) in former?.members ?? [:] where keepsOtherEntries && secret.data[entry] == nil {
+            found["data"]?[entry] = value
+        }
         let stored = try await connection.client.replace(found, query)
         let versions = [found, stored].map { $0[path: "metadata", "resourceVersion"] }
         try done("secret/\(name)", isNew: false, isChanged: versions[0] != versions[1])
+        return versions[0] != versions[1]
     }
 
     private mutating func done(_ record: String, isNew: Bool, isChanged: Bool) throws {

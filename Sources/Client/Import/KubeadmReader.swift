@@ -6,15 +6,13 @@ import Model
 struct KubeadmReader: Sendable {
     let files: NodeFiles
 
-    private static let manifests: String = "/etc/kubernetes/manifests"
-
     /// Reads the manifest of etcd or, if the node has none, that of kube-apiserver, which names an external etcd.
     ///
     /// - Parameter manifest: The manifest to read instead.
     /// - Returns: The etcd.
     /// - Throws: `CommandFailure` if no manifest names an etcd, or if a file cannot be read.
     func read(manifest: String?) throws(CommandFailure) -> DistributionEtcd {
-        let usual = ["etcd", "kube-apiserver"].map { files.path("\(Self.manifests)/\($0).yaml") }
+        let usual = ["etcd", "kube-apiserver"].map { files.path("\(NodeLayout.manifests)/\($0).yaml") }
         for file in manifest.map({ [$0] }) ?? usual {
             guard let document = try files.document(file) else { continue }
             guard let pod = StaticPod(document) else {
@@ -24,7 +22,7 @@ struct KubeadmReader: Sendable {
         }
         if let manifest { throw CommandFailure("\"--manifest\": \(manifest.inert) does not exist") }
         throw CommandFailure(
-            "\(files.path(Self.manifests).inert) has neither etcd.yaml nor kube-apiserver.yaml; run the command on a "
+            "\(files.path(NodeLayout.manifests).inert) has neither etcd.yaml nor kube-apiserver.yaml; run the command on a "
                 + "control-plane node, or name the manifest with --manifest FILE")
     }
 

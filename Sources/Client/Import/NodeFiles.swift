@@ -62,5 +62,10 @@ struct NodeFiles: Sendable {
         return pair
     }
 
+    /// The name of this machine.
+    static var hostName: String {
+        String(decoding: (try? File.read("/proc/sys/kernel/hostname")) ?? [], as: UTF8.self).trimmed
+    }
+
     static func directory(of file: String) -> String { String(file[..<(file.lastIndex(of: "/") ?? file.startIndex)]) }
 }

@@ -1,3 +1,4 @@
+import Archive
 import Crypto
 import Model
 
@@ -16,7 +17,7 @@ struct RancherServer: Sendable, Equatable {
     private let tokenKey: String?
 
     /// The prefix of the key with the encrypted data.
-    static let keyPrefix: String = "/bootstrap/"
+    static let keyPrefix: String = NodeFileNeeds.tokenPrefix
     /// The file in etcd's directory that marks a removed member.
     static let tombstone: String = "tombstone"
     /// The place of etcd's directory below that of the server.
@@ -67,14 +68,16 @@ struct RancherServer: Sendable, Equatable {
     private var name: String { program == "k3s" ? "k3s" : "RKE2" }
     private var service: String { program == "k3s" ? "k3s" : "rke2-server" }
 
+    /// The keys whose data the server can decrypt; it encrypts that of old releases, which used no token, again.
+    var readableKeys: [String] { tokenKey.map { [$0, Self.key(of: "")] } ?? [] }
+
     /// Why the server cannot use data that has these keys below the prefix; nil if it can.
     func tokenProblem(with keys: [String]) -> String? {
         guard !keys.isEmpty else { return nil }
-        guard let tokenKey else {
+        guard tokenKey != nil else {
             return "the server token is missing: \(tokenFile.inert) does not exist, is empty or cannot be read"
         }
-        // The server encrypts data of old releases, which used no token, again.
-        guard !keys.contains(tokenKey), !keys.contains(Self.key(of: "")) else { return nil }
+        guard !readableKeys.contains(where: keys.contains) else { return nil }
         return "the data is encrypted with another server token than that in \(tokenFile.inert)"
     }
 

@@ -10,6 +10,10 @@ struct RancherSettings: Sendable {
 
     private let program: String
     private var settings: [String: Setting] = [:]
+    /// The paths of the files on this machine; the first may not exist.
+    let files: [String]
+    /// The flags for kube-apiserver, each as `NAME=VALUE`.
+    private(set) var apiServerArguments: [String] = []
 
     /// Reads the files; a later value replaces an earlier one (`pkg/configfilearg` of k3s).
     ///
@@ -20,8 +24,13 @@ struct RancherSettings: Sendable {
         let others = try files.names(in: "\(main).d").filter { name in
             [".yaml", ".yml"].contains { name.lowercased().hasSuffix($0) }
         }
-        for file in [main] + others.map({ "\(main).d/\($0)" }) {
+        self.files = [main] + others.map { "\(main).d/\($0)" }
+        for file in self.files {
             for (name, value) in try files.document(file)?.members ?? [:] {
+                if name == "kube-apiserver-arg" { apiServerArguments = [] }
+                if name.hasPrefix("kube-apiserver-arg") {
+                    apiServerArguments += (value.array ?? [value]).compactMap(\.string)
+                }
                 // `NAME+` and lists repeat a flag, and of a flag with one value the last one counts.
                 let last = value.array?.last ?? value
                 let text = last.string ?? last.integer.map { "\($0)" } ?? ""

@@ -79,8 +79,8 @@ final class DataDirectory: Sendable {
         let held = try lockDatabase()
         defer { withExtendedLifetime(held) {} }
         // The tombstone goes first, so that it never stands beside the restored data.
-        _ = try setAside(tombstone, at: now)
-        let kept = try setAside(member, at: now)
+        _ = try FormerFile.setAside(tombstone, at: now)
+        let kept = try FormerFile.setAside(member, at: now)
         do {
             try Files<FileError>.rename(draft, to: member)
         } catch {
@@ -88,16 +88,6 @@ final class DataDirectory: Sendable {
             throw CommandFailure("\(error)\(former); make sure that etcd is stopped, and run the command again")
         }
         return kept
-    }
-
-    /// Gives a file a name with the time, and returns it; nil if the file does not exist.
-    private func setAside(_ file: String, at now: Timestamp) throws(FileError) -> String? {
-        var status = stat()
-        guard lstat(file, &status) == 0 else { return nil }
-        let name = "\(file).before-\(now.wholeSeconds.description.filter(\.isNumber))"
-        let free = (1...).lazy.map { $0 == 1 ? name : "\(name)-\($0)" }.first { !InputFile.exists($0) } ?? name
-        try Files<FileError>.move(file, to: free)
-        return free
     }
 
     /// Takes the lock that etcd holds on its database while it runs, also in a container; nil if there is no database.

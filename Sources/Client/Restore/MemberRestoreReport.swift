@@ -16,6 +16,8 @@ struct MemberRestoreReport {
     let tokenProblem: String?
     /// Whether the directory had the tombstone of a removed member.
     let hadTombstone: Bool
+    /// The node files; nil if none were restored.
+    let files: NodeFileReport?
 
     func show(directory: String, kept: String?, _ session: Session) throws {
         let (console, id) = (session.console, outcome.cluster.id.text)
@@ -24,18 +26,21 @@ struct MemberRestoreReport {
             "member": .string(restore.name), "clusterID": .string(id), "backup": .string(plan.backup.name),
             "revision": .integer(plan.revision), "raisedRevision": .integer(plan.revision + outcome.bump),
             "dataDirectory": .string(directory), "formerData": kept.map { Value.string($0) } ?? Value.null,
+            "nodeFiles": files?.document ?? Value.null,
         ])
         let rows: [(String, String)] = [
             ("Member", restore.name), ("Members", MemberChoice.list(restore.members)), ("Cluster ID", id),
             ("Backup", plan.backup.name), ("Revision", "\(plan.revision)\(raised)"),
             ("Keys", "\(restore.summary.liveKeys)"), ("Written", "\(directory)/member"), ("Former data", kept ?? ""),
             ("Tombstone", hadTombstone ? "renamed, so that the server keeps the restored data" : ""),
+            ("Node files", files?.summary ?? unusedFiles),
         ]
         for (name, text) in rows where !text.isEmpty {
             try console.print(console.paint(.dim, name + String(repeating: " ", count: 13 - name.count)) + text)
         }
         if let warning = plan.warning { try session.warnOnce(warning) }
         if let tokenProblem { try session.warnOnce(tokenProblem) }
+        try files?.warn(in: session)
         let others = restore.members.map(\.name).filter { $0 != restore.name }.sorted()
         if let record, record.status.incarnation == id, !others.isEmpty {
             return try console.print("\nOther members were restored in the same way. \(start(isAlone: true))")
@@ -57,9 +62,14 @@ struct MemberRestoreReport {
         try console.print("Then run \(confirmation), so that the record accepts the restored cluster.")
     }
 
+    private var unusedFiles: String {
+        guard plan.backup.nodeFiles != nil, !command.distribution.isGiven else { return "" }
+        return "not written; for them, run the command with --only-node-files and --kubeadm, --k3s or --rke2"
+    }
+
     private func start(isAlone: Bool) -> String {
         server?.startSteps(tokenProblem: tokenProblem, isAlone: isAlone).joined(separator: "\n")
-            ?? "Start etcd with its usual flags\(isAlone ? "" : " on all members")."
+            ?? files?.start ?? "Start etcd with its usual flags\(isAlone ? "" : " on all members")."
     }
 
     /// The command that gives another member the same data and cluster ID at any later time.
@@ -67,7 +77,7 @@ struct MemberRestoreReport {
         let owner = owner.map { ["--owner", $0] } ?? []
         let own: ShellCommand =
             "--member \(member) --data-dir \(directory) \(owner) --initial-cluster \(MemberChoice.list(restore.members))"
-        let state = plan.arguments(bump: outcome.bump)
+        let state = plan.arguments(bump: outcome.bump) + (files?.restore.arguments ?? [])
         if let record { return record.metadata.command("restore member \(record.metadata.name) \(own) \(state)") }
         let from = plan.location.isEmpty ? command.location ?? "" : plan.location
         return "lodestone restore member --from \(from) \(command.source.accessArguments) \(own) \(state)"

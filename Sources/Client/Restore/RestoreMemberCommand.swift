@@ -17,11 +17,20 @@ struct RestoreMemberCommand: Command {
     var owner: FileOwner?
     var isDryRun: Bool = false
     var distribution: DistributionOptions = DistributionOptions()
+    var nodeFiles: NodeFileOptions = NodeFileOptions()
     var source: StateOptions = StateOptions()
     /// The peer URLs in the files of the distribution.
     private var peerURLs: [String] = []
-    /// The server of k3s or RKE2 that runs the member.
-    private var server: RancherServer?
+    /// The node files of the backup; nil if none are to be written.
+    private var files: NodeFileRestore?
+
+    /// The sources of a state; a snapshot file has none of them.
+    private struct OpenState {
+        var data: StatePart.Feed?
+        var nodeFiles: StatePart.Feed?
+        /// The record, if the state comes through the controller.
+        var record: EtcdCluster?
+    }
 
     static let name: String = "restore member"
     static let summary: String = "Write the data directory of a member on this machine from a point in time"
@@ -36,6 +45,11 @@ struct RestoreMemberCommand: Command {
         directory. The former one stays as "member.before-TIME". The command refuses while an etcd uses the directory.
         The revision is raised and all history is compacted, so that watchers and the caches of Kubernetes read
         everything again. Alarms are removed. Users and roles are those of the backup.
+
+        If the cluster was imported with --node-files, then --kubeadm, --k3s and --rke2 also write the missing files of
+        the node, so the command works on an erased machine. A file that differs stays; with --node-files replace, it is
+        kept as "NAME.before-TIME". Files outside the directories of the distribution need --allow-path. The controller
+        sends node files only to users with the rights "get" and "reveal" on secrets.
 
         The cluster gets a new ID, which follows from the data, the revision and the members. Members that were restored
         to different states do not form a cluster. The command prints the exact commands for the other members. To
@@ -71,6 +85,7 @@ struct RestoreMemberCommand: Command {
     ]
     static let options: [CommandOption<RestoreMemberCommand>] =
         own + DistributionOptions.options.map { $0.within(\RestoreMemberCommand.distribution) }
+        + NodeFileOptions.options.map { $0.within(\RestoreMemberCommand.nodeFiles) }
         + StateOptions.options.map { $0.within(\RestoreMemberCommand.source) }
     static let examples: [CommandExample] = [
         CommandExample(
@@ -82,12 +97,15 @@ struct RestoreMemberCommand: Command {
         CommandExample(
             "lodestone restore member --from /mnt/backups/default/prod --key-file keys.yaml --data-dir /var/lib/etcd",
             "Restore from encrypted backups, without a controller."),
+        CommandExample(
+            "lodestone restore member --kubeadm --from /mnt/backups/default/prod --key-file keys.yaml",
+            "Restore an erased node with its certificates, keys and manifests."),
     ]
     static let exitCodes: [ExitCode] = [.findings, .unreachable]
 
     func complaint() -> String? {
         if cluster == nil, location == nil { return "name the cluster, or the location of its backups with \"--from\"" }
-        if let complaint = distribution.complaint { return complaint }
+        if let complaint = distribution.complaint ?? nodeFiles.complaint(with: distribution) { return complaint }
         if dataDirectory == nil, !distribution.isGiven {
             return "name the data directory of etcd with \"--data-dir\", or find it with \"--kubeadm\""
         }
@@ -105,27 +123,61 @@ struct RestoreMemberCommand: Command {
     func run(in session: Session) async throws -> ExitCode {
         let engine = HTTPEngine()
         defer { engine.shutdown() }
-        var command = self
-        if let installed = try installedEtcd(in: session) {
-            (command.member, command.dataDirectory) = (
-                member ?? installed.name, dataDirectory ?? installed.dataDirectory
-            )
-            command.peerURLs = installed.peerURLs
-            // The server does not run an external etcd.
-            command.server = installed.dataDirectory == nil ? nil : installed.server
-            guard command.dataDirectory != nil else {
-                throw CommandFailure(
-                    "\(installed.file) names no data directory; use --data-dir, or --manifest with that of etcd")
-            }
-        }
-        // The printed commands for other members name only the directory.
-        command.server = command.server ?? RancherServer.owning(session.path(command.dataDirectory ?? ""))
         do {
-            try await command.restore(engine, session.forSeveralChanges)
+            var command: RestoreMemberCommand = self
+            try await command.run(engine, session.forSeveralChanges)
             return .success
         } catch  where SnapshotOptions.isDamage(error) {
             throw CommandFailure("\(error)", code: .findings)
         }
+    }
+
+    /// Completes the options from the files of the node or, if it has none, from those in the backup.
+    private mutating func run(_ engine: HTTPEngine, _ session: Session) async throws {
+        let layout: NodeLayout? = nodeFiles.mode == .skip ? nil : distribution.layout(in: session)
+        let reading: Result<DistributionEtcd?, any Error> = Result { try installedEtcd(in: session) }
+        if layout == nil || distribution.manifest != nil { _ = try reading.get() }
+        let installed: DistributionEtcd? = try? reading.get()
+        let state: OpenState = try await open(engine, session, withNodeFiles: layout != nil)
+        if let layout, let feed = state.nodeFiles {
+            files = try await NodeFileRestore(feed, layout, nodeFiles, installed: installed, in: session)
+        }
+        (member, peerURLs) = (member ?? installed?.name, installed?.peerURLs ?? [])
+        guard !nodeFiles.isOnly else { return try restoreNodeFiles(session) }
+        if files == nil, case .failure(let error) = reading {
+            throw CommandFailure(
+                "\(error)\nthe backup gives no node files; to restore only the data, use --data-dir alone")
+        }
+        dataDirectory = try dataDirectory ?? installed?.dataDirectory ?? files?.dataDirectory(of: member)
+        guard dataDirectory != nil else {
+            throw CommandFailure(
+                "\(installed?.file ?? "the backup") names no data directory; use --data-dir, or --manifest with that of "
+                    + "etcd\(files == nil ? "" : ", or --only-node-files on a node without etcd")")
+        }
+        let target: String? = dataDirectory.map(session.path)
+        files?.target = target
+        try await restore(state.data, state.record, session)
+    }
+
+    /// The server of k3s or RKE2 that runs the member, with the token that it has now.
+    private func server(in session: Session) -> RancherServer? {
+        // The server does not run an external etcd, and the printed commands for other members may name only the
+        // directory.
+        let installed: DistributionEtcd? = try? installedEtcd(in: session)
+        return (installed?.dataDirectory == nil ? nil : installed?.server)
+            ?? RancherServer.owning(session.path(dataDirectory ?? ""))
+    }
+
+    private func restoreNodeFiles(_ session: Session) throws {
+        guard let files else {
+            throw CommandFailure("the backup gives no node files; choose another with --from-backup")
+        }
+        var report: NodeFileReport = NodeFileReport(restore: files, writer: try files.writer(named: member))
+        if !isDryRun { report.former = try report.writer.write(at: session.now()) }
+        session.result?.add(["nodeFiles": report.document])
+        try report.list(isDryRun: isDryRun, in: session)
+        if !isDryRun { try session.console.print("node files: \(report.summary)") }
+        try report.warn(in: session)
     }
 
     /// Reads the files of the distribution; a static pod is stopped by moving its manifest, usually one directory up.
@@ -139,21 +191,20 @@ struct RestoreMemberCommand: Command {
         return try options.read(in: session)
     }
 
-    private func restore(_ engine: HTTPEngine, _ session: Session) async throws {
-        let (feed, record) = try await open(engine, session)
+    private func restore(_ feed: StatePart.Feed?, _ record: EtcdCluster?, _ session: Session) async throws {
         let listed = try MemberChoice.members(listed: peers)
         let recorded = record.map(MemberChoice.names(of:)) ?? []
         // A wrong name is reported before the transfer, if the members are known.
         if let known = [listed.map(\.name), recorded].first(where: { !$0.isEmpty }) {
-            _ = try MemberChoice.own(member, among: known, host: Self.hostName)
+            _ = try MemberChoice.own(member, among: known, host: NodeFiles.hostName)
         }
         guard !isDryRun else { return try await preview(feed, listed, session) }
-        let directory = try DataDirectory(session.path(dataDirectory ?? ""), owner: owner, server: server)
+        let directory = try DataDirectory(session.path(dataDirectory ?? ""), owner: owner, server: server(in: session))
         let (plan, summary) = try await fetch(feed, to: "\(directory.draft)/snap/db", session)
         let members =
             listed.isEmpty
             ? try MemberChoice.members(named: recorded, stored: summary.members, former: directory.members) : listed
-        let name = try MemberChoice.own(member, among: members.map(\.name), host: Self.hostName)
+        let name = try MemberChoice.own(member, among: members.map(\.name), host: NodeFiles.hostName)
         if listed.isEmpty, !peerURLs.isEmpty,
             let own = members.first(where: { $0.name == name && Set($0.peerURLs).isDisjoint(with: peerURLs) })
         {
@@ -177,38 +228,42 @@ struct RestoreMemberCommand: Command {
                 "the former data has no member/wal; if etcd runs with --wal-dir, replace that directory with "
                     + "\(directory.path)/member/wal before you start etcd")
         }
-        let tokenProblem = try await BlockingTask.run { try Self.tokenProblem(in: directory) }
+        let needs: NodeFileNeeds = try await needs(of: directory)
+        let writer: NodeFileWriter? = try files?.writer(for: name, needs: needs)
         try Task.checkCancellation()
         let (now, hadTombstone) = (session.now(), directory.hasTombstone)
         let kept = try await BlockingTask.run { try directory.replace(at: now) }
+        // The data comes first, because a kubelet starts etcd as soon as its manifest exists.
+        var written: NodeFileReport?
+        if let files, let writer {
+            written = NodeFileReport(restore: files, writer: writer, former: try writer.write(at: now), needs: needs)
+        }
+        // A wrong token stops no restore, because a flag or a variable of the service can give it another one.
+        let present: RancherServer? = server(in: session)
         let report = MemberRestoreReport(
-            command: self, plan: plan, restore: restore, outcome: outcome, record: record, server: server,
-            tokenProblem: tokenProblem, hadTombstone: hadTombstone)
+            command: self, plan: plan, restore: restore, outcome: outcome, record: record, server: present,
+            tokenProblem: present?.tokenProblem(with: Array(needs.tokenKeys)), hadTombstone: hadTombstone,
+            files: written)
         try report.show(directory: directory.path, kept: kept, session)
     }
 
-    /// Why k3s or RKE2 cannot use the data of the draft.
-    ///
-    /// This stops no restore, because a flag or a variable of the service can give it another token.
-    private static func tokenProblem(in directory: DataDirectory) throws -> String? {
-        guard let server = directory.server else { return nil }
-        var keys: Set<String> = []
-        let prefix = Array(RancherServer.keyPrefix.utf8)
-        try DatabaseFile(path: "\(directory.draft)/snap/db").forEachRecord { (record) throws(DatabaseError) in
-            guard record.content.key.starts(with: prefix) else { return }
-            let key = String(decoding: record.content.key, as: UTF8.self)
-            if record.isTombstone { keys.remove(key) } else { keys.insert(key) }
+    /// What the data of the draft needs; it is read only if there is something to compare.
+    private func needs(of directory: DataDirectory) async throws -> NodeFileNeeds {
+        guard directory.server != nil || files != nil else { return NodeFileNeeds() }
+        return try await BlockingTask.run {
+            try NodeFileNeeds(of: try DatabaseFile(path: "\(directory.draft)/snap/db"), knowing: files?.sets ?? [])
         }
-        return server.tokenProblem(with: Array(keys))
     }
 
-    /// The parts of the state, nil for a snapshot file, and the record if they come through the controller.
-    private func open(_ engine: HTTPEngine, _ session: Session) async throws -> (StatePart.Feed?, EtcdCluster?) {
+    private func open(_ engine: HTTPEngine, _ session: Session, withNodeFiles: Bool) async throws -> OpenState {
+        var whole: StateOptions = source
+        whole.wantsNodeFiles = withNodeFiles
         if let location {
-            guard !source.namesFile(location, in: session) else { return (nil, nil) }
-            return (
-                try await source.feed(at: location, cluster: cluster, engine, in: session, isPlanOnly: isDryRun), nil
-            )
+            guard !source.namesFile(location, in: session) else { return OpenState() }
+            // One feed serves both, because keys on standard input can be read only once.
+            let feed: StatePart.Feed = try await whole.feed(
+                at: location, cluster: cluster, engine, in: session, isPlanOnly: isDryRun)
+            return OpenState(data: feed, nodeFiles: feed)
         }
         let (connection, name) = (try await source.connection.connect(in: session), cluster ?? "")
         let record = try EtcdCluster(
@@ -219,7 +274,11 @@ struct RestoreMemberCommand: Command {
                 "etcdcluster/\(name) is Local, so the controller writes the data of its members; run "
                     + "\(connection.command("recover \(name)")), or name other members with --initial-cluster")
         }
-        return (source.feed(of: name, connection, isPlanOnly: isDryRun), record)
+        // A dry run needs no right to reveal anything, unless the cluster has node files.
+        whole.wantsNodeFiles = !isDryRun || record.spec.backup?.nodeFiles != nil
+        return OpenState(
+            data: source.feed(of: name, connection, isPlanOnly: isDryRun),
+            nodeFiles: whole.wantsNodeFiles ? whole.feed(of: name, connection, isPlanOnly: true) : nil, record: record)
     }
 
     /// Writes and verifies the database.
@@ -256,8 +315,11 @@ struct RestoreMemberCommand: Command {
     private func preview(_ feed: StatePart.Feed?, _ members: [EtcdMember], _ session: Session) async throws {
         let plan = if let feed { try await StateFile.plan(of: feed) } else { try await readFile(session).1 }
         let from = plan.location.isEmpty ? location ?? "" : plan.location
+        let report: NodeFileReport? = try files.map {
+            NodeFileReport(restore: $0, writer: try $0.writer(named: member))
+        }
         session.result?.add([
-            "from": .string(from), "revision": .integer(plan.revision),
+            "nodeFiles": report?.document ?? Value.null, "from": .string(from), "revision": .integer(plan.revision),
             "raisedRevision": .integer(plan.revision + bump(for: plan)),
             "dataDirectory": .string(session.path(dataDirectory ?? "")),
         ])
@@ -265,15 +327,12 @@ struct RestoreMemberCommand: Command {
             "\(session.path(dataDirectory ?? "")) would get revision \(plan.revision) from \(from), raised to "
                 + "\(plan.revision + bump(for: plan)), with the members "
                 + (members.isEmpty ? "in the backup" : MemberChoice.list(members)))
+        try report?.list(isDryRun: true, in: session)
+        try report?.warn(in: session)
         if let warning = plan.warning { try session.warnOnce(warning) }
     }
 
     private func bump(for plan: StatePlan) -> Int64 {
         MemberChoice.bump(from: plan.revision, highest: plan.highestRevision, wish: revisionBump)
-    }
-
-    private static var hostName: String {
-        let bytes = (try? File.read("/proc/sys/kernel/hostname")) ?? []
-        return String(decoding: bytes, as: UTF8.self).trimmed
     }
 }

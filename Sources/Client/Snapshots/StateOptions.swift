@@ -8,6 +8,8 @@ import Transport
 struct StateOptions: Sendable {
     var past: PastOptions = PastOptions()
     var isLatest: Bool = false
+    /// Whether a feed has the node files of its backup.
+    var wantsNodeFiles: Bool = false
     var reading: SnapshotOptions = SnapshotOptions()
     var endpoint: String?
     var region: String = "us-east-1"
@@ -48,7 +50,9 @@ struct StateOptions: Sendable {
     /// The state of a cluster from the controller.
     func feed(of cluster: String, _ connection: Connection, isPlanOnly: Bool = false) -> StatePart.Feed {
         let path = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster).path + "/state"
-        let given = point.parameters.compactMap { name, text in text.map { (name, $0) } }
+        let given: [(String, String)] =
+            point.parameters.compactMap { name, text in text.map { (name, $0) } }
+            + (wantsNodeFiles ? [("nodeFiles", "true")] : [])
         return { take in
             var bytes: [UInt8] = []
             for try await chunk in try await connection.client.open(
@@ -69,8 +73,10 @@ struct StateOptions: Sendable {
         point.incarnation = point.incarnation ?? location.point.incarnation
         if !isLatest { point.backup = point.backup ?? location.point.backup }
         let keys = try reading.keys(in: session)
-        let feed = StoredStates(of: location.cluster, namespace: location.namespace, in: location.storage, keys: keys)
-            .feed(at: point, isPlanOnly: isPlanOnly)
+        var states: StoredStates = StoredStates(
+            of: location.cluster, namespace: location.namespace, in: location.storage, keys: keys)
+        states.sendsNodeFiles = wantsNodeFiles
+        let feed: StatePart.Feed = states.feed(at: point, isPlanOnly: isPlanOnly)
         return { take in
             do {
                 try await feed(take)

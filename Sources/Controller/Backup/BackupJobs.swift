@@ -3,6 +3,7 @@ import ControllerRuntime
 import Etcd
 import Model
 import Plans
+import Store
 import System
 
 /// Streams a snapshot of a cluster into its storage.
@@ -51,6 +52,10 @@ struct BackupTransfer: Job {
         var description = origin.description
         description.stored = stored
         description.settings = try await settings(to.cluster, origin.client, description.endpoint)
+        if let name = to.cluster.spec.backup?.nodeFiles?.secretRef.name {
+            let secret: Secret? = try await origins.store.find(Secret.self, named: name, in: id.cluster.namespace)
+            description.nodeFiles = NodeFileSupply(secret, named: name)
+        }
         let snapshot = try await origin.client.snapshot()
         defer { snapshot.cancel() }
         return try await to.pipeline.run(
@@ -84,6 +89,7 @@ struct BackupLookup: Job {
             storage, with: secrets, keys: try await keys.keyring(encryption, in: id.cluster.namespace))
         let manifest =
             if let turns { try await turns.run { try await archive.verify(id) } } else { try await archive.confirm(id) }
+        try await archive.nodeFiles(of: manifest).verify()
         return BackupPresence.Found(sha256: manifest.file.sha256, request: request)
     }
 }
@@ -184,6 +190,7 @@ extension BackupManifest {
         (backup.keys, backup.leases, backup.hashKV) = (content.liveKeys, content.leases, content.hashKV)
         (backup.sha256, backup.size, backup.storedSize) = (file.sha256, file.size, stored.size)
         (backup.isCompressed, backup.keyID) = (stored.compression != .none, stored.encryption?.keyID)
+        backup.nodeFiles = nodeFileNote?.condition
         return backup
     }
 }

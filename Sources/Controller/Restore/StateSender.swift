@@ -70,6 +70,7 @@ package struct StateSender: Sendable {
             in: try await archives.storage(place, with: access.secrets(of: cluster)),
             keys: try await keys(
                 encryptions + [cluster.spec.backup?.encryption, named?.status.encryption], query.namespace))
+        states.sendsNodeFiles = query.includesNodeFiles
         states.seenRevision = max(cluster.status.revision ?? 0, cluster.history?.highestRevision ?? 0)
         if let log = cluster.status.backup?.log, log.storage == place, let revision = log.revision, let time = log.time
         {

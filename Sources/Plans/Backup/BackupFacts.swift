@@ -86,6 +86,8 @@ package struct StoredBackup: Retainable {
     package var keyID: String?
     /// Why its data may be wrong; empty if there is no doubt.
     package var doubt: String = ""
+    /// Whether it has node files that fit its data; nil if its cluster did not ask for them.
+    package var nodeFiles: Condition?
 
     package init() {}
 

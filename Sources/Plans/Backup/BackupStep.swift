@@ -223,6 +223,7 @@ package struct BackupStep: TimedStage {
             + "verified\(packed)\(encrypted)" + (stored.isInDoubt ? "; may hold wrong data: \(stored.doubt)" : "")
         let reason = stored.isInDoubt ? "BackupInDoubt" : "BackupSucceeded"
         set(Condition(.ready, .true, reason: reason, message: status.message))
+        if let condition = stored.nodeFiles { set(condition) }
         if stored.isInDoubt {
             set(Condition(.consistent, .false, reason: "MembersDiffered", message: stored.doubt))
             step.warning(reason, status.message)

@@ -134,6 +134,9 @@ extension ReportBuilder {
         }
         if let lost = lostFinding(backups, of: cluster) { findings.append(lost) }
         if let missing = keyFinding(backups, of: cluster) { findings.append(missing) }
+        if let files = NodeFileFinding.finding(of: cluster, newest: report.name, among: backups) {
+            findings.append(files)
+        }
         if let doubt = doubtFinding(backups, report, of: cluster) { findings.append(doubt) }
         if let status = cluster.status.backup, status.failures > 0 {
             let count = status.failures == 1 ? "the last backup" : "the last \(status.failures) backups"

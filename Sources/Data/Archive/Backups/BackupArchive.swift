@@ -132,6 +132,9 @@ public struct BackupArchive: Sendable {
         try await withProof(of: id) { try await $0.fetch(to: path, progress: progress) }
     }
 
+    /// The node files of a backup; other functions ignore them, so that their loss never stops a restore of the data.
+    package func nodeFiles(of manifest: BackupManifest) -> NodeFileObject { NodeFileObject(of: manifest, in: storage) }
+
     private func withProof(
         of id: BackupID, _ body: @escaping @Sendable (BackupProof) async throws -> Void
     ) async throws -> BackupManifest {

@@ -27,6 +27,8 @@ public struct BackupPipeline: Sendable {
         public var stored = BackupManifest.Replaced()
         /// What the cluster passes on to a restore.
         public var settings: Value?
+        /// The files of the control-plane nodes; nil if the cluster does not ask for them.
+        package var nodeFiles: NodeFileSupply?
 
         /// Creates the description of a source.
         public init(
@@ -136,6 +138,7 @@ public struct BackupPipeline: Sendable {
         describe(&manifest, id, origin)
 
         progress(BackupProgress(phase: .publishing, received: size, expected: size))
+        try await origin.nodeFiles?.store(for: &manifest, database: landing.path, in: storage, key: form.key)
         try await publish(staged, &manifest, id)
         return manifest
     }

@@ -92,6 +92,7 @@ package struct StateFile: Sendable {
         func take(_ part: StatePart) throws {
             switch part {
             case .failure(let error): throw error
+            case .nodeFiles: break
             case .end: hasEnded = true
             case .plan(let plan):
                 self.plan = plan

@@ -4,6 +4,8 @@ import Model
 package enum StatePart: Sendable, Equatable {
     /// What follows.
     case plan(StatePlan)
+    /// The files of the control-plane nodes; only for a receiver that asks for them.
+    case nodeFiles([NodeFileSet])
     /// Bytes of the backup, decrypted but still compressed.
     case content([UInt8])
     /// A plain segment of the change log.
@@ -24,6 +26,7 @@ package enum StatePart: Sendable, Equatable {
         let (kind, content): (Unicode.Scalar, [UInt8]) =
             switch self {
             case .plan(let plan): ("P", plan.encoded.jsonBytes)
+            case .nodeFiles(let sets): ("N", sets.encoded.jsonBytes)
             case .content(let bytes): ("C", bytes)
             case .segment(let name, let bytes): ("S", Array("\(name)\n".utf8) + bytes)
             case .failure(let error):
@@ -50,6 +53,9 @@ package enum StatePart: Sendable, Equatable {
         switch kind {
         case "C": return .content(content)
         case "E": return .end
+        case "N":
+            guard let sets = NodeFileSet.list(in: content) else { throw unknown }
+            return .nodeFiles(sets)
         case "P":
             var decoding = Decoding()
             guard let document = try? Value(json: content), let plan = StatePlan.decode(document, &decoding) else {

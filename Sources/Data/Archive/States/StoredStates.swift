@@ -13,6 +13,8 @@ package struct StoredStates: Sendable {
     package var recorded: (incarnation: String, progress: ChangeLogRecorder.Progress)?
     /// The highest revision that the record has seen.
     package var seenRevision: Int64 = 0
+    /// Whether the node files of the backup follow the plan.
+    package var sendsNodeFiles: Bool = false
 
     /// Opens the states of a cluster; encrypted objects need `keys`.
     package init(of cluster: String, namespace: String, in storage: any BackupStorage, keys: BackupKeyring?) {
@@ -24,6 +26,9 @@ package struct StoredStates: Sendable {
         { take in
             let plan = try await BlockingTask.run { try await self.plan(at: point) }
             try await take(.plan(plan))
+            if sendsNodeFiles {
+                try await take(.nodeFiles(try await NodeFileObject(of: plan.backup, in: storage).sets(keys: keys)))
+            }
             if !isPlanOnly { try await send(plan, to: take) }
             try await take(.end)
         }

@@ -212,7 +212,9 @@ package struct APIHandler: Sendable {
         case .state(let name, let namespace):
             guard let requester else { throw .unknownPath }
             try access.require(KeyEndpoint.reading(name, in: namespace), of: requester)
-            let response = try await states.respond(request, name, in: namespace)
+            let response = try await states.respond(request, name, in: namespace) {
+                access.refusal(of: $0, to: requester) == nil
+            }
             return access.guarded(response, ClusterStates.action(of: request, on: name, in: namespace), for: requester)
         case .recordedChanges:
             guard let requester else { throw .unknownPath }

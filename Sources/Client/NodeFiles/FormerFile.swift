@@ -1,0 +1,29 @@
+import Glibc
+import Model
+import System
+
+/// Keeps a file or a directory that a restore replaces.
+enum FormerFile {
+    /// What stands between the former name and the time.
+    static let mark: String = ".before-"
+
+    /// Gives a file a name with the time, and returns it; nil if the file does not exist.
+    static func setAside(_ file: String, at now: Timestamp, isHidden: Bool = false) throws(FileError) -> String? {
+        guard exists(file) else { return nil }
+        let name: String = (isHidden ? hidden(file) : file) + mark + now.wholeSeconds.description.filter(\.isNumber)
+        let free: String = (1...).lazy.map { $0 == 1 ? name : "\(name)-\($0)" }.first { !exists($0) } ?? name
+        try Files<FileError>.move(file, to: free)
+        return free
+    }
+
+    /// Whether a name is taken, also by a link that leads nowhere.
+    static func exists(_ file: String) -> Bool {
+        var status: stat = stat()
+        return lstat(file, &status) == 0
+    }
+
+    /// The path with a dot before its last name.
+    static func hidden(_ file: String) -> String {
+        "\(NodeFiles.directory(of: file))/.\(file.split(separator: "/").last ?? "")"
+    }
+}

@@ -1,0 +1,67 @@
+import Archive
+import Model
+
+/// The part of `import` that gives the files of this node to the backups.
+struct NodeFileImport {
+    /// The value of `--node-files`; nil leaves a record as it is.
+    private let wish: Bool?
+    private let layout: NodeLayout?
+    private let secretName: String
+    /// The files of this node; nil if the backups are not to contain them.
+    let set: NodeFileSet?
+
+    /// Reads the files if the option or the existing policy asks for them.
+    ///
+    /// - Throws: `CommandFailure` if the backups would not be encrypted, or if a file cannot be read.
+    init(_ command: ImportCommand, _ members: MemberOptions, existing: BackupPolicy?, in session: Session) throws {
+        wish = session.givenOptions.contains("node-files") ? command.keepsNodeFiles : nil
+        layout = members.distribution.layout(in: session)
+        secretName = existing?.nodeFiles?.secretRef.name ?? "\(command.cluster)-node-files"
+        guard wish ?? (existing?.nodeFiles != nil), let layout, let etcd = members.installed else {
+            set = nil
+            return
+        }
+        guard command.protection.encryptionSecret != nil || existing?.encryption != nil else {
+            throw CommandFailure(
+                "\"--node-files\" needs encrypted backups, because the files contain the keys of Kubernetes; create a "
+                    + "Secret with \"lodestone backup key new\", and name it with --encryption-secret")
+        }
+        let found: NodeFileSet = try NodeFileCollector.collect(layout, etcd: etcd)
+        guard !found.files.isEmpty else {
+            throw CommandFailure("\"--node-files\": this node has no files of \(layout.distribution); check --root")
+        }
+        set = found
+    }
+
+    /// The Secret with the entry of this node.
+    func secret(of cluster: ObjectMeta) -> Secret? {
+        guard let set else { return nil }
+        var secret: Secret = Secret()
+        secret.metadata = ObjectMeta(name: secretName, namespace: cluster.namespace)
+        secret.metadata.labels[ImportPlan.secretLabel] = cluster.name
+        secret.data[set.node] = Base64.encode(set.encoded.jsonBytes)
+        return secret
+    }
+
+    func fill(_ policy: inout BackupPolicy?) {
+        guard let wish else { return }
+        policy?.nodeFiles = wish ? NodeFilePolicy() : nil
+        policy?.nodeFiles?.secretRef = LocalReference(name: secretName)
+    }
+
+    /// Says what the backups will contain, or offers the option.
+    func announce(in session: Session) throws {
+        guard let layout, wish != false else { return }
+        guard let set else {
+            return try session.console.note(
+                "a restore on a new machine also needs this node's certificate authorities and keys; to keep them in "
+                    + "the backups, add --node-files and --encryption-secret")
+        }
+        try session.console.note("backups will contain \(set.files.count) files of the node \(set.node.inert)")
+        let unusual: [String] = layout.unusual(among: set.files.map(\.path))
+        guard !unusual.isEmpty else { return }
+        try session.console.note(
+            "some are outside the directories of \(layout.distribution), so a restore will need "
+                + "\(NodeFileOptions.allowing(unusual))")
+    }
+}

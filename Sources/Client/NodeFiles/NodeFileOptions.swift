@@ -1,0 +1,44 @@
+import Model
+
+/// The options of `restore member` for the node files in a backup.
+struct NodeFileOptions: Sendable {
+    /// Which files are written.
+    enum Mode: String, CaseIterable, OptionValue {
+        case missing
+        case replace
+        case skip = "none"
+    }
+
+    var mode: Mode = .missing
+    var isOnly: Bool = false
+    var allowed: [String] = []
+
+    static let options: [CommandOption<NodeFileOptions>] = [
+        CommandOption(
+            "node-files", \.mode,
+            "Write the node files that are missing, also replace those that differ, or write none"),
+        CommandOption("only-node-files", \.isOnly, "Write the node files, but no data directory"),
+        CommandOption(
+            "allow-path", \.allowed, placeholder: "PATH",
+            "File or directory outside those of the distribution to which node files may be written"),
+    ]
+
+    /// The problem of a combination; nil if it is valid.
+    func complaint(with distribution: DistributionOptions) -> String? {
+        if isOnly, mode == .skip { return "\"--only-node-files\" cannot be used with \"--node-files none\"" }
+        if let path = allowed.first(where: { !$0.hasPrefix("/") }) {
+            return "\"--allow-path\": \"\(path)\" is not an absolute path"
+        }
+        guard isOnly || mode == .replace || !allowed.isEmpty, !distribution.isGiven else { return nil }
+        return "node files are written only with \"--kubeadm\", \"--k3s\" or \"--rke2\""
+    }
+
+    /// The options that allow these paths.
+    static func allowing(_ paths: [String]) -> ShellCommand {
+        let directories: [String] = paths.map(NodeFiles.directory)
+        let places: [String] = zip(paths, directories).map { path, directory in
+            !directory.isEmpty && directories.count { $0 == directory } > 1 ? directory : path
+        }
+        return ShellCommand(arguments: Set(places).sorted().flatMap { ["--allow-path", $0] })
+    }
+}

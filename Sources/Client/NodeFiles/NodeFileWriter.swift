@@ -1,0 +1,81 @@
+import Archive
+import Glibc
+import Model
+import System
+
+/// Compares the files of one node with this machine, and writes them.
+struct NodeFileWriter: Sendable {
+    let set: NodeFileSet
+    /// Whether the files are those of this node; of another node, only the shared ones are written.
+    let isOwn: Bool
+    let plan: NodeFilePlan
+    private let layout: NodeLayout
+
+    /// Plans the files, and changes nothing.
+    ///
+    /// - Throws: `CommandFailure` if a file cannot be read, or would be written to a place that is not allowed.
+    init(_ set: NodeFileSet, isOwn: Bool, _ layout: NodeLayout, _ options: NodeFileOptions, startsPods: Bool) throws {
+        (self.set, self.isOwn, self.layout) = (set, isOwn, layout)
+        var compared: [(entry: NodeFileSet.Entry, state: NodeFilePlan.State)] = []
+        for entry in set.files where isOwn || entry.isShared {
+            let place: String = layout.place(of: entry.path)
+            let isSame: Bool = try layout.files.bytes(place) == entry.bytes
+            compared.append((entry, isSame ? .same : FormerFile.exists(place) ? .different : .missing))
+        }
+        plan = NodeFilePlan(compared, replaces: options.mode == .replace, startsPods: startsPods)
+        let unusual: [String] = layout.unusual(among: plan.writes.map(\.path), allowed: options.allowed)
+        guard unusual.isEmpty else {
+            throw CommandFailure(
+                "the backup has node files outside the directories of \(layout.distribution); nothing was restored; "
+                    + "if you expect them there, add \(NodeFileOptions.allowing(unusual))")
+        }
+        for entry in plan.writes { try Self.requireInRoot(NodeFiles.directory(of: entry.path), of: layout) }
+    }
+
+    /// An absolute link on a mounted node leads to this machine's own files.
+    static func requireInRoot(_ directory: String, of layout: NodeLayout) throws(CommandFailure) {
+        func resolved(_ path: String) -> [Substring] {
+            guard let real = realpath(path, nil) else { return resolved(File.parent(path)) }
+            defer { free(real) }
+            return String(cString: real).split(separator: "/")
+        }
+        let (root, place): (String, String) = (layout.files.root, layout.files.path(directory))
+        guard !root.isEmpty, !resolved(place).starts(with: resolved(root)) else { return }
+        throw CommandFailure(
+            "a link leads from \(place.inert) out of \(root); nothing was restored; run the command on the node itself")
+    }
+
+    /// Writes the files, and returns the new paths of those that they replace.
+    func write(at now: Timestamp) throws(CommandFailure) -> [String] {
+        var former: [String] = []
+        for entry in plan.writes {
+            do throws(FileError) {
+                if let kept = try write(entry, at: now) { former.append(kept) }
+            } catch {
+                throw CommandFailure(
+                    "not all node files were written (\(error)); remove the cause, and run the command again")
+            }
+        }
+        return former
+    }
+
+    private func write(_ entry: NodeFileSet.Entry, at now: Timestamp) throws(FileError) -> String? {
+        let place: String = layout.place(of: entry.path)
+        let draft: String = FormerFile.hidden(place) + ".restoring"
+        try Files<FileError>.makeDirectory(File.parent(place))
+        unlink(draft)
+        defer { unlink(draft) }
+        let descriptor: Int32 = try Files<FileError>.open(draft, O_WRONLY | O_CREAT | O_EXCL)
+        defer { close(descriptor) }
+        try Files<FileError>.write(entry.bytes, to: descriptor, draft)
+        // k3s does not start if a file differs from its copy in etcd and is newer.
+        let time: timespec = timespec(tv_sec: entry.modified, tv_nsec: 0)
+        guard fchmod(descriptor, mode_t(entry.mode & 0o777)) == 0, futimens(descriptor, [time, time]) == 0 else {
+            throw FileError(draft, errno: errno)
+        }
+        try Files<FileError>.sync(descriptor, draft)
+        let kept: String? = try FormerFile.setAside(place, at: now, isHidden: NodeLayout.isManifest(entry.path))
+        try Files<FileError>.rename(draft, to: place)
+        return kept
+    }
+}

@@ -1,0 +1,44 @@
+import Archive
+
+/// Where a distribution of Kubernetes keeps the files of a control-plane node.
+struct NodeLayout: Sendable {
+    /// `kubeadm`, `k3s` or `rke2`.
+    let distribution: String
+    let files: NodeFiles
+
+    static let kubernetes: String = "/etc/kubernetes"
+    /// The kubelet runs each file in this directory whose name does not begin with a dot.
+    static let manifests: String = "\(kubernetes)/manifests"
+    static let kubeletSettings: [String] = ["config.yaml", "instance-config.yaml", "kubeadm-flags.env"].map {
+        "/var/lib/kubelet/\($0)"
+    }
+    /// With this password, k3s and RKE2 accept a node under its former name.
+    static let nodePassword: String = "/etc/rancher/node/password"
+
+    var isKubeadm: Bool { distribution == "kubeadm" }
+
+    /// The paths of a node that are neither in the usual places nor below one of the `allowed` paths.
+    func unusual(among paths: [String], allowed: [String] = []) -> [String] {
+        let usual: [String] =
+            isKubeadm
+            ? [Self.kubernetes, "/var/lib/etcd"] + Self.kubeletSettings
+            : ["/etc/rancher/\(distribution)", "/var/lib/rancher/\(distribution)/server", Self.nodePassword]
+        return paths.filter { path in
+            !NodeFileSet.isPlain(path)
+                || !(usual + allowed).contains { path.split(separator: "/").starts(with: $0.split(separator: "/")) }
+        }
+    }
+
+    /// The path on the node of a path on this machine.
+    func nodePath(_ path: String) -> String { String(path.trimmingPrefix(files.root)) }
+
+    /// Where a file of the node is on this machine; the manifest of a stopped Pod is one directory higher.
+    func place(of path: String) -> String {
+        let own: String = files.path(path)
+        guard Self.isManifest(path), !InputFile.exists(own) else { return own }
+        let parked: String = files.path(Self.kubernetes + path.dropFirst(Self.manifests.count))
+        return InputFile.exists(parked) ? parked : own
+    }
+
+    static func isManifest(_ path: String) -> Bool { NodeFiles.directory(of: path) == manifests }
+}
