@@ -199,6 +199,7 @@ public struct BackupPolicy: Structure {
     /// The encryption of the stored data; if nil, everyone with access to the storage can read it.
     public var encryption: BackupEncryption?
     public var retention = BackupRetention()
+    public var copies: [BackupCopy] = []
     /// The change log; if given, every change between backups is stored.
     public var log: ChangeLogPolicy?
     public var drill: DrillPolicy?
@@ -227,6 +228,11 @@ public struct BackupPolicy: Structure {
             "How many backups are kept. The newest good backup, the one with the highest revision and those made "
                 + "on demand are always kept. Backups in a former storage count too. Segments of the change log that "
                 + "no backup needs are removed."),
+        Field(
+            "copies", \.copies,
+            "Further storages. Each gets the backups and the change log from the first storage, with the same bytes. "
+                + "Restores and reads of the past fall back to them, and trial restores take turns among them.",
+            .atMost(8)),
         Field(
             "log", \.log,
             "The change log. If given, every change between backups is stored, so that any point in time can be "
@@ -266,6 +272,7 @@ public struct BackupPolicy: Structure {
                 FieldProblem(
                     path.appending("jitter"), .invalid, "must not be longer than the interval, \(interval.goText)"))
         }
+        problems += BackupCopy.problems(of: self, at: path.appending("copies"))
         problems += drill?.validate(at: path.appending("drill")) ?? []
         return problems + storage.validate(at: path.appending("storage"))
     }

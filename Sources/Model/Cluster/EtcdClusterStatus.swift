@@ -207,6 +207,7 @@ public struct ClusterBackupStatus: Structure {
     public var recoverableFrom: Timestamp?
     public var recoverableTo: Timestamp?
     public var log: ChangeLogStatus?
+    public var copies: [BackupCopyStatus] = []
     /// The controllers that do not have the directory with the newest good backup.
     public var notSharedWith: [String] = []
 
@@ -226,6 +227,7 @@ public struct ClusterBackupStatus: Structure {
             "The earliest point in time that can be restored: the completion of the oldest good backup."),
         Field("recoverableTo", \.recoverableTo, "The latest point in time that can be restored."),
         Field("log", \.log, "The state of the change log."),
+        Field("copies", \.copies, "The state of each copy in spec.backup.copies."),
         Field(
             "notSharedWith", \.notSharedWith,
             "The controllers that do not have the directory with the newest good backup."),

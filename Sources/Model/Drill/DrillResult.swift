@@ -11,6 +11,7 @@ public enum DrillVerdict: String, Choice {
 /// The result of a trial restore.
 public struct DrillResult: Structure {
     public var backup = ""
+    public var copy: String = ""
     public var verdict = DrillVerdict.unknown
     public var reason = ""
     public var message = ""
@@ -33,6 +34,7 @@ public struct DrillResult: Structure {
 
     public static let fields: [Field<DrillResult>] = [
         Field("backup", \.backup, "The EtcdBackup that was restored."),
+        Field("copy", \.copy, "The copy from which it was read; empty for the first storage."),
         Field("verdict", \.verdict, "The verdict: Passed, Failed, or Unknown if the trial restore gave no result."),
         Field("reason", \.reason, "The reason for the verdict, in one word for programs."),
         Field("message", \.message, "The reason for the verdict, with figures."),

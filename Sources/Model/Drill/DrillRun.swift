@@ -12,6 +12,7 @@ public enum DrillRunStep: String, Choice {
 public struct DrillRun: Structure {
     public var cluster = ""
     public var backup = ""
+    public var copy: String = ""
     /// The revision up to which changes from the change log are added; nil if only the backup is restored.
     public var revision: Int64?
     /// The newest request that this trial restore answers; empty if it was scheduled.
@@ -33,6 +34,7 @@ public struct DrillRun: Structure {
     public static let fields: [Field<DrillRun>] = [
         Field("cluster", \.cluster, "The temporary EtcdCluster, which is deleted at the end."),
         Field("backup", \.backup, "The EtcdBackup that is being restored."),
+        Field("copy", \.copy, "The copy from which it is being read; empty for the first storage."),
         Field(
             "revision", \.revision,
             "The revision up to which changes from the change log are added; missing if only the backup is restored."

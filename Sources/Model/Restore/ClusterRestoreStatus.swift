@@ -26,6 +26,7 @@ public struct ClusterRestoreStatus: Structure {
     /// The progress of the whole restore, in percent.
     public var progress: Int64 = 0
     public var storage: BackupStorageSpec?
+    public var copy: String = ""
     public var cluster: BackedUpCluster?
     public var backup = ""
     /// The Secret with the encryption keys, if the backup is encrypted.
@@ -61,6 +62,7 @@ public struct ClusterRestoreStatus: Structure {
         Field("message", \.message, "Details about the phase."),
         Field("progress", \.progress, "The progress of the whole restore, in percent."),
         Field("storage", \.storage, "The storage of the backup, with all defaults applied."),
+        Field("copy", \.copy, "The name of that storage among the copies, if the restore fell back to one."),
         Field("cluster", \.cluster, "The cluster that the backup was made of."),
         Field("backup", \.backup, "The name of the backup in the storage."),
         Field("encryption", \.encryption, "The Secret with the encryption keys, if the backup is encrypted."),

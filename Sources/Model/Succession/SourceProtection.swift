@@ -11,6 +11,7 @@ public struct SourceProtection: Structure {
     public var networkEndpoint: String = ""
     public var backup: Bool = false
     public var backupEncryption: Bool = false
+    public var backupCopies: [String] = []
     public var deletionProtection: Bool = false
     public var isFollowed: Bool = false
 
@@ -27,6 +28,7 @@ public struct SourceProtection: Structure {
         hostSelector = spec.placement?.hostSelector ?? [:]
         backup = spec.backup != nil
         backupEncryption = spec.backup?.encryption != nil
+        backupCopies = spec.backup?.copies.map(\.name) ?? []
         deletionProtection = spec.deletionProtection == true
     }
 
@@ -40,6 +42,7 @@ public struct SourceProtection: Structure {
         Field("networkEndpoint", \.networkEndpoint, "A client URL at which other machines reached it."),
         Field("backup", \.backup, "Whether it had a backup policy."),
         Field("backupEncryption", \.backupEncryption, "Whether its backups were encrypted."),
+        Field("backupCopies", \.backupCopies, "The names of the copies of its backups."),
         Field("deletionProtection", \.deletionProtection, "Whether its spec.deletionProtection was true."),
         Field(
             "isFollowed", \.isFollowed,
@@ -87,6 +90,9 @@ public struct SourceProtection: Structure {
         check(
             "backup", backupEncryption && spec.backup != nil && spec.backup?.encryption == nil,
             "the backups of \(name) are encrypted, but those of this cluster are not")
+        check(
+            "backup", !backupCopies.isEmpty && spec.backup?.copies.isEmpty ?? false,
+            "the backups of \(name) have copies, but those of this cluster have none")
         check(
             "deletionProtection", deletionProtection && spec.deletionProtection == false,
             "\(name) is protected from deletion, but this cluster is not")

@@ -89,12 +89,16 @@ public struct SourceSettings: Sendable, Equatable {
     /// The names of the Secrets to which the settings refer.
     public var secrets: [String] {
         let references = [spec.tls?.secretRef, spec.auth?.secretRef] + (spec.auth?.users.map(\.secretRef) ?? [])
-        return references.compactMap { $0?.name } + backupSecrets + [importedSecret].compactMap(\.self)
+        let copies: [String] = (spec.backup?.copies ?? []).flatMap { Self.secrets(of: $0.storage) }
+        return references.compactMap { $0?.name } + backupSecrets + copies + [importedSecret].compactMap(\.self)
     }
 
     private var backupSecrets: [String] {
-        let s3 = spec.backup?.storage.s3
-        return [spec.backup?.encryption?.secretRef, s3?.credentialsSecretRef, s3?.caSecretRef].compactMap { $0?.name }
+        [spec.backup?.encryption?.secretRef.name].compactMap(\.self) + Self.secrets(of: spec.backup?.storage)
+    }
+
+    private static func secrets(of storage: BackupStorageSpec?) -> [String] {
+        [storage?.s3?.credentialsSecretRef, storage?.s3?.caSecretRef].compactMap { $0?.name }
     }
 
     /// The settings that work with only these Secrets, as in another namespace or after the loss of the records.
@@ -111,6 +115,7 @@ public struct SourceSettings: Sendable, Equatable {
         settings.spec.auth?.users.removeAll { lacks($0.secretRef) }
         if lacks(spec.auth?.secretRef) { settings.spec.auth = nil }
         if !backupSecrets.allSatisfy(available.contains) { settings.spec.backup = nil }
+        settings.spec.backup?.copies.removeAll { !Self.secrets(of: $0.storage).allSatisfy(available.contains) }
         settings.importedSecret = importedSecret.flatMap { available.contains($0) ? $0 : nil }
         return settings
     }
