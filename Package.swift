@@ -215,7 +215,7 @@ let package = Package(
         tests(of: "Archive", ["TestSupport", "Model", "Etcd", "Crypto", "Transport"]),
         tests(of: "Trends", ["TestSupport", "Model", "System", "Telemetry", "Store", "Inspectors"]),
         tests(of: "Past", ["TestSupport", "Model", "Etcd", "Archive", "Crypto", "Transport"]),
-        tests(of: "Replication", ["TestSupport", "Model", "Etcd", "Kubernetes", "Crypto", "Transport"]),
+        tests(of: "Replication", ["TestSupport", "Model", "Etcd", "Kubernetes", "Crypto", "Transport", "Threads"]),
         tests(of: "Hosts", ["TestSupport", "Model", "System", "Crypto", "Transport", "Etcd", "Archive"]),
         tests(of: "Kubernetes", ["Model", "Etcd", "TestSupport"]),
         tests(of: "KeyRestore", ["Model", "Etcd", "Kubernetes", "TestSupport"]),

@@ -77,7 +77,7 @@ struct ReplayGuardTests {
     }
 
     /// A random history with few keys, so that keys are often created and deleted.
-    private static func history(
+    static func history(
         _ count: Int, keys: Int, _ random: inout SeededRandom
     ) -> (changes: [RevisionChanges], end: ModelEtcd) {
         var source = ModelEtcd()

@@ -23,7 +23,7 @@ extension ExactReplay {
                 ReplayWindow.Item(
                     revision: changes.revision, seenAt: changes.seenAt,
                     bytes: try encoded(transaction, changes.revision, mayBeLarge: isMass), barrier: guarded.barrier,
-                    mass: isMass ? changes : nil))
+                    mass: isMass ? changes : nil, isChainable: ReplayChain.admits(transaction)))
         }
     }
 

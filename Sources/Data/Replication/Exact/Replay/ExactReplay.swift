@@ -137,7 +137,7 @@ final class ExactReplay {
             let bytes = window.take(firstNumber: pipeline.nextNumber)
             if window.underWay.count == bytes.count { lastAnswer = clock.now }
             lastSent = max(lastSent, window.lastSent)
-            if !bytes.isEmpty { try pipeline.send(bytes) }
+            if !bytes.isEmpty { try pipeline.send(bytes, isOrdered: window.needsOrder) }
             for (number, outcome) in try pipeline.outcomes(within: options.tick) {
                 lastAnswer = clock.now
                 switch window.note(number, outcome) {

@@ -3,7 +3,7 @@ import Etcd
 /// Tracks ready and pending transactions in the order of their revisions, as in the protocol go-back-N.
 ///
 /// After a rejected transaction nothing new is sent until all answers have arrived. A transaction is therefore never
-/// pending twice.
+/// pending twice, except in a `ReplayChain`, which is pending alone.
 struct ReplayWindow {
     /// The transaction of one revision.
     struct Item {
@@ -15,11 +15,14 @@ struct ReplayWindow {
         let barrier: Int64
         /// The changes of a mass deletion, whose transaction is created when it is next.
         var mass: RevisionChanges?
+        /// Whether the transaction can be part of a `ReplayChain`.
+        let isChainable: Bool
         fileprivate var number = 0
         fileprivate var acknowledgedWhenSent: Int64 = 0
         fileprivate var outcome: TransactionPipeline.Outcome?
 
-        init(revision: Int64, seenAt: Int64, bytes: [UInt8], barrier: Int64, mass: RevisionChanges? = nil) {
+        init(revision: Int64, seenAt: Int64, bytes: [UInt8], barrier: Int64, mass: RevisionChanges? = nil, isChainable: Bool = false) {
+            self.isChainable = isChainable && mass == nil
             self.revision = revision
             self.seenAt = seenAt
             self.bytes = bytes
@@ -48,6 +51,8 @@ struct ReplayWindow {
     private var isDraining = false
     private var isDoubtful = false
     private var pace: ReplayPace
+    /// The chain of the pending transactions, if they were sent as one.
+    private var chain: ReplayChain?
 
     init(width: Int, acknowledged: Int64) {
         self.width = width
@@ -57,6 +62,9 @@ struct ReplayWindow {
 
     /// How many more transactions should be prepared.
     var room: Int { max(width - ready.count, 0) }
+
+    /// Whether the pending requests must arrive in the order in which they were sent.
+    var needsOrder: Bool { chain == nil && underWay.count > 1 }
 
     /// When the oldest change that is not applied was received.
     var oldest: Int64? { underWay.first?.seenAt ?? ready.first?.seenAt }
@@ -78,7 +86,11 @@ struct ReplayWindow {
     ///
     /// `firstNumber` is the number of the first one.
     mutating func take(firstNumber: Int) -> [[UInt8]] {
-        guard !isDraining, !isDoubtful else { return [] }
+        guard !isDraining, !isDoubtful, chain == nil else { return [] }
+        if pace.prefersChains {
+            guard underWay.isEmpty else { return [] }
+            if let requests = takeChain() { return requests }
+        }
         let width = min(width, pace.width)
         let free = width - underWay.count
         // If many transactions wait, small groups would cost the server more than they save.
@@ -97,8 +109,28 @@ struct ReplayWindow {
         return bytes
     }
 
+    /// The requests of the next chain; nil if more transactions would usually arrive in order than fit into one.
+    private mutating func takeChain() -> [[UInt8]]? {
+        guard let next = ReplayChain(ready, after: acknowledged) else { return nil }
+        let count: Int = next.revisions.count
+        guard count <= width, count >= min(ready.count, pace.usualRun) else { return nil }
+        (chain, underWay) = (next, Array(ready.prefix(count)))
+        ready.removeFirst(count)
+        lastSent = max(lastSent, next.revisions.upperBound)
+        return Array(repeating: next.request, count: count)
+    }
+
+    private mutating func noteInChain(_ outcome: TransactionPipeline.Outcome) -> Trouble? {
+        if let trouble = chain?.note(outcome) { return trouble }
+        guard let done = chain, done.isComplete else { return nil }
+        pace.applied(done.revisions.count)
+        (acknowledged, underWay, chain) = (done.revisions.upperBound, [], nil)
+        return nil
+    }
+
     /// Records an answer.
     mutating func note(_ number: Int, _ outcome: TransactionPipeline.Outcome) -> Trouble? {
+        guard chain == nil else { return noteInChain(outcome) }
         guard let index = underWay.firstIndex(where: { $0.number == number }) else { return nil }
         underWay[index].outcome = outcome
         let item = underWay[index]
@@ -108,7 +140,7 @@ struct ReplayWindow {
         case .refused:
             guard item.acknowledgedWhenSent < item.revision - 1 else { return .refused(revision: item.revision) }
             isDraining = true
-        case .unknown: isDoubtful = true
+        case .unknown, .appliedInstead: isDoubtful = true
         }
         var count = 0
         while count < underWay.count, case .applied(let revision) = underWay[count].outcome {

@@ -12,6 +12,8 @@ package final class TransactionPipeline {
         /// Its conditions were true. The value is the member's revision afterwards; if the transaction wrote anything,
         /// it is its revision.
         case applied(Int64)
+        /// Its conditions were false, but those of the transaction that is nested so deep in its else branch were true.
+        case appliedInstead(depth: Int, Int64)
         /// A condition was false, and nothing was written.
         case refused(Int64)
         /// The member returned an error or no result. The transaction may have been applied.
@@ -30,14 +32,15 @@ package final class TransactionPipeline {
     /// Whether the connection should be replaced.
     package var isWornOut: Bool { pipeline.isWornOut }
 
-    /// Sends transactions in one flush.
+    /// Sends transactions in one flush; without `isOrdered`, the server may take them in any order.
     ///
     /// - Throws: `EtcdError` if the connection broke. Transactions without a result may have been applied.
-    package func send(_ transactions: [[UInt8]]) throws(EtcdError) {
-        sent += transactions.count + 1
-        fillers.insert(sent - 1)
+    package func send(_ transactions: [[UInt8]], isOrdered: Bool = true) throws(EtcdError) {
+        let calls: [[UInt8]] = isOrdered ? transactions + [Self.filler] : transactions
+        sent += calls.count
+        if isOrdered { fillers.insert(sent - 1) }
         do {
-            try pipeline.send(transactions + [Self.filler])
+            try pipeline.send(calls)
         } catch {
             throw EtcdError(error, isIdempotent: false)
         }
@@ -68,23 +71,56 @@ package final class TransactionPipeline {
     private func outcome(of message: GRPCMessage?) throws(EtcdError) -> Outcome {
         guard let message else { return .unknown }
         do {
-            // Only these fields are decoded. The answer has another entry for every write.
             return try message.decode { (bytes) throws(ProtobufError) in
-                var (revision, succeeded) = (Int64(0), false)
-                var reader = ProtobufReader(bytes)
-                while let field = try reader.next() {
-                    switch field.number {
-                    case 1: revision = try reader.message(ResponseHeader.self, field).revision
-                    case 2: succeeded = try reader.bool(field)
-                    default: try reader.skip(field)
-                    }
+                var answer: Answer = try Answer(bytes)
+                let revision: Int64 = answer.revision
+                var depth: Int = 0
+                while !answer.succeeded {
+                    guard let nested = try answer.nested() else { return .refused(revision) }
+                    (answer, depth) = (nested, depth + 1)
                 }
-                return succeeded ? .applied(revision) : .refused(revision)
+                return depth == 0 ? .applied(revision) : .appliedInstead(depth: depth, revision)
             }
         } catch {
             throw EtcdError(
                 .malformedResponse, error.description, endpoint: pipeline.endpoint.url, wasSent: .yes)
         }
+    }
+
+    /// The start of a `TxnResponse`, which has another entry for every write.
+    private struct Answer {
+        var revision: Int64 = 0
+        var succeeded: Bool = false
+        private var lastEntry: UnsafeRawBufferPointer?
+
+        init(_ bytes: UnsafeRawBufferPointer) throws(ProtobufError) {
+            var reader: ProtobufReader = ProtobufReader(bytes)
+            while let field = try reader.next() {
+                switch field.number {
+                case 1: revision = try reader.message(ResponseHeader.self, field).revision
+                case 2: succeeded = try reader.bool(field)
+                case 3: lastEntry = try reader.bytes(field)
+                default: try reader.skip(field)
+                }
+            }
+        }
+
+        /// The answer to the last operation, if that is a transaction.
+        func nested() throws(ProtobufError) -> Answer? {
+            guard let lastEntry else { return nil }
+            var reader: ProtobufReader = ProtobufReader(lastEntry)
+            guard let field = try reader.next(), field.number == 4 else { return nil }
+            return try Answer(try reader.bytes(field))
+        }
+    }
+
+    /// Nests an encoded transaction in the empty else branch of another one.
+    package static func transaction(_ outer: [UInt8], else inner: [UInt8]) -> [UInt8] {
+        var operation: ProtobufWriter = ProtobufWriter()
+        operation.bytes(4, inner)
+        var branch: ProtobufWriter = ProtobufWriter()
+        branch.bytes(3, operation.bytes)
+        return outer + branch.bytes
     }
 
     /// Reads a key that does not exist, from the local data of the member.
