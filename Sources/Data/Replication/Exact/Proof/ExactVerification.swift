@@ -124,12 +124,13 @@ public final class ExactVerification: Sendable {
     /// Keys that change meanwhile are ignored: the tail shows that both clusters gave them the same lease.
     private func surveyLeases(_ tail: HistoryTail) async throws {
         tail.collectKeys()
-        try await tail.reach(try await head(of: source), until: .now + Self.patience)
+        // The destination fell behind while it computed its hash, and would do so again in another attempt.
+        try await tail.catchUp(with: try await head(of: source), patience: Self.patience)
         _ = tail.takeLeases()
         async let atSource = LeaseSurvey.readAll(in: source)
         async let atDestination = LeaseSurvey.readAll(in: destination)
         let (expected, found) = try await (atSource, atDestination)
-        try await tail.reach(try await head(of: source), until: .now + Self.patience)
+        try await tail.catchUp(with: try await head(of: source), patience: Self.patience)
         let changed = tail.takeKeys()
         state.withLock { state in
             for id in Set(expected.keys).union(found.keys) {

@@ -69,6 +69,15 @@ public final class HistoryTail: Sendable {
         }
     }
 
+    /// Waits until all members have delivered a revision, for as long as the last of them advances within `patience`.
+    ///
+    /// - Throws: the errors of `reach(_:until:)`.
+    func catchUp(with revision: Int64, patience: Duration) async throws {
+        while let slowest = state.withLock({ $0.reached.min() }), slowest < revision {
+            try await reach(slowest + 1, until: .now + patience)
+        }
+    }
+
     /// The first revision in which two members differ; nil if there is none so far.
     public var firstDifferentRevision: Int64? { state.withLock { $0.first?.revision } }
 
