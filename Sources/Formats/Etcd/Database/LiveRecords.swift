@@ -1,6 +1,6 @@
 /// The records of a database that are the newest version of an existing key, found in one walk over all records.
 ///
-/// The memory use is 32 to 64 bytes for each live key and one bit for each record.
+/// The memory use is 30 to 45 bytes for each live key and one bit for each record.
 struct LiveRecords {
     private var bits = Bitmap()
 
