@@ -34,7 +34,7 @@ extension RestoreCommand {
         spec.sha256 = plain.sha256
         return LocalSnapshot(
             plain: plain, spec: spec, clusterVersion: summary.clusterVersion.flatMap { EtcdVersion($0) },
-            isKubernetes: try await BlockingTask.run { try KubernetesKeys.areIn(opened.database) })
+            isKubernetes: summary.isKubernetes)
     }
 
     /// The installed version that fits the data best: the newest patch release of its minor version, else the next newer

@@ -196,7 +196,7 @@ struct RestoreCommand: Command {
     private func settled(_ record: EtcdCluster, _ connection: Connection) async throws -> EtcdCluster {
         guard Self.isSettling(record) else { return record }
         let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
-        let latest: EtcdCluster? = try await pollState(every: .milliseconds(500), for: .seconds(15)) {
+        let latest: EtcdCluster? = try await pollState(every: .milliseconds(50), for: .seconds(15)) {
             try await connection.client.find(query).map(EtcdCluster.init(answer:))
         } until: { latest in
             latest.map(Self.isSettling) != true

@@ -147,7 +147,8 @@ struct RestoreWork: Job {
                         .again)
                 }
             }
-            try await handle.clock.sleep(for: .milliseconds(300))
+            let waited: Duration = handle.clock.instant - start
+            try await handle.clock.sleep(for: min(.milliseconds(300), .milliseconds(30) + waited / 50))
         }
     }
 
@@ -200,26 +201,35 @@ struct RestoreWork: Job {
         // If the record names no user for a cluster that requires one, the files are checked after the members have
         // stopped.
         guard membersAnswer else { return id }
-        // One member after the other and the leader last, because hashing stops a member's writes.
-        let leader = samples.first?.leader
-        for member in health.members.sorted(by: {
-            ($0.id == leader ? 1 : 0, $0.name) < ($1.id == leader ? 1 : 0, $1.name)
-        }) {
-            let client = try finder.client(for: member.endpoint, of: target)
-            let hash = try await client.hashKV(revision: revision, timeout: .seconds(300))
-            let keys = try await client.count(.all, revision: revision, isSerializable: true, timeout: .seconds(60))
-            guard Int64(hash.hash) == restore.hashKV, hash.compactRevision == restore.compactRevision ?? -1,
-                keys == restore.keys
-            else {
-                throw RestoreFailure(
-                    "ProofFailed",
-                    "\(member.name) has \(keys) keys and HashKV \(hash.hash) at revision \(revision), but the backup "
-                        + "has \(restore.keys ?? 0) and \(restore.hashKV ?? 0); run \(removal) and restore another "
-                        + "backup",
-                    .over)
+        // The leader comes last, because hashing stops a member's writes.
+        let leader: MemberID? = samples.first?.leader
+        for isLeader in [false, true] {
+            try await withThrowingTaskGroup(of: Void.self) { group in
+                for member in health.members where (member.id == leader) == isLeader {
+                    group.addTask { try await compare(member, of: target, removal: removal) }
+                }
+                try await group.waitForAll()
             }
         }
         return id
+    }
+
+    /// Checks that a member has the HashKV and the number of keys of the backup.
+    private func compare(_ member: MemberHealth, of target: ClusterTarget, removal: ShellCommand) async throws {
+        let revision: Int64 = restore.revision ?? 0
+        let client: EtcdClient = try finder.client(for: member.endpoint, of: target)
+        async let counted: Int64 = client.count(.all, revision: revision, isSerializable: true, timeout: .seconds(300))
+        let hash: HashKV = try await client.hashKV(revision: revision, timeout: .seconds(300))
+        let keys: Int64 = try await counted
+        guard Int64(hash.hash) == restore.hashKV, hash.compactRevision == restore.compactRevision ?? -1,
+            keys == restore.keys
+        else {
+            throw RestoreFailure(
+                "ProofFailed",
+                "\(member.name) has \(keys) keys and HashKV \(hash.hash) at revision \(revision), but the backup "
+                    + "has \(restore.keys ?? 0) and \(restore.hashKV ?? 0); run \(removal) and restore another backup",
+                .over)
+        }
     }
 
     /// Stops the members, and verifies their files if the members could not be asked for their hashes.

@@ -1,4 +1,4 @@
-import Etcd
+package import Etcd
 public import Model
 import Threads
 
@@ -113,7 +113,7 @@ public struct BackupArchive: Sendable {
     ///   available.
     @discardableResult
     public func verify(_ id: BackupID) async throws -> BackupManifest {
-        try await withProof(of: id) { try await $0.run() }
+        try await withProof(of: id) { try await $0.run() }.manifest
     }
 
     /// Writes the plain database file of a backup to a path on this machine and verifies it.
@@ -129,20 +129,27 @@ public struct BackupArchive: Sendable {
     public func fetch(
         _ id: BackupID, to path: String, progress: @escaping @Sendable (Int, Int) -> Void = { _, _ in }
     ) async throws -> BackupManifest {
+        try await fetchWithSummary(id, to: path, progress: progress).manifest
+    }
+
+    /// Fetches a backup in the same way, and also returns what the verification has read from the file.
+    package func fetchWithSummary(
+        _ id: BackupID, to path: String, progress: @escaping @Sendable (Int, Int) -> Void
+    ) async throws -> (manifest: BackupManifest, DatabaseSummary) {
         try await withProof(of: id) { try await $0.fetch(to: path, progress: progress) }
     }
 
     /// The node files of a backup; other functions ignore them, so that their loss never stops a restore of the data.
     package func nodeFiles(of manifest: BackupManifest) -> NodeFileObject { NodeFileObject(of: manifest, in: storage) }
 
-    private func withProof(
-        of id: BackupID, _ body: @escaping @Sendable (BackupProof) async throws -> Void
-    ) async throws -> BackupManifest {
+    private func withProof<Found: Sendable>(
+        of id: BackupID, _ body: @escaping @Sendable (BackupProof) async throws -> Found
+    ) async throws -> (manifest: BackupManifest, Found) {
         let (storage, scratch, keys) = (storage, scratch, keys)
         return try await BlockingTask.run {
             let manifest = try await Self.manifest(of: id, in: storage)
-            try await body(BackupProof(id: id, manifest: manifest, storage: storage, scratch: scratch, keys: keys))
-            return manifest
+            let proof: BackupProof = BackupProof(id: id, manifest: manifest, storage: storage, scratch: scratch, keys: keys)
+            return (manifest, try await body(proof))
         }
     }
 

@@ -47,6 +47,9 @@ extension BackupPipeline {
     static let batches = 24
 
     /// Receives the pieces: hashes them, writes them to the file, and hands them over for compression and encryption.
+    ///
+    /// The digest lacks the last quarter of the file. It is completed while the figures are read, which takes at least
+    /// as long and leaves a processor idle; the transfer needs that processor.
     func receive<Pieces: AsyncSequence & Sendable>(
         _ pieces: Pieces, into landing: Landing, _ channel: BoundedChannel<[Pieces.Element]>, _ id: BackupID,
         _ progress: @escaping @Sendable (BackupProgress) -> Void
@@ -73,13 +76,13 @@ extension BackupPipeline {
                 }
                 try piece.withBytes { bytes in
                     try landing.append(bytes)
-                    digest.update(bytes)
+                    if digest.byteCount < expected / 4 * 3 { digest.update(bytes) }
                 }
                 meter.advance()
                 batched += piece.byteCount
                 if isTransformed { batch.append(piece) }
                 guard batched >= Self.batchSize else { continue }
-                let received = digest.byteCount
+                let received: Int = landing.byteCount
                 progress(BackupProgress(phase: .receiving, received: received, expected: max(expected, received)))
                 try await giveOver()
                 batched = 0

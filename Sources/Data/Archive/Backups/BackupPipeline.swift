@@ -116,13 +116,12 @@ public struct BackupPipeline: Sendable {
         let channel = BoundedChannel<[Pieces.Element]>(capacity: Self.batches)
         async let stored = store(channel, as: object, staged)
 
-        let digest = try await receive(pieces, into: landing, channel, id, progress)
-        try digest.prove(id.description)
-        // The figures are read while the last bytes are encrypted and written to disk.
+        let begun: SnapshotDigest = try await receive(pieces, into: landing, channel, id, progress)
+        // The figures are read while the last bytes are hashed, encrypted and written to disk.
         channel.finish()
-        let size = digest.byteCount
+        let size: Int = landing.byteCount
         progress(BackupProgress(phase: .verifying, received: size, expected: size))
-        let summary = try summary(of: landing.path, id, origin)
+        let (digest, summary): (SnapshotDigest, DatabaseSummary) = try await verify(landing, after: begun, id, origin)
         manifest.content = BackupManifest.Content(summary)
         if let live = try await liveHash?(summary.revision) {
             manifest.content.hashConfirmed = try confirm(summary.hash, by: live, id, origin)
@@ -152,6 +151,17 @@ public struct BackupPipeline: Sendable {
         }
         // Objects without a manifest are no backup. Only an attempt with this name can have written them.
         for object in objects { try await storage.clear(object.key) }
+    }
+
+    /// Completes and checks the digest of the received file, and reads its figures meanwhile.
+    private func verify(
+        _ landing: Landing, after begun: SnapshotDigest, _ id: BackupID, _ origin: Origin
+    ) async throws -> (SnapshotDigest, DatabaseSummary) {
+        async let summary: DatabaseSummary = BlockingTask.run { try self.summary(of: landing.path, id, origin) }
+        var digest: SnapshotDigest = begun
+        try digest.update(from: try FileReader(path: landing.path, subject: id.description), upTo: landing.byteCount)
+        try digest.prove(id.description)
+        return (digest, try await summary)
     }
 
     private func summary(of path: String, _ id: BackupID, _ origin: Origin) throws -> DatabaseSummary {

@@ -19,17 +19,16 @@ struct BackupProof {
         let key = try id.key(of: manifest.stored.name)
         if manifest.stored.isPlain, let path = try await storage.localPath(of: key) {
             try comparison.require("size", String(manifest.file.size), String(try size(of: path)))
-            try prove(path, isTrailerProven: false)
+            _ = try prove(path, isTrailerProven: false)
         } else {
             let copy = try ScratchFile(in: scratch)
             try copy.reserve(Int(manifest.file.size))
-            try await unpack { try copy.append($0) }
-            try prove(copy.path, isTrailerProven: true)
+            _ = try await unpack(to: copy.path) { try copy.append($0) }
         }
     }
 
-    /// Writes the verified database file to a path.
-    func fetch(to path: String, progress: @escaping @Sendable (Int, Int) -> Void) async throws {
+    /// Writes the verified database file to a path, and returns its figures.
+    func fetch(to path: String, progress: @escaping @Sendable (Int, Int) -> Void) async throws -> DatabaseSummary {
         guard let slash = path.lastIndex(of: "/") else {
             throw ArchiveError(
                 .invalidName, "\"\(path)\"", "the path to write the backup to is not absolute",
@@ -40,30 +39,51 @@ struct BackupProof {
         defer { copy.discard() }
         let size = Int(manifest.file.size)
         try copy.reserve(size)
-        try await unpack { bytes in
+        let summary: DatabaseSummary = try await unpack(to: copy.path) { bytes in
             try copy.append(bytes)
             progress(copy.byteCount, size)
         }
-        try prove(copy.path, isTrailerProven: true)
-        guard link(copy.path, path) != 0 else { return }
+        guard link(copy.path, path) != 0 else { return summary }
         guard errno != EEXIST else { throw ArchiveError(.exists, path, "this path already exists") }
         // Some file systems have no hard links.
         guard access(path, F_OK) != 0, rename(copy.path, path) == 0 else {
             throw ArchiveError.system("renaming the fetched file", path, errno: errno)
         }
+        return summary
     }
 
-    /// Reads the stored bytes and passes on the plain bytes.
+    /// Reads the stored bytes, lets `append` write the plain bytes to the file at `path`, and verifies that file.
     ///
-    /// The plain bytes are verified only after this function returns.
-    private func unpack(into output: @escaping (UnsafeRawBufferPointer) throws -> Void) async throws {
-        let content = StoredContent(manifest, in: storage, keys: keys)
-        let receiver = try ContentReceiver(manifest, output: output)
-        try await BoundedChannel<[UInt8]>.connect(content.send) { try receiver.write($0) }
+    /// Its SHA-256 takes longest, so another thread computes it from the file while it grows and while its figures are
+    /// read.
+    private func unpack(
+        to path: String, _ append: @escaping (UnsafeRawBufferPointer) throws -> Void
+    ) async throws -> DatabaseSummary {
+        let file: FileReader = try FileReader(path: path, subject: id.description)
+        let (sizes, written): (AsyncStream<Int>, AsyncStream<Int>.Continuation) = AsyncStream.makeStream(
+            bufferingPolicy: .bufferingNewest(1))
+        async let digest: SnapshotDigest = BlockingTask.run {
+            var digest: SnapshotDigest = SnapshotDigest()
+            for await size in sizes { try digest.update(from: file, upTo: size) }
+            try Task.checkCancellation()
+            return digest
+        }
+        let content: StoredContent = StoredContent(manifest, in: storage, keys: keys)
+        let receiver: ContentReceiver = try ContentReceiver(manifest, hashes: false, output: append)
+        try await BoundedChannel<[UInt8]>.connect(content.send) { bytes in
+            try receiver.write(bytes)
+            written.yield(receiver.byteCount)
+        }
         try receiver.finish()
+        written.yield(receiver.byteCount)
+        written.finish()
+        let summary: Result<DatabaseSummary, any Error> = Result { try prove(path, isTrailerProven: true) }
+        // A wrong digest explains wrong figures.
+        try comparison.compare(try await digest)
+        return try summary.get()
     }
 
-    private func prove(_ path: String, isTrailerProven: Bool) throws {
+    private func prove(_ path: String, isTrailerProven: Bool) throws -> DatabaseSummary {
         do {
             let file = try DatabaseFile(path: path, isLockIgnored: true)
             if !isTrailerProven {
@@ -72,6 +92,7 @@ struct BackupProof {
             }
             let summary = try file.summary(tombstones: TombstoneRule(etcdVersion: manifest.etcdVersion))
             try comparison.compare(BackupManifest.Content(summary))
+            return summary
         } catch let error as DatabaseError {
             if error.code == .cancelled { throw CancellationError() }
             let failure = ArchiveError(error, id.description)

@@ -35,6 +35,16 @@ struct ManifestComparison {
         try require("stored SHA-256", manifest.stored.sha256, sha256)
     }
 
+    /// Compares the digests of the plain file with the manifest and with each other.
+    func compare(_ plain: SnapshotDigest) throws(ArchiveError) {
+        try compareFile(size: plain.byteCount, sha256: Hex.encode(plain.whole), trailer: plain.trailer)
+        do throws(ArchiveError) {
+            try plain.prove(subject)
+        } catch {
+            throw ArchiveError(.contradiction, subject, "the file is not a complete snapshot: \(error.detail)")
+        }
+    }
+
     /// Compares one figure.
     func require(_ what: String, _ wanted: String, _ found: String) throws(ArchiveError) {
         guard wanted == found else {

@@ -28,6 +28,9 @@ public struct RestoredDatabase: Sendable {
         /// The etcd version whose rules were used for the hash.
         public var etcdVersion: String
 
+        /// The revision, if all history before it is compacted, as it is after a raise.
+        package var raisedRevision: Int64? { compactRevision == revision ? revision : nil }
+
         public init(
             revision: Int64, compactRevision: Int64?, liveKeys: Int64, leases: Int64, authEnabled: Bool, hashKV: Int64,
             etcdVersion: String

@@ -57,27 +57,33 @@ public struct SentSnapshot: Sendable {
     ///   - sha256: the expected SHA-256 of the file in hexadecimal.
     ///   - etcdVersion: the version that determines how HashKV is computed.
     ///   - bump: how much higher the revision of the snapshot is. All earlier revisions are compacted.
+    ///   - defersRaise: whether the snapshot may keep its revision, because the caller raises that of the members.
     /// - Returns: the figures of the file.
     /// - Throws: `ArchiveError` with the code `contradiction` if the bytes differ from the expected ones, `damaged` if
     ///   they are not a valid snapshot.
     public func prepare(
-        at target: String, sha256: String, etcdVersion: String, bumpedBy bump: Int64
+        at target: String, sha256: String, etcdVersion: String, bumpedBy bump: Int64, defersRaise: Bool = false
     ) async throws -> Figures {
         try await BlockingTask.run {
             do {
                 let database = try DatabaseFile(path: path)
+                let rule: TombstoneRule = TombstoneRule(etcdVersion: etcdVersion)
+                async let reading: DatabaseSummary = BlockingTask.run { try database.summary(tombstones: rule) }
                 let digest = Hex.encode(try database.verifyTrailer())
                 guard digest == sha256 else {
                     throw ArchiveError(
                         .contradiction, subject, "its SHA-256 is \(digest), but the record expects \(sha256)",
                         remedy: "delete the record, and send the file again")
                 }
-                let summary = try database.summary()
+                let summary: DatabaseSummary = try await reading
                 var figures = Figures(
-                    original: try SnapshotFigures(of: path, etcdVersion: etcdVersion), bumped: nil,
+                    original: SnapshotFigures(summary), bumped: nil,
                     clusterVersion: summary.clusterVersion)
                 unlink(target)
-                if bump > 0 {
+                if bump > 0, defersRaise {
+                    figures.bumped = try summary.raised(by: bump, in: database).map(SnapshotFigures.init)
+                }
+                if bump > 0, figures.bumped == nil {
                     _ = try DatabaseReplay(of: database, at: summary.revision, to: target, bumpedBy: bump).finish()
                     figures.bumped = try SnapshotFigures(of: target, etcdVersion: etcdVersion)
                 } else if link(path, target) != 0 {

@@ -26,6 +26,19 @@ struct SnapshotDigest {
         tail += bytes[fromBytes...]
     }
 
+    /// Adds the bytes of a file that follow the received ones, up to a position.
+    ///
+    /// - Throws: `ArchiveError`, `CancellationError`.
+    mutating func update(from file: FileReader, upTo end: Int) throws {
+        while byteCount < end {
+            try Task.checkCancellation()
+            let piece: [UInt8] = try file.piece(at: byteCount, upTo: min(FileReader.pieceSize, end - byteCount))
+            // The digest then shows that bytes are missing.
+            guard !piece.isEmpty else { return }
+            piece.withUnsafeBytes { update($0) }
+        }
+    }
+
     /// The SHA-256 that the member sent after the database.
     var trailer: [UInt8] { tail }
 

@@ -1,4 +1,4 @@
-import Etcd
+package import Etcd
 
 /// The figures of a plain database file that has no manifest.
 public struct SnapshotFigures: Sendable {
@@ -25,9 +25,10 @@ public struct SnapshotFigures: Sendable {
     }
 
     /// Takes the figures from the summary of a file.
-    init(_ summary: DatabaseSummary) {
+    package init(_ summary: DatabaseSummary) {
         content = BackupManifest.Content(summary)
         size = Int64(summary.byteCount)
         largestRecord = summary.largestRecord
+        isKubernetes = summary.isKubernetes
     }
 }

@@ -1,4 +1,3 @@
-import Crypto
 import Model
 
 /// Reads the stored object of a backup, compares it with the manifest and decrypts it; it stays compressed.
@@ -45,22 +44,28 @@ struct StoredContent: Sendable {
 /// One task at a time may use it.
 final class ContentReceiver {
     private let manifest: BackupManifest
-    private var plain: SnapshotDigest = SnapshotDigest()
+    private var plain: SnapshotDigest?
+    /// The number of plain bytes so far.
+    private(set) var byteCount: Int = 0
     private var reader: FormReader?
 
     /// Creates a receiver; the bytes that `output` gets are verified only after `finish`.
-    init(_ manifest: BackupManifest, output: @escaping (UnsafeRawBufferPointer) throws -> Void) throws(ArchiveError) {
+    ///
+    /// Without `hashes`, the caller must compare the digest of these bytes with the manifest.
+    init(_ manifest: BackupManifest, hashes: Bool = true, output: @escaping (UnsafeRawBufferPointer) throws -> Void) throws(ArchiveError) {
         self.manifest = manifest
+        plain = hashes ? SnapshotDigest() : nil
         var expected = FormReader.Expectation(head: [], nil)
         expected.compression = manifest.stored.compression
         let (limit, subject) = (Int(manifest.file.size), manifest.id.description)
         reader = try FormReader(expected, keys: nil, subject: subject) { [unowned self] bytes in
             // A damaged or malicious object could otherwise fill the disk.
-            guard plain.byteCount + bytes.count <= limit else {
+            byteCount += bytes.count
+            guard byteCount <= limit else {
                 throw ArchiveError(
                     .contradiction, subject, "the data is longer than the \(limit) bytes in the manifest")
             }
-            plain.update(bytes)
+            plain?.update(bytes)
             try output(bytes)
         }
     }
@@ -69,13 +74,6 @@ final class ContentReceiver {
 
     func finish() throws {
         try reader?.finish()
-        let subject = manifest.id.description
-        try ManifestComparison(manifest, subject: subject).compareFile(
-            size: plain.byteCount, sha256: Hex.encode(plain.whole), trailer: plain.trailer)
-        do throws(ArchiveError) {
-            try plain.prove(subject)
-        } catch {
-            throw ArchiveError(.contradiction, subject, "the file is not a complete snapshot: \(error.detail)")
-        }
+        if let plain { try ManifestComparison(manifest, subject: manifest.id.description).compare(plain) }
     }
 }

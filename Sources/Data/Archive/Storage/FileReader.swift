@@ -4,7 +4,7 @@ import Synchronization
 /// Reads a file in pieces.
 final class FileReader: Sendable {
     /// The size of a piece; larger ones leave the processor's cache before they are used.
-    private static let pieceSize = 64 << 10
+    static let pieceSize = 64 << 10
 
     private let path: String
     private let descriptor: Int32
@@ -68,7 +68,8 @@ final class FileReader: Sendable {
         return bytes
     }
 
-    private func piece(at position: Int, upTo count: Int) throws(ArchiveError) -> [UInt8] {
+    /// The bytes that one read at a position returns; empty at the end of the file.
+    func piece(at position: Int, upTo count: Int) throws(ArchiveError) -> [UInt8] {
         var failure: Int32 = 0
         let bytes = [UInt8](unsafeUninitializedCapacity: count) { buffer, received in
             var result = pread(descriptor, buffer.baseAddress, count, off_t(position))

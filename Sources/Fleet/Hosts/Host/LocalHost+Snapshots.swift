@@ -30,14 +30,17 @@ extension LocalHost {
     ) async throws -> StagedSnapshot {
         let (directory, path) = (staging(of: cluster), snapshot(of: cluster))
         var staged = StagedSnapshot()
+        var summary: DatabaseSummary?
         verified.forget(path)
         switch source {
         case .backup(let id, let place, let keys):
             try await makeEmpty(directory)
             let archive = BackupArchive(
                 storage: try place.open(staging: directory, engine: engine), scratch: directory, keys: keys)
-            staged.manifest = try await archive.fetch(id, to: path, progress: progress)
-            staged.isKubernetes = try await isKubernetes(cluster)
+            let fetched: (manifest: BackupManifest, DatabaseSummary) = try await archive.fetchWithSummary(
+                id, to: path, progress: progress)
+            (staged.manifest, summary) = (fetched.manifest, fetched.1)
+            staged.isKubernetes = summary?.isKubernetes
         case .member(let endpoint, let credentials, let version, let subject):
             try await makeEmpty(directory)
             let client = EtcdClient(engine: engine, endpoint: endpoint, credentials: credentials)
@@ -48,14 +51,14 @@ extension LocalHost {
                 stream, etcdVersion: version, progress: progress)
         case .sent(let file):
             let figures = try await sentSnapshot(of: cluster, named: file.name).prepare(
-                at: path, sha256: file.sha256, etcdVersion: file.etcdVersion, bumpedBy: file.revisionBump)
+                at: path, sha256: file.sha256, etcdVersion: file.etcdVersion, bumpedBy: file.revisionBump, defersRaise: file.defersRaise ?? false)
             (staged.figures, staged.bumped) = (figures.original, figures.bumped)
             staged.clusterVersion = figures.clusterVersion
         }
         if staged.manifest?.content.authEnabled ?? staged.figures?.content.authEnabled ?? false {
             staged.users = try DatabaseFile(path: path).users()
         }
-        verified.note(path, isBackup: staged.manifest != nil)
+        verified.note(path, isBackup: staged.manifest != nil, summary: summary)
         return staged
     }
 
@@ -63,18 +66,30 @@ extension LocalHost {
     public func replay(
         _ changes: SnapshotChanges, for cluster: String, progress: @escaping @Sendable (Double) -> Void
     ) async throws -> SnapshotFigures {
+        if let raised = try await deferredRaise(changes, of: snapshot(of: cluster)) { return raised }
         let storage = try changes.place.open(staging: staging(of: cluster), engine: engine)
-        var figures = try await ChangeLog(of: changes.cluster, in: storage, keys: changes.keys).replay(
+        let figures: SnapshotFigures = try await ChangeLog(of: changes.cluster, in: storage, keys: changes.keys).replay(
             changes.point, onto: snapshot(of: cluster), etcdVersion: changes.etcdVersion,
             bumpedBy: changes.revisionBump, knownThrough: changes.knownThrough, progress: progress)
         verified.note(snapshot(of: cluster), isBackup: true)
-        if changes.revisionBump == 0 { figures.isKubernetes = try await isKubernetes(cluster) }
         return figures
     }
 
-    private func isKubernetes(_ cluster: String) async throws -> Bool {
-        let path = snapshot(of: cluster)
-        return try await BlockingTask.run { try KubernetesKeys.areIn(try DatabaseFile(path: path)) }
+    /// The figures that members will have if the changes only raise the revision; nil if the file must be rewritten.
+    private func deferredRaise(_ changes: SnapshotChanges, of path: String) async throws -> SnapshotFigures? {
+        guard changes.defersRaise == true, changes.revisionBump > 0 else { return nil }
+        let known: DatabaseSummary? = verified.summary(of: path)
+        return try await BlockingTask.run {
+            do throws(DatabaseError) {
+                let file: DatabaseFile = try DatabaseFile(path: path)
+                guard changes.point == .revision(try BucketList(of: file).latestRevision()) else { return nil }
+                let summary: DatabaseSummary = if let known { known } else { try file.summary() }
+                return try summary.raised(by: changes.revisionBump, in: file).map(SnapshotFigures.init)
+            } catch {
+                // The replay reads the same file, and reports what is wrong with it.
+                return nil
+            }
+        }
     }
 
     /// Whether data for members of this etcd version can be created from a snapshot.
@@ -113,6 +128,7 @@ extension LocalHost {
             spec: try await place(member), snapshot: snapshot(of: member.identity.clusterUID),
             tool: try await restoreTool(for: member.version))
         (restore.twin, restore.shortcut) = (twin, use)
+        restore.raisedRevision = figures.raisedRevision
         try await restore.run { path in
             try await RestoredDatabase(member: member.identity.member, path: path, expected: figures).proveFresh()
         }

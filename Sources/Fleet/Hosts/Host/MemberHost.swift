@@ -199,7 +199,7 @@ public protocol MemberHost: Sendable {
     ///
     /// - Parameters:
     ///   - members: the members of one cluster; finished data of an interrupted attempt is only verified.
-    ///   - figures: the figures that every member must have.
+    ///   - figures: the figures that every member must have; a raise of the revision that was deferred is made now.
     ///   - progress: receives the number of finished members.
     /// - Throws: `NodeError`, `ArchiveError`.
     func createData(

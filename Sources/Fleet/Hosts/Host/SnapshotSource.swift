@@ -19,6 +19,8 @@ public enum SnapshotSource: Sendable {
         public var etcdVersion: String
         /// How much higher the revision of the new members is.
         public var revisionBump: Int64
+        /// See `SnapshotChanges.defersRaise`.
+        public var defersRaise: Bool?
 
         /// Describes a sent snapshot.
         public init(name: String, sha256: String, etcdVersion: String, revisionBump: Int64) {
@@ -70,6 +72,10 @@ public struct SnapshotChanges: Sendable {
     public var revisionBump: Int64
     /// Up to where the recorder has confirmed that the log is complete.
     public var knownThrough: ChangeLogRecorder.Progress?
+    /// Whether the staged file may keep its revision, which `MemberHost.createData` then raises.
+    ///
+    /// That saves a copy of the file and its SHA-256. An agent of an earlier release ignores this and makes the copy.
+    public var defersRaise: Bool?
 
     public init(
         of cluster: ClusterIncarnation, in place: StoragePlace, keys: BackupKeyring?, to point: PointInTime,

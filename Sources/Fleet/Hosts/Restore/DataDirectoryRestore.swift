@@ -27,6 +27,8 @@ public struct DataDirectoryRestore: Sendable {
 
     /// What may be done with the snapshot instead of giving it to the tool.
     var shortcut: VerifiedSnapshots.Use?
+    /// The revision to which a database with a lower one is raised.
+    var raisedRevision: Int64?
 
     public init(spec: PlacedMember, snapshot: String, tool: RestoreTool, timeout: Duration = .seconds(3600)) {
         self.spec = spec
@@ -79,6 +81,7 @@ public struct DataDirectoryRestore: Sendable {
         do {
             if try twin.map({ try copy($0, into: draft) }) != true {
                 if try shortcut.map({ try graft(into: draft, $0) }) != true { try runTool(on: snapshot, into: draft) }
+                try raise("\(draft)/member/snap/db")
                 try await prove("\(draft)/member/snap/db")
             }
             try LocalFiles.syncTree(draft)
@@ -88,6 +91,15 @@ public struct DataDirectoryRestore: Sendable {
             try? LocalFiles.removeTree(draft)
             throw error
         }
+    }
+
+    private func raise(_ database: String) throws(DatabaseError) {
+        guard let raisedRevision else { return }
+        let file: DatabaseFile = try DatabaseFile(path: database)
+        guard try BucketList(of: file).latestRevision() < raisedRevision else { return }
+        var content: SystemContent = try SystemContent(of: file)
+        content.compact(at: raisedRevision)
+        try content.write(into: database)
     }
 
     /// Lets the tool restore a verified snapshot without its keys, and writes the result into the whole database.

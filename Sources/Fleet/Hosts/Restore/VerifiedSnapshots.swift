@@ -1,3 +1,4 @@
+internal import Etcd
 import Glibc
 import Synchronization
 
@@ -26,10 +27,17 @@ final class VerifiedSnapshots: Sendable {
         }
     }
 
-    private let files: Mutex<[String: (stamp: Stamp, isBackup: Bool)]> = Mutex([:])
+    private let files: Mutex<[String: (stamp: Stamp, isBackup: Bool, summary: DatabaseSummary?)]> = Mutex([:])
 
     /// Notes that a file was just verified; a backup can be fetched again.
-    func note(_ path: String, isBackup: Bool) { files.withLock { $0[path] = Stamp(path).map { ($0, isBackup) } } }
+    func note(_ path: String, isBackup: Bool, summary: DatabaseSummary? = nil) {
+        files.withLock { $0[path] = Stamp(path).map { ($0, isBackup, summary) } }
+    }
+
+    /// What the verification has read from a file; nil if that was not noted, or if the file has changed.
+    func summary(of path: String) -> DatabaseSummary? {
+        files.withLock { $0[path] }.flatMap { $0.stamp == Stamp(path) ? $0.summary : nil }
+    }
 
     func forget(_ path: String) { files.withLock { $0[path] = nil } }
 

@@ -33,9 +33,9 @@ package struct SnapshotStaging: Sendable {
         progress: @escaping @Sendable (Int, Int) -> Void = { _, _ in }
     ) async throws -> StagedSnapshot {
         let (uid, places) = (cluster.metadata.uid, try hosts.placed(cluster).map(\.host))
-        func onOwnHost() async throws -> StagedSnapshot {
+        func onOwnHost(_ other: SnapshotSource? = nil) async throws -> StagedSnapshot {
             try await removeStaging(of: cluster, besides: hosts.own)
-            return try await hosts.own.stage(source, for: uid, progress: progress)
+            return try await hosts.own.stage(other ?? source, for: uid, progress: progress)
         }
         switch source {
         case .backup:
@@ -62,8 +62,10 @@ package struct SnapshotStaging: Sendable {
                 // The host may have no way to the member, which the controller reaches.
                 return try await onOwnHost()
             }
-        case .sent:
-            return try await onOwnHost()
+        case .sent(var file):
+            // Other hosts would each have to raise the revision again.
+            file.defersRaise = places.allSatisfy { $0.name == hosts.own.name }
+            return try await onOwnHost(.sent(file))
         }
     }
 
@@ -96,8 +98,10 @@ package struct SnapshotStaging: Sendable {
         for (host, _) in try hosts.placed(cluster) where try await stagedSize(of: uid, on: host) != 0 {
             holders.append(host)
         }
-        return try await everywhere(holders) { host, isFirst in
-            try await host.replay(changes, for: uid) { if isFirst { progress($0) } }
+        var deferring: SnapshotChanges = changes
+        deferring.defersRaise = true
+        return try await everywhere(holders) { [deferring] host, isFirst in
+            try await host.replay(deferring, for: uid) { if isFirst { progress($0) } }
         }
     }
 
@@ -118,7 +122,7 @@ package struct SnapshotStaging: Sendable {
     /// Sends the staged snapshot of a cluster to a host that has none.
     ///
     /// - Throws: `ArchiveError` if the sent bytes differ from the snapshot.
-    private func passOn(to host: any MemberHost, for cluster: EtcdCluster) async throws {
+    private func passOn(to host: any MemberHost, for cluster: EtcdCluster, raisedTo revision: Int64?) async throws {
         let uid = cluster.metadata.uid
         guard try await stagedSize(of: uid, on: host) ?? 0 == 0 else { return }
         for origin in hosts.all(for: cluster) where origin.name != host.name {
@@ -128,9 +132,13 @@ package struct SnapshotStaging: Sendable {
             else { continue }
             try await host.removeStaged(for: uid)
             let digest = try await send(stagedOf: uid, size: size, from: origin, to: host)
-            let file = SnapshotSource.SentFile(
+            var file: SnapshotSource.SentFile = SnapshotSource.SentFile(
                 name: "the snapshot from \(origin.name)", sha256: digest,
                 etcdVersion: cluster.plannedMembers.first?.settings?.version ?? "", revisionBump: 0)
+            let staged: StagedSnapshot = try await host.stage(.sent(file), for: uid) { _, _ in }
+            guard let revision, let own = staged.figures?.content.revision, own < revision else { return }
+            // The origin has deferred the raise, which an agent of an earlier release makes only in this call.
+            (file.revisionBump, file.defersRaise) = (revision - own, true)
             _ = try await host.stage(.sent(file), for: uid) { _, _ in }
             return
         }
@@ -230,7 +238,7 @@ package struct SnapshotStaging: Sendable {
             for (host, members) in try hosts.placed(cluster) {
                 let specs = members.map { processes.spec(of: $0, in: cluster) }
                 group.addTask {
-                    try await passOn(to: host, for: cluster)
+                    try await passOn(to: host, for: cluster, raisedTo: figures.raisedRevision)
                     try await host.createData(of: specs, matching: figures) { count in
                         progress(finished.note(count, on: host.name))
                     }

@@ -4,7 +4,7 @@ extension DatabaseFile {
     /// Verifies the structure of the file and reads all its figures.
     ///
     /// The structure is verified completely (see `BucketTree`), and each record individually. A changed bit inside a
-    /// value is found only by `verifyTrailer` or by comparing the HashKV. The memory use is about 1 MB plus 32 to 64
+    /// value is found only by `verifyTrailer` or by comparing the HashKV. The memory use is about 1 MB plus 30 to 45
     /// bytes for each live key. `tombstones` selects the etcd releases with which the hash can be compared.
     ///
     /// - Throws: `DatabaseError` with the code `damaged` at the first inconsistency.
@@ -25,11 +25,13 @@ extension DatabaseFile {
         var scan = KeyspaceScan(compactRevision: compaction.latest, limit: .max)
         var hasher = KeyspaceHasher()
         var largest = 0
+        var isKubernetes: Bool = false
         var profiler = request.map { KeyspaceProfiler($0) }
         try walkRecords(buckets, &tree) { (record, entry, fault) throws(DatabaseError) in
             if let step = try scan.add(record, fault: fault) { profiler?.add(record, step) }
             largest = max(largest, entry.value.count)
             hasher.add(entry)
+            if !isKubernetes { isKubernetes = KubernetesKeys.isMarked(record.content.key) }
         }
         try tree.checkFreelist(at: meta.freelist)
 
@@ -41,6 +43,8 @@ extension DatabaseFile {
         summary.largestRecord = largest
         summary.tombstones = scan.tombstones
         summary.versionGaps = scan.versionGaps
+        summary.isKubernetes = isKubernetes
+        (summary.liveRecords, summary.leasedRecords) = (scan.live, scan.leasedRecords)
         let hash = scan.keepsAll ? hasher.value : try hashKept(by: scan, buckets, tombstones)
         summary.hash = KeyspaceHash(hash: hash, revision: summary.revision, compactRevision: compaction.latest)
         return (summary, try profiler.map { (profiler) throws(DatabaseError) in try profile(profiler, scan) })

@@ -41,4 +41,38 @@ public struct DatabaseSummary: Sendable, Equatable {
     public var consistentIndex: UInt64 = 0
     /// The raft term of that entry, from etcd 3.5 on.
     public var term: UInt64?
+    /// Whether the file has keys of Kubernetes, also among its older versions.
+    public var isKubernetes: Bool = false
+    /// The newest records of the keys that exist, by their position in the bucket `key`.
+    var liveRecords: Bitmap = Bitmap()
+    /// The number of records that name a lease.
+    var leasedRecords: Int = 0
+
+    /// The figures that the file will have after `SystemContent.compact(at:)` has raised its revision.
+    ///
+    /// HashKV then covers only the live records, which are read again if there are others or if some have leases.
+    ///
+    /// - Returns: nil if the file needs `DatabaseReplay`: it has no keys, or a key names a lease that is missing.
+    /// - Throws: `DatabaseError`.
+    package func raised(by bump: Int64, in file: DatabaseFile) throws(DatabaseError) -> DatabaseSummary? {
+        guard liveKeys > 0 else { return nil }
+        var checksum: UInt32 = hash.hash
+        if liveRecords.count < records || leasedRecords > 0 {
+            let leases: [Int64: Int64] = try file.leases()
+            var hasher: KeyspaceHasher = KeyspaceHasher()
+            var (ordinal, lacksLease): (Int, Bool) = (0, false)
+            try file.forEachRawRecord { (name, value, record) throws(DatabaseError) in
+                defer { ordinal += 1 }
+                guard liveRecords.contains(ordinal) else { return }
+                hasher.add(name, value)
+                if record.content.lease != 0, leases[record.content.lease] == nil { lacksLease = true }
+            }
+            guard !lacksLease else { return nil }
+            checksum = hasher.value
+        }
+        var raised: DatabaseSummary = self
+        (raised.revision, raised.compactRevision, raised.versionGaps) = (revision + bump, revision + bump, 0)
+        raised.hash = KeyspaceHash(hash: checksum, revision: raised.revision, compactRevision: raised.revision)
+        return raised
+    }
 }

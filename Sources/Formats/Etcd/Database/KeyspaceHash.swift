@@ -62,8 +62,10 @@ struct KeyspaceHasher {
 
     var value: UInt32 { checksum.value }
 
-    mutating func add(_ entry: Page.Entry) {
-        checksum.update(entry.key)
-        checksum.update(entry.value)
+    mutating func add(_ entry: Page.Entry) { add(entry.key, entry.value) }
+
+    mutating func add(_ name: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) {
+        checksum.update(name)
+        checksum.update(value)
     }
 }

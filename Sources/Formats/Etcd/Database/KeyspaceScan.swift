@@ -15,6 +15,8 @@ struct KeyspaceScan {
     private(set) var versionGaps = 0
     /// The records at or before the compact revision that a compaction keeps, by their position in the bucket.
     private(set) var kept = Bitmap()
+    /// The newest records of the keys that exist, by their position in the bucket.
+    private(set) var live: Bitmap = Bitmap()
     /// The number of records at or before the compact revision.
     private var compactedRecords = 0
     /// Whether there is a record without a key, which a restore with a higher revision writes.
@@ -70,10 +72,14 @@ struct KeyspaceScan {
                 bytes: record.content.key.count + record.content.value.count)
             if record.content.key.isEmpty { hasMarker = true }
             if record.content.lease != 0 { leasedRecords += 1 }
+            live.insert(ordinal)
             if isCompacted { kept.insert(ordinal) }
             if !isCompacted, !record.content.key.isEmpty { checkVersion(of: record, after: previous) }
         }
-        if let previous { kept.remove(previous.ordinal) }
+        if let previous {
+            kept.remove(previous.ordinal)
+            live.remove(previous.ordinal)
+        }
         return Step(key: key, ordinal: ordinal, previous: previous)
     }
 

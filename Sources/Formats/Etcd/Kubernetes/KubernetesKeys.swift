@@ -2,20 +2,10 @@
 public enum KubernetesKeys {
     /// An API server coordinates compactions with the last key, whatever its prefix is.
     private static let marks: [String] = KubernetesKeyParts.registries + ["compact_rev_key"]
+    private static let markBytes: [[UInt8]] = marks.map { Array($0.utf8) }
 
-    /// Whether a database file has such keys, also among its older versions.
-    ///
-    /// - Throws: `DatabaseError`.
-    public static func areIn(_ file: DatabaseFile) throws(DatabaseError) -> Bool {
-        let marks = marks.map { Array($0.utf8) }
-        var isFound = false
-        try file.forEachRecord { (record) throws(DatabaseError) in
-            guard !isFound else { return }
-            let key = record.content.key
-            isFound = marks.contains { key.starts(with: $0) }
-        }
-        return isFound
-    }
+    /// Whether a key shows that the data is that of an API server.
+    static func isMarked(_ key: UnsafeRawBufferPointer) -> Bool { markBytes.contains { key.starts(with: $0) } }
 
     /// Whether a member has such keys.
     ///

@@ -54,7 +54,7 @@ extension SnapshotChanges: WireRecord {
     static let fields: [WireField<Self>] = [
         .init("cluster", \.cluster), .init("place", \.place), .init("keys", \.keys), .init("point", \.point),
         .init("etcdVersion", \.etcdVersion), .init("revisionBump", \.revisionBump),
-        .init("knownThrough", \.knownThrough),
+        .init("knownThrough", \.knownThrough), .init("defersRaise", \.defersRaise),
     ]
 }
 
@@ -62,7 +62,7 @@ extension SnapshotSource.SentFile: WireRecord {
     static let blank = SnapshotSource.SentFile(name: "", sha256: "", etcdVersion: "", revisionBump: 0)
     static let fields: [WireField<Self>] = [
         .init("name", \.name), .init("sha256", \.sha256), .init("etcdVersion", \.etcdVersion),
-        .init("revisionBump", \.revisionBump),
+        .init("revisionBump", \.revisionBump), .init("defersRaise", \.defersRaise),
     ]
 }
 

@@ -1,5 +1,5 @@
 /// A set of small numbers, stored as one bit each.
-struct Bitmap {
+struct Bitmap: Equatable {
     private var words: [UInt64] = []
     private(set) var count = 0
 
