@@ -11,6 +11,8 @@ struct BenchOptions: Sendable {
     var directory = "/tmp"
     /// How often every contender runs.
     var rounds = 3
+    /// Whether backups, restores and migrations run only in their default form, beside what they are compared with.
+    var isBrief = false
     /// How many keys the database holds; nil for what suits the benchmark.
     var givenKeys: Int?
     /// How many keys the database of most benchmarks holds.
@@ -59,6 +61,7 @@ struct BenchOptions: Sendable {
             case "--lodestone": lodestone = try rest.popFirst() ?? { throw BenchError("--lodestone needs a path") }()
             case "--directory": directory = try rest.popFirst() ?? { throw BenchError("--directory needs a path") }()
             case "--rounds": rounds = try number(word)
+            case "--brief": isBrief = true
             case "--keys": givenKeys = try number(word)
             case "--value-size": valueSize = try number(word)
             case "--values":

@@ -9,10 +9,11 @@ import Transport
 struct ExactBenchmark {
     let options: BenchOptions
 
-    /// How many keys there are; make-mirror copies them one by one before its tail begins.
     private let keys = 10_000
-    private let revisions = 40_000
-    private let mirrored = 8_000
+    private let revisions = 24_000
+    private let mirrored = 4_000
+    /// make-mirror copies the keys one by one before its tail begins, so its source has fewer.
+    private let mirroredKeys = 1_000
 
     init(_ options: BenchOptions) {
         self.options = options
@@ -20,7 +21,7 @@ struct ExactBenchmark {
 
     /// Runs it between servers of its own and returns a table.
     func run() async throws -> String {
-        try await withRealEtcd(quota: 8 << 30) { source in
+        try await withRealEtcd(version: options.etcd, quota: 8 << 30) { source in
             let endpoint = source.endpoints[0]
             let scratch = source.scratchDirectory
             _ = try await worker("load", endpoint, "/registry/pods/ns-", "\(keys)", "300", "random").run(in: scratch)
@@ -37,10 +38,10 @@ struct ExactBenchmark {
                         try await replay(source, $0, spool, snapshot, last, environment: $1)
                     },
                     Contest.Contender(name: "`etcdctl make-mirror`, catching up with \(mirrored) revisions") { round in
-                        try await mirror(source, round)
+                        try await withRealEtcd(version: options.etcd) { try await mirror($0, round) }
                     },
                 ])
-            let table = try await contest.run(rounds: options.rounds, options).table
+            let table = try await contest.shortened(by: options).run(rounds: options.rounds, options).table
             return
                 "A recorded tail of \(Text.grouped(revisions)) revisions (85 % one put of 300 bytes, 10 % one deletion, "
                 + "5 % five puts) over \(Text.grouped(keys)) keys into one etcd \(source.version.rawValue) member on "
@@ -92,10 +93,11 @@ struct ExactBenchmark {
         environment: [String: String]
     ) async throws -> Usage {
         try await withRealEtcd(
-            quota: 8 << 30, extraArguments: ["--max-request-bytes", "8388608"], environment: environment,
+            version: options.etcd, quota: 8 << 30, extraArguments: ["--max-request-bytes", "8388608"],
+            environment: environment.merging(RealEtcd.durable) { $1 },
             snapshot: snapshot
         ) { destination in
-            // Every round needs the spool as it was recorded: the source goes on for make-mirror.
+            // Every round needs the spool as it was recorded, and a replay deletes what it has applied.
             let copy = "\(destination.scratchDirectory)/spool"
             _ = try await MeasuredCommand(command: ["/bin/cp", "-r", spool, copy]).run(in: source.scratchDirectory)
             let from = try await Work.withClient(destination.endpoints[0]) { client in
@@ -118,7 +120,9 @@ struct ExactBenchmark {
     }
 
     private func mirror(_ source: RealEtcd, _ round: Int) async throws -> Usage {
-        try await withRealEtcd(quota: 8 << 30) { destination in
+        _ = try await worker("load", source.endpoints[0], "/registry/pods/ns-", "\(mirroredKeys)", "300", "random")
+            .run(in: source.scratchDirectory)
+        return try await withRealEtcd(version: options.etcd, environment: RealEtcd.durable) { destination in
             let child = try await ChildProcess.start(
                 "/usr/bin/etcdctl",
                 [

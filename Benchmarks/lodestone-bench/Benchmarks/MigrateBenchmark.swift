@@ -6,7 +6,7 @@ import TestSupport
 
 /// A whole migration of a cluster that is written to, from the command to a destination that serves.
 ///
-/// No stock tool does this, so there is nothing to compare it with.
+/// No stock tool does this, so it is compared with the migration of the idle cluster.
 struct MigrateBenchmark {
     /// How many writes a second the source takes meanwhile.
     private static let writesPerSecond = 500
@@ -27,21 +27,31 @@ struct MigrateBenchmark {
             removeTree(data)
         }
         let ports = try FreePort.range(of: 20)
-        let arguments = ["--member-ports", "\(ports.lowerBound)-\(ports.upperBound)"]
+        let arguments = [
+            "--member-ports", "\(ports.lowerBound)-\(ports.upperBound)", "--etcd-dir",
+            options.etcd.directory ?? "/usr/bin",
+        ]
         let routes = try await Controller.with(in: data, options, arguments: arguments) { controller in
             try await controller.importSource([database.endpoint])
-            var routes: [[Round]] = [[], []]
+            var routes: [[Round]] = options.isBrief ? [[], []] : [[], [], []]
             for round in 1...options.rounds {
-                routes[0].append(try await migrate("direct\(round)", writingTo: database.endpoint, controller))
-                routes[1].append(try await migrateBehindGateway("gateway\(round)", controller))
+                routes[0].append(try await migrate("idle\(round)", writingTo: nil, controller))
+                routes[1].append(try await migrate("direct\(round)", writingTo: database.endpoint, controller))
+                guard !options.isBrief else { continue }
+                routes[2].append(try await migrateBehindGateway("gateway\(round)", controller))
             }
             return routes
         }
-        var table = Table("", "client at the member", "client at a gateway")
+        var table =
+            options.isBrief
+            ? Table("", "no client", "client at the member")
+            : Table("", "no client", "client at the member", "client at a gateway")
         func add(_ name: String, _ value: (Round) -> Double, _ format: (Double) -> String = Text.seconds) {
             table.add([name] + routes.map { Spread($0.map(value)).text(format) })
         }
         add("from the command until the destination serves", \.total)
+        let idle = Spread(routes[0].map(\.total)).median
+        add("to the time without a client", { $0.total / idle }, Text.ratio)
         add("cut-over: nobody could write, by the record", \.pause)
         add("longest time between two writes, in the whole migration", \.writer.longestGap)
         add("writes acknowledged meanwhile", { Double($0.writer.writes) }, { Text.fixed($0, 0) })
@@ -49,7 +59,7 @@ struct MigrateBenchmark {
         add("peak memory of the controller", \.memory, Text.mebibytes)
         return
             "Method Exact, one member each, \(Text.grouped(options.keys)) keys of \(options.valueSize) bytes, one client that "
-            + "writes \(Self.writesPerSecond) times a second.\n\n\(table.text)"
+            + "writes \(Self.writesPerSecond) times a second. Only the destination has `fsync` on.\n\n\(table.text)"
     }
 
     /// What the client saw.
@@ -77,11 +87,11 @@ struct MigrateBenchmark {
 
     /// Migrates to a cluster of that name, and deletes it again after `beforeDeletion`.
     private func migrate(
-        _ name: String, writingTo url: String, _ controller: Controller,
+        _ name: String, writingTo url: String?, _ controller: Controller,
         beforeDeletion: () async throws -> Void = {}
     ) async throws -> Round {
         options.say("migration \(name)")
-        let writing = Task { try await Self.write(to: url) }
+        let writing = Task { () -> Writer in if let url { try await Self.write(to: url) } else { Writer() } }
         defer { writing.cancel() }
         let start = ContinuousClock.now
         try await controller.client([
@@ -100,6 +110,7 @@ struct MigrateBenchmark {
         try await controller.client(["delete", "em", name])
         try await beforeDeletion()
         try await controller.client(["delete", "ec", name, "--unprotect"])
+        removeTree("\(controller.directory)/members/quarantine")
         return round
     }
 

@@ -34,24 +34,25 @@ struct RestoreBenchmark {
             let contest = Contest(
                 unit: "MiB",
                 contenders: [
-                    ours(controller, "plain", "Lodestone: fetched, proven, restored, proven fenced, serving", size),
-                    ours(controller, "zstd", "the same of a compressed backup", size),
+                    ours(controller, "zstd", "Lodestone: fetched, proven, restored, proven fenced, serving", size),
+                    ours(controller, "plain", "the same of a backup that is not compressed", size),
                     try await member(controller, size),
                     stock(saved, size),
                 ])
-            return try await contest.run(rounds: options.rounds, options).table
+            return try await contest.shortened(by: options).run(rounds: options.rounds, options).table
         }
         return
             "A backup of \(Text.fixed(size, 0)) MiB, \(Text.grouped(options.keys)) keys; members: \(options.members), "
             + "etcd \(options.etcd.number), on the same disk. CPU and memory of Lodestone's are those of the command that waits.\n\n\(table.text)"
     }
 
-    /// Lets the controller back up the database in both forms.
+    /// Lets the controller back up the database in the forms that are restored.
     private func prepare(_ controller: Controller) async throws {
         try await controller.importSource([database.endpoint])
         let manifest = "\(options.directory)/restores.yaml"
         defer { removeTree(manifest) }
-        let records = ["plain": "none", "zstd": "zstd"].map { name, compression in
+        let forms = options.isBrief ? ["zstd": "zstd"] : ["plain": "none", "zstd": "zstd"]
+        let records = forms.map { name, compression in
             """
             ---
             apiVersion: lodestone.dev/v1alpha1
@@ -63,7 +64,7 @@ struct RestoreBenchmark {
         }
         try writeTextFile(manifest, records.joined())
         try await controller.client(["apply", "-f", manifest])
-        for name in ["plain", "zstd"] {
+        for name in forms.keys {
             try await controller.client(["wait", "eb/\(name)", "--for", "condition=Ready", "--timeout", "30m"])
         }
     }

@@ -36,7 +36,7 @@ struct SnapshotBenchmark {
             ])
         // So that the size is known, and everything is warm.
         _ = try await contest.contenders[contest.contenders.count - 1].run(0)
-        let table = try await contest.run(rounds: options.rounds, options).table
+        let table = try await contest.shortened(by: options).run(rounds: options.rounds, options).table
         return "A database of \(Text.fixed(size, 0)) MiB, \(Text.grouped(options.keys)) keys of "
             + "\(options.valueSize) bytes (\(options.values)), on the same disk.\n\n\(table.text)"
 

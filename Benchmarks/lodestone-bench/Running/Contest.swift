@@ -15,6 +15,11 @@ struct Contest {
     /// The ways; the last one is the stock tool that the others are compared with.
     let contenders: [Contender]
 
+    /// The contest, which with `--brief` has only the first way and the stock tool.
+    func shortened(by options: BenchOptions) -> Contest {
+        options.isBrief ? Contest(unit: unit, contenders: Array(contenders.prefix(1) + contenders.suffix(1))) : self
+    }
+
     /// Runs all of them so often, the order turned round every time, and returns a table.
     func run(rounds: Int, _ options: BenchOptions) async throws -> (table: Table, usages: [[Usage]]) {
         var usages = [[Usage]](repeating: [], count: contenders.count)

@@ -28,7 +28,9 @@ struct DeferredRaiseTests {
                 _ = try await client.deleteRange(DeleteRangeRequest(.key("b")))
             }
             for uid in ["rewritten", "deferred"] {
-                _ = try await host.stage(.member(client.endpoint, nil, etcdVersion: version, subject: uid), for: uid) { _, _ in }
+                _ = try await host.stage(.member(client.endpoint, nil, etcdVersion: version, subject: uid), for: uid) {
+                    _, _ in
+                }
             }
             return try await client.latestRevision()
         }
@@ -46,11 +48,13 @@ struct DeferredRaiseTests {
         let peer = "http://127.0.0.1:1"
         let member = MemberSpec(
             identity: MemberIdentity(cluster: "default/copy", clusterUID: "deferred", incarnation: "i", member: "m0"),
-            version: version, clientURL: "http://127.0.0.1:2", peerURL: peer, initialCluster: [.init(name: "m0", url: peer)])
+            version: version, clientURL: "http://127.0.0.1:2", peerURL: peer,
+            initialCluster: [.init(name: "m0", url: peer)])
         let figures = RestoredDatabase.Figures(
             revision: content.revision, compactRevision: content.compactRevision, liveKeys: content.liveKeys,
             leases: content.leases, authEnabled: false, hashKV: content.hashKV, etcdVersion: version)
         try await host.createData(of: [member], matching: figures) { _ in }
-        #expect(try DatabaseFile(path: host.home(of: member.identity).databasePath).summary().revision == revision + 1000)
+        #expect(
+            try DatabaseFile(path: host.home(of: member.identity).databasePath).summary().revision == revision + 1000)
     }
 }

@@ -66,7 +66,9 @@ struct ReplayChainTests {
             for (number, request) in requests.enumerated().reversed() {
                 try pipeline.send([request], isOrdered: false)
                 var answer: TransactionPipeline.Outcome?
-                while answer == nil, !Task.isCancelled { answer = try pipeline.outcomes(within: .seconds(1)).first?.outcome }
+                while answer == nil, !Task.isCancelled {
+                    answer = try pipeline.outcomes(within: .seconds(1)).first?.outcome
+                }
                 if case .appliedInstead = answer { nested += 1 }
                 let trouble = window.note(number, try #require(answer))
                 try #require(trouble == nil)

@@ -148,7 +148,8 @@ public struct BackupArchive: Sendable {
         let (storage, scratch, keys) = (storage, scratch, keys)
         return try await BlockingTask.run {
             let manifest = try await Self.manifest(of: id, in: storage)
-            let proof: BackupProof = BackupProof(id: id, manifest: manifest, storage: storage, scratch: scratch, keys: keys)
+            let proof: BackupProof = BackupProof(
+                id: id, manifest: manifest, storage: storage, scratch: scratch, keys: keys)
             return (manifest, try await body(proof))
         }
     }

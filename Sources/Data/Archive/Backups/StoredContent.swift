@@ -52,7 +52,9 @@ final class ContentReceiver {
     /// Creates a receiver; the bytes that `output` gets are verified only after `finish`.
     ///
     /// Without `hashes`, the caller must compare the digest of these bytes with the manifest.
-    init(_ manifest: BackupManifest, hashes: Bool = true, output: @escaping (UnsafeRawBufferPointer) throws -> Void) throws(ArchiveError) {
+    init(_ manifest: BackupManifest, hashes: Bool = true, output: @escaping (UnsafeRawBufferPointer) throws -> Void)
+        throws(ArchiveError)
+    {
         self.manifest = manifest
         plain = hashes ? SnapshotDigest() : nil
         var expected = FormReader.Expectation(head: [], nil)

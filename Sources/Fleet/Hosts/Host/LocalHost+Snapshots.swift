@@ -51,7 +51,8 @@ extension LocalHost {
                 stream, etcdVersion: version, progress: progress)
         case .sent(let file):
             let figures = try await sentSnapshot(of: cluster, named: file.name).prepare(
-                at: path, sha256: file.sha256, etcdVersion: file.etcdVersion, bumpedBy: file.revisionBump, defersRaise: file.defersRaise ?? false)
+                at: path, sha256: file.sha256, etcdVersion: file.etcdVersion, bumpedBy: file.revisionBump,
+                defersRaise: file.defersRaise ?? false)
             (staged.figures, staged.bumped) = (figures.original, figures.bumped)
             staged.clusterVersion = figures.clusterVersion
         }

@@ -21,7 +21,10 @@ struct ReplayWindow {
         fileprivate var acknowledgedWhenSent: Int64 = 0
         fileprivate var outcome: TransactionPipeline.Outcome?
 
-        init(revision: Int64, seenAt: Int64, bytes: [UInt8], barrier: Int64, mass: RevisionChanges? = nil, isChainable: Bool = false) {
+        init(
+            revision: Int64, seenAt: Int64, bytes: [UInt8], barrier: Int64, mass: RevisionChanges? = nil,
+            isChainable: Bool = false
+        ) {
             self.isChainable = isChainable && mass == nil
             self.revision = revision
             self.seenAt = seenAt
