@@ -1,9 +1,13 @@
+import Archive
 import ControllerRuntime
+import Etcd
 import Glibc
+import Hosts
 import Model
 import Store
 import TestSupport
 import Testing
+import Transport
 
 @testable import Controller
 @testable import Members
@@ -48,6 +52,35 @@ struct MachineDataTests {
             try await fleet.change(HostName.own) { $0.spec.unschedulable = true }
             #expect(try await Self.fillDestination(fleet, size: 1).status.members.map(\.hostName) == ["b"])
             #expect(machine.calls.contains("refused"))
+        }
+    }
+
+    @Test("A machine that gets a snapshot from another one also gets the raise of its revision")
+    func passedRaise() async throws {
+        try await ControllerParts.run(loops: ControllerLoops.Options(), machines: ["b"]) { parts in
+            let (fleet, local) = (TestFleet(parts: parts), parts.services.local)
+            try await Self.createSource(fleet)
+            try await fleet.addMachines()
+            let machine = try #require(parts.machines["b"])
+            var copy = try await parts.store.get(EtcdCluster.self, named: "orders", in: "default")
+            (copy.metadata.name, copy.metadata.uid) = ("copy", "copy")
+            let source = try Endpoint(url: copy.status.members[0].endpoint)
+            _ = try await local.staging.stage(
+                .member(source, nil, etcdVersion: TestFleet.version, subject: "it"), for: copy)
+            let changes = SnapshotChanges(
+                of: ClusterIncarnation(namespace: "default", name: "orders", incarnation: "i"),
+                in: .directory(machine.path),
+                keys: nil, to: .revision(51), etcdVersion: TestFleet.version, revisionBump: 1000)
+            let raised = try await local.staging.replay(changes, for: copy) { _ in }.content
+            copy.status.members[0].host = "b"
+            let figures = RestoredDatabase.Figures(
+                revision: 1051, compactRevision: 1051, liveKeys: 50, leases: 0, authEnabled: false,
+                hashKV: raised.hashKV,
+                etcdVersion: TestFleet.version)
+            try await local.staging.createData(of: copy, matching: figures) { _ in }
+            await #expect(throws: Never.self) {
+                try await machine.verifyData(of: copy.identity(of: copy.status.members[0]), matching: figures)
+            }
         }
     }
 
