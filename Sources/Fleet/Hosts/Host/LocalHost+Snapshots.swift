@@ -67,30 +67,13 @@ extension LocalHost {
     public func replay(
         _ changes: SnapshotChanges, for cluster: String, progress: @escaping @Sendable (Double) -> Void
     ) async throws -> SnapshotFigures {
-        if let raised = try await deferredRaise(changes, of: snapshot(of: cluster)) { return raised }
+        if let raised = try await verified.deferredRaise(changes, of: snapshot(of: cluster)) { return raised }
         let storage = try changes.place.open(staging: staging(of: cluster), engine: engine)
         let figures: SnapshotFigures = try await ChangeLog(of: changes.cluster, in: storage, keys: changes.keys).replay(
             changes.point, onto: snapshot(of: cluster), etcdVersion: changes.etcdVersion,
             bumpedBy: changes.revisionBump, knownThrough: changes.knownThrough, progress: progress)
         verified.note(snapshot(of: cluster), isBackup: true)
         return figures
-    }
-
-    /// The figures that members will have if the changes only raise the revision; nil if the file must be rewritten.
-    private func deferredRaise(_ changes: SnapshotChanges, of path: String) async throws -> SnapshotFigures? {
-        guard changes.defersRaise == true, changes.revisionBump > 0 else { return nil }
-        let known: DatabaseSummary? = verified.summary(of: path)
-        return try await BlockingTask.run {
-            do throws(DatabaseError) {
-                let file: DatabaseFile = try DatabaseFile(path: path)
-                guard changes.point == .revision(try BucketList(of: file).latestRevision()) else { return nil }
-                let summary: DatabaseSummary = if let known { known } else { try file.summary() }
-                return try summary.raised(by: changes.revisionBump, in: file).map(SnapshotFigures.init)
-            } catch {
-                // The replay reads the same file, and reports what is wrong with it.
-                return nil
-            }
-        }
     }
 
     /// Whether data for members of this etcd version can be created from a snapshot.

@@ -1,6 +1,8 @@
+internal import Archive
 internal import Etcd
 import Glibc
 import Synchronization
+internal import Threads
 
 /// The staged snapshots whose SHA-256 this process has verified, and which have not changed since.
 ///
@@ -35,8 +37,25 @@ final class VerifiedSnapshots: Sendable {
     }
 
     /// What the verification has read from a file; nil if that was not noted, or if the file has changed.
-    func summary(of path: String) -> DatabaseSummary? {
+    private func summary(of path: String) -> DatabaseSummary? {
         files.withLock { $0[path] }.flatMap { $0.stamp == Stamp(path) ? $0.summary : nil }
+    }
+
+    /// The figures that members will have if the changes only raise the revision; nil if the file must be rewritten.
+    func deferredRaise(_ changes: SnapshotChanges, of path: String) async throws -> SnapshotFigures? {
+        guard changes.defersRaise == true, changes.revisionBump > 0 else { return nil }
+        let known: DatabaseSummary? = summary(of: path)
+        return try await BlockingTask.run {
+            do throws(DatabaseError) {
+                let file: DatabaseFile = try DatabaseFile(path: path)
+                guard changes.point == .revision(try BucketList(of: file).latestRevision()) else { return nil }
+                let summary: DatabaseSummary = if let known { known } else { try file.summary() }
+                return try summary.raised(by: changes.revisionBump, in: file).map(SnapshotFigures.init)
+            } catch {
+                // The replay reads the same file, and reports what is wrong with it.
+                return nil
+            }
+        }
     }
 
     func forget(_ path: String) { files.withLock { $0[path] = nil } }
