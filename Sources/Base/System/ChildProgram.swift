@@ -38,8 +38,10 @@ package struct ChildProgram: Sendable {
         (self.path, self.arguments, self.environment, self.attachment) = (path, arguments, environment, attachment)
     }
 
-    /// Starts the program, and returns the ID of its process; `input` is a descriptor for its standard input.
-    package func start(input: Int32? = nil, output: Output) throws(SystemError) -> Int32 {
+    /// Starts the program, and returns the ID of its process.
+    ///
+    /// `input` and `errors` are descriptors for its standard input and its standard error.
+    package func start(input: Int32? = nil, output: Output, errors: Int32? = nil) throws(SystemError) -> Int32 {
         var actions = posix_spawn_file_actions_t()
         posix_spawn_file_actions_init(&actions)
         defer { posix_spawn_file_actions_destroy(&actions) }
@@ -54,10 +56,11 @@ package struct ChildProgram: Sendable {
             posix_spawn_file_actions_addopen(&actions, 1, path, O_WRONLY | O_CREAT | O_APPEND, 0o600)
         case .descriptor(let descriptor): posix_spawn_file_actions_adddup2(&actions, descriptor, 1)
         }
+        if let errors { posix_spawn_file_actions_adddup2(&actions, errors, 2) }
         _ = lodestone_spawn_close_from(&actions, 3)
         var flags = Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF)
         if case .detached(let directory) = attachment {
-            posix_spawn_file_actions_adddup2(&actions, 1, 2)
+            if errors == nil { posix_spawn_file_actions_adddup2(&actions, 1, 2) }
             _ = lodestone_spawn_chdir(&actions, directory)
             flags |= lodestone_spawn_setsid()
         }
@@ -138,7 +141,7 @@ package struct ChildProgram: Sendable {
     }
 
     /// How a child process ended; nil if it still runs and `options` is `WNOHANG`, without which the call waits.
-    private static func reap(_ pid: pid_t, _ options: Int32) -> Ending? {
+    package static func reap(_ pid: pid_t, _ options: Int32) -> Ending? {
         var status: Int32 = 0
         while true {
             let ended = waitpid(pid, &status, options)

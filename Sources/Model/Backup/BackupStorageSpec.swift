@@ -4,52 +4,61 @@ public struct BackupStorageSpec: Structure {
     public var path: String?
     /// The bucket and how to access it; S3 only.
     public var s3: S3StorageSpec?
+    /// The remote and the path in it; Rclone only.
+    public var rclone: RcloneStorageSpec?
 
     public init() {}
 
     public static let fields: [Field<BackupStorageSpec>] = [
-        Field("type", \.type, "The type of storage: Directory or S3."),
+        Field("type", \.type, "The type of storage: Directory, S3 or Rclone."),
         Field(
             "path", \.path,
             "The absolute path of the directory; the controller's own backup directory if not given. Directory only."),
         Field("s3", \.s3, "The bucket and how to access it. S3 only."),
+        Field("rclone", \.rclone, "The remote of rclone and the path in it. Rclone only."),
     ]
 
     /// Whether both can name the same place, with other credentials or another spelling of the endpoint.
     public func mayBe(_ other: BackupStorageSpec) -> Bool {
         guard type == other.type else { return false }
-        return type == .directory
-            ? path == other.path : s3?.bucket == other.s3?.bucket && s3?.prefix == other.s3?.prefix
+        return switch type {
+        case .directory: path == other.path
+        case .s3: s3?.bucket == other.s3?.bucket && s3?.prefix == other.s3?.prefix
+        case .rclone: rclone == other.rclone
+        }
     }
 
     /// The server or the directory, which distinguishes a storage that hangs from others.
-    public var place: String { type == .directory ? path ?? "" : "\(s3?.endpoint ?? "")/\(s3?.bucket ?? "")" }
-
-    func validate(at path: FieldPath) -> [FieldProblem] {
-        var problems: [FieldProblem] = []
+    public var place: String {
         switch type {
-        case .directory:
-            if s3 != nil {
-                problems.append(
-                    FieldProblem(
-                        path.appending("s3"), .forbidden, "does not apply to type Directory; set type: S3 or remove it")
-                )
-            }
-        case .s3:
-            if self.path != nil {
-                problems.append(
-                    FieldProblem(
-                        path.appending("path"), .forbidden,
-                        "does not apply to type S3; use s3.prefix instead"))
-            }
-            if s3 == nil {
-                problems.append(
-                    FieldProblem(
-                        path.appending("s3"), .required,
-                        "must be given with type S3: endpoint and bucket"))
-            }
+        case .directory: path ?? ""
+        case .s3: "\(s3?.endpoint ?? "")/\(s3?.bucket ?? "")"
+        case .rclone: "rclone:\(rclone?.remote ?? "")"
         }
-        return problems + (s3?.validate(at: path.appending("s3")) ?? [])
+    }
+
+    /// Whether the controller must not delete anything in the storage.
+    public var isAppendOnly: Bool { s3?.appendOnly ?? false }
+
+    package func validate(at path: FieldPath) -> [FieldProblem] {
+        var problems: [FieldProblem] = []
+        func forbid(_ field: String, _ remedy: String) {
+            problems.append(
+                FieldProblem(path.appending(field), .forbidden, "does not apply to type \(type.rawValue); \(remedy)"))
+        }
+        func require(_ field: String, _ parts: String) {
+            problems.append(
+                FieldProblem(path.appending(field), .required, "must be given with type \(type.rawValue): \(parts)"))
+        }
+        if type != .directory, self.path != nil {
+            forbid("path", "use \(type == .s3 ? "s3.prefix" : "rclone.path") instead")
+        }
+        if type != .s3, s3 != nil { forbid("s3", "set type: S3 or remove it") }
+        if type != .rclone, rclone != nil { forbid("rclone", "set type: Rclone or remove it") }
+        if type == .s3, s3 == nil { require("s3", "endpoint and bucket") }
+        if type == .rclone, rclone == nil { require("rclone", "remote and path") }
+        problems += s3?.validate(at: path.appending("s3")) ?? []
+        return problems + (rclone?.validate(at: path.appending("rclone")) ?? [])
     }
 }
 
@@ -58,4 +67,6 @@ public enum BackupStorageType: String, Choice {
     case directory = "Directory"
     /// A bucket of an S3-compatible object storage.
     case s3 = "S3"
+    /// A remote of rclone, such as Azure Blob Storage, Google Cloud Storage or an SFTP server.
+    case rclone = "Rclone"
 }

@@ -96,6 +96,8 @@ extension EtcdBackup {
 
     /// The reason of the condition Removed while the storage locks the files, as it is configured to.
     public static let lockedReason: String = "Locked"
+    /// The reason of the condition Stored if another client has deleted or overwritten files, and only locks keep them.
+    public static let hiddenReason: String = "Hidden"
 }
 
 public enum BackupPhase: String, Choice {
@@ -123,6 +125,7 @@ public struct EtcdBackupStatus: Structure {
     public var checkedTime: Timestamp?
     public var verifiedTime: Timestamp?
     public var verifyRequest = ""
+    public var lockedUntil: Timestamp?
     /// The number of bytes received from the member so far.
     public var transferred: ByteCount?
     /// The expected total number of bytes.
@@ -162,6 +165,9 @@ public struct EtcdBackupStatus: Structure {
         Field("checkedTime", \.checkedTime, "When the storage last confirmed that the backup exists or is missing."),
         Field("verifiedTime", \.verifiedTime, "When all stored data was last read and verified against the manifest."),
         Field("verifyRequest", \.verifyRequest, "The last request for a full verification that was answered."),
+        Field(
+            "lockedUntil", \.lockedUntil,
+            "Until when object lock protects the backup, as the storage last reported it; missing without a lock."),
         Field("transferred", \.transferred, "The number of bytes received from the member so far."),
         Field("expected", \.expected, "The expected total number of bytes."),
         Field("location", \.location, "The location of the backup in its storage."),

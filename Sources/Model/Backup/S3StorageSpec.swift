@@ -16,6 +16,9 @@ public struct S3StorageSpec: Structure {
     public var proxy: String?
     public var caSecretRef: LocalReference?
     public var allowInsecure = false
+    public var lock: S3Lock?
+    /// Optional, so that records without it are stored as earlier releases read them.
+    public var appendOnly: Bool?
 
     public init() {}
 
@@ -36,9 +39,8 @@ public struct S3StorageSpec: Structure {
             "credentialsSecretRef", \.credentialsSecretRef,
             "A Secret with accessKeyID, secretAccessKey and, for temporary credentials, sessionToken; it is read "
                 + "at each use. Without it, the controller uses its own credentials, but only for the buckets of its "
-                + "option --s3-bucket: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, else the "
-                + "profile AWS_PROFILE in AWS_SHARED_CREDENTIALS_FILE or ~/.aws/credentials. It never asks a metadata "
-                + "service."),
+                + "option --s3-bucket: keys, web identity, an assumed role, container credentials or credential_process, "
+                + "as its environment and the files in ~/.aws name them. It never asks the instance metadata service."),
         Field(
             "proxy", \.proxy,
             "The URL of the HTTP proxy, such as \"http://proxy:3128\". If not given, https_proxy, http_proxy and "
@@ -51,6 +53,14 @@ public struct S3StorageSpec: Structure {
             "Whether an http endpoint on another machine is allowed; backups are then sent unencrypted over the "
                 + "network."
         ),
+        Field(
+            "lock", \.lock,
+            "The object lock for new backups and segments of the change log; the bucket must have object lock "
+                + "enabled. If not given, the default retention of the bucket applies."),
+        Field(
+            "appendOnly", \.appendOnly,
+            "Whether the controller never deletes objects, as for credentials that cannot delete. Retention then "
+                + "removes only the records, and a lifecycle rule of the bucket must remove the objects."),
     ]
 
     /// Whether backups would cross the network in plain text without `allowInsecure`.

@@ -145,6 +145,8 @@ public struct FindingCode: OpenName {
     public static let nodeFilesOutdated: FindingCode = "NodeFilesOutdated"
     /// The storage refuses to delete backups that retention or a user has deleted.
     public static let backupDeletionRefused: FindingCode = "BackupDeletionRefused"
+    /// Another client has deleted or overwritten backups. They can be restored only until their object lock ends.
+    public static let backupHidden: FindingCode = "BackupHidden"
     /// The newest backup is of a member whose data differed from the others.
     public static let backupInDoubt: FindingCode = "BackupInDoubt"
     /// Backups are in a directory that not all controllers have.

@@ -8,12 +8,14 @@ public enum ProfileFile {
             let line = line.drop(while: \.isWhitespace)
             if line.first == "[" {
                 let name = line.dropFirst().prefix { $0 != "]" }.split(whereSeparator: \.isWhitespace)
-                isWanted = name.last.map(String.init) == profile
+                // Sections such as `[sso-session NAME]` are no profiles.
+                isWanted = name.last.map(String.init) == profile && (name.count == 1 || name.first == "profile")
                 if isWanted { entries = entries ?? [:] }
             } else if isWanted, line.first != "#", line.first != ";", let equals = line.firstIndex(of: "=") {
-                let value = line[line.index(after: equals)...].filter { !$0.isWhitespace }
+                var value: Substring = line[line.index(after: equals)...].drop(while: \.isWhitespace)
+                while value.last?.isWhitespace ?? false { value.removeLast() }
                 let name = line[..<equals].filter { !$0.isWhitespace }.lowercased()
-                if !value.isEmpty { entries?[name] = value }
+                if !value.isEmpty { entries?[name] = String(value) }
             }
         }
         return entries

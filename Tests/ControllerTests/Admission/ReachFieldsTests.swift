@@ -27,11 +27,13 @@ struct ReachFieldsTests {
         spec.restore: migrationRef.name backupRef.name snapshot.name snapshot.size snapshot.sha256 storage.type
         spec.restore: cluster.name cluster.incarnation backup latest revision time revisionBump inherit without[]
         spec.restore: encryption.secretRef.name
+        spec.restore.storage: s3.lock.mode s3.lock.duration s3.appendOnly rclone.remote rclone.path
         spec.restore.storage.s3: bucket prefix region pathStyle credentialsSecretRef.name caSecretRef.name
         spec.restore.storage.s3: allowInsecure
         spec.backup: interval schedule jitter storage.type compression encryption.secretRef.name
         spec.backup: retention.keepLast retention.hourly retention.daily retention.weekly retention.monthly
         spec.backup: retention.yearly log.interval drill.interval drill.schedule drill.suspend suspend
+        spec.backup.storage: s3.lock.mode s3.lock.duration s3.appendOnly rclone.remote rclone.path
         spec.backup.storage.s3: bucket prefix region pathStyle credentialsSecretRef.name caSecretRef.name
         spec.backup.storage.s3: allowInsecure
         spec.inspections: health.enabled health.interval health.timeout health.thresholds.slowProbe
@@ -51,6 +53,7 @@ struct ReachFieldsTests {
         "EtcdBackup": """
         spec: clusterRef.name compression deletionPolicy
         spec.storage: type
+        spec.storage: s3.lock.mode s3.lock.duration s3.appendOnly rclone.remote rclone.path
         spec.storage.s3: bucket prefix region pathStyle credentialsSecretRef.name caSecretRef.name allowInsecure
         spec.encryption: secretRef.name
         """,
