@@ -83,21 +83,7 @@ public final class RealS3: Sendable {
         _ engine: HTTPEngine, objectLock: Bool = false, retentionDays: Int? = nil
     ) async throws -> String {
         let name = "bucket-\(uniqueName())"
-        var request = S3Request("PUT")
-        if objectLock || retentionDays != nil { request.headers = [("x-amz-bucket-object-lock-enabled", "true")] }
-        let client = S3Client(try place(name), engine: engine, options: S3Options())
-        try await client.send(request)
-        if let retentionDays {
-            var rule = S3Request("PUT", query: ["object-lock": ""])
-            rule.setBody(
-                Array(
-                    """
-                    <ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention>\
-                    <Mode>COMPLIANCE</Mode><Days>\(retentionDays)</Days></DefaultRetention></Rule>\
-                    </ObjectLockConfiguration>
-                    """.utf8))
-            try await client.send(rule)
-        }
+        try await createBucket(at: try place(name), engine, objectLock: objectLock, retentionDays: retentionDays)
         return name
     }
 
