@@ -162,6 +162,16 @@ public struct BackupArchive: Sendable {
         return try await BlockingTask.run { try await storage.keptUntil(try id.key(of: BackupID.manifestName)) }
     }
 
+    /// How the storage protects the manifest and the data of a backup.
+    ///
+    /// - Throws: `ArchiveError`.
+    public func protection(of id: BackupID) async throws -> ObjectProtection {
+        let storage: any BackupStorage = storage
+        return try await BlockingTask.run {
+            try await ObjectProtection.of(try await storage.list(below: try id.key()).map(\.key), in: storage)
+        }
+    }
+
     /// Deletes a backup: first its manifest, so that the backup is no longer listed, then its data.
     ///
     /// `clusterID` is the expected etcd cluster ID in hexadecimal. With `endsLog`, the change log is deleted together

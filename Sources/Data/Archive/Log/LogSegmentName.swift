@@ -15,7 +15,7 @@ public struct LogSegmentName: Sendable, Hashable, Comparable, CustomStringConver
     }
 
     /// Reads the last component of an object's key, in any form; nil if the object is not a segment.
-    init?(objectName: String) {
+    package init?(objectName: String) {
         let stem = objectName.prefix { $0 != "." }
         let parts = stem.split(separator: "-", omittingEmptySubsequences: false)
         guard parts.count == 2, parts.allSatisfy({ $0.count == Self.digits }), let after = Int64(parts[0]),

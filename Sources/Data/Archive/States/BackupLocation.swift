@@ -43,6 +43,9 @@ package struct BackupLocation: Sendable {
             }
         }
         if found.isEmpty, let failure { throw failure }
+        if found.isEmpty, let remedy = await place.remedyForDeleted() {
+            throw ArchiveError(.notFound, place.location, "it shows no backup", remedy: remedy)
+        }
         let id = try Self.choose(among: found, cluster, namespace, in: place.location)
         let above = Array(try id.key().components.dropLast(depth))
         storage =

@@ -6,6 +6,7 @@ package struct StatePlan: Structure {
     package var location: String = ""
     package var revision: Int64 = 0
     package var highestRevision: Int64 = 0
+    package var lockedUntil: Timestamp?
 
     package init() {}
 
@@ -17,5 +18,6 @@ package struct StatePlan: Structure {
         Field("location", \.location, "The location of the backup in its storage."),
         Field("revision", \.revision, "The revision of the state.", required: true),
         Field("highestRevision", \.highestRevision, "The highest revision that the cluster is known to have served."),
+        Field("lockedUntil", \.lockedUntil, "Until when object lock protects the state; missing without a lock."),
     ]
 }

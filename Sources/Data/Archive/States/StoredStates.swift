@@ -57,9 +57,21 @@ package struct StoredStates: Sendable {
             at: point, named, among: all.filter { $0.cluster.incarnation == incarnation })
         _ = try await archive.confirm(plan.backup.id)
         plan.location = try archive.location(of: plan.backup.id)
-        let logged = try await log(of: plan.backup).segments().map(\.through)
+        let segments: [LogSegmentName: ObjectKey] = try await log(of: plan.backup).objects()
+        let logged: [Int64] = segments.keys.map(\.through)
+        // A state can be read although its lock is unknown.
+        plan.lockedUntil = try? await lock(of: plan, segments)
         plan.highestRevision = (listing.backups.map(\.reached) + logged + [seenRevision]).max() ?? 0
         return plan
+    }
+
+    /// The first end of a lock among the backup and both ends of its changes; the locks between them end in order.
+    private func lock(of plan: StatePlan, _ segments: [LogSegmentName: ObjectKey]) async throws -> Timestamp? {
+        let chain: [LogSegmentName] =
+            LogSegmentName.chain(segments.keys.sorted(), from: plan.backup.content.revision, through: plan.revision) ?? []
+        var needed: [ObjectKey] = Set(chain.prefix(1) + chain.suffix(1)).compactMap { segments[$0] }
+        for name in [BackupID.manifestName, plan.backup.stored.name] { needed.append(try plan.backup.id.key(of: name)) }
+        return try await ObjectProtection.of(needed, in: storage).lockedUntil
     }
 
     private func base(

@@ -52,6 +52,12 @@ public protocol BackupStorage: Sendable {
     /// - Throws: `ArchiveError` with the code `notFound` if the object does not exist.
     func keptUntil(_ key: ObjectKey) async throws -> Timestamp?
 
+    /// How the storage protects an object.
+    func protection(of key: ObjectKey) async throws -> ObjectProtection
+
+    /// How to read deleted objects that the storage may still hold, as a remedy; nil if there are none.
+    func remedyForDeleted() async -> String?
+
     /// The path of the object as a file on this machine; nil if the object must be downloaded.
     func localPath(of key: ObjectKey) async throws -> String?
 
@@ -69,6 +75,12 @@ extension BackupStorage {
 
     /// Nil, because most storages have no lock on objects.
     public func keptUntil(_ key: ObjectKey) async throws -> Timestamp? { nil }
+
+    /// No protection, because most storages have no lock on objects.
+    public func protection(of key: ObjectKey) async throws -> ObjectProtection { ObjectProtection() }
+
+    /// Nil, because most storages have no versions.
+    public func remedyForDeleted() async -> String? { nil }
 }
 
 public struct StoredObject: Sendable, Hashable {

@@ -43,6 +43,22 @@ public final class StagingFile: Sendable {
         state = Mutex(State(descriptor: descriptor))
     }
 
+    /// Creates the file for an object of a remote storage, in the directory of its key below `root`.
+    static func create(for key: ObjectKey, below root: String, owner: String) throws(ArchiveError) -> StagingFile {
+        let directory: String = ([root] + key.directory).joined(separator: "/")
+        // Another writer may delete the empty directory immediately after it was created.
+        for _ in 0..<5 {
+            do {
+                try FileTree.makeDirectories(directory)
+                return try StagingFile(in: directory, owner: owner, root: root)
+            } catch {
+                guard error.code == .notFound else { throw error }
+            }
+        }
+        throw ArchiveError(
+            .storageUnavailable, directory, "another process deletes the directory as soon as it is created")
+    }
+
     deinit {
         discard()
     }

@@ -6,6 +6,19 @@ public enum StoragePlace: Sendable {
     case directory(String)
     /// A bucket with its credentials.
     case s3(S3Place)
+    /// A remote in the rclone configuration of this machine.
+    case rclone(RclonePlace)
+
+    /// The storage for reading, if only this machine can open it; nil if the place can be sent to another machine.
+    ///
+    /// - Throws: `ArchiveError` if the path is not absolute.
+    package func openIfPrivate() throws(ArchiveError) -> (any BackupStorage)? {
+        switch self {
+        case .directory(let path): try DirectoryStorage(path: path)
+        case .s3(let place): place.renewal.map { S3Storage(place, stagingDirectory: "/nonexistent", engine: $0.engine) }
+        case .rclone(let place): RcloneStorage(place, stagingDirectory: "/nonexistent")
+        }
+    }
 
     /// Opens the storage.
     ///
@@ -18,6 +31,7 @@ public enum StoragePlace: Sendable {
         switch self {
         case .directory(let path): try DirectoryStorage(path: path)
         case .s3(let place): S3Storage(place, stagingDirectory: staging, engine: engine)
+        case .rclone(let place): RcloneStorage(place, stagingDirectory: staging)
         }
     }
 }

@@ -1,5 +1,4 @@
 import Model
-import Synchronization
 import TestSupport
 import Testing
 import Transport
@@ -9,36 +8,6 @@ import Transport
 /// Requests to servers that answer as clouds and company proxies do.
 @Suite(.timeLimit(.minutes(5)))
 struct S3ClientTests {
-    /// Runs `body` with a server that gives these answers, one after the other, and returns the requests it received.
-    private func received(
-        _ answers: [HTTPServerResponse], _ body: (String) async throws -> Void
-    ) async throws -> [HTTPServerRequest] {
-        let log = Log()
-        let server = try HTTPServer(options: HTTPServerOptions()) { request in
-            let number = log.add(request)
-            return answers[min(number, answers.count - 1)]
-        }
-        try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask { await server.run() }
-            try await body("http://127.0.0.1:\(server.port)")
-            group.cancelAll()
-        }
-        return log.requests
-    }
-
-    /// The requests of a server.
-    private final class Log: Sendable {
-        private let all = Mutex<[HTTPServerRequest]>([])
-        var requests: [HTTPServerRequest] { all.withLock(\.self) }
-
-        func add(_ request: HTTPServerRequest) -> Int {
-            all.withLock {
-                $0.append(request)
-                return $0.count - 1
-            }
-        }
-    }
-
     private func client(_ url: String, token: String? = nil, proxy: Endpoint.Proxy = .never) throws -> S3Client {
         var options = S3Options()
         options.firstWait = .milliseconds(1)
@@ -137,38 +106,6 @@ struct S3ClientTests {
             #expect(try await storage.head("a")?.status == nil)
             let failure = await #expect(throws: S3Failure.self) { try await storage.send(S3Request("GET", "a")) }
             #expect(failure?.archiveError("a", in: storage.place).code == .storageUnavailable)
-        }
-    }
-
-    @Test("The credentials of the machine are found where the AWS tools read them")
-    func ownCredentials() async throws {
-        try await withTemporaryDirectory { directory in
-            let path = "\(directory)/credentials"
-            // As Windows saves it.
-            try writeTextFile(
-                path,
-                "\u{FEFF}[default]\r\naws_access_key_id = ONE\r\naws_secret_access_key=s1\r\n\r\n# others\r\n"
-                    + "[backup]\r\nAWS_ACCESS_KEY_ID=TWO\r\naws_secret_access_key = s/2+=\r\naws_session_token = t\r\n"
-                    + "[empty]\r\nregion = x\r\n")
-            func found(_ environment: [String: String]) throws -> S3Credentials {
-                try S3CredentialsSource { environment[$0] }.credentials()
-            }
-            let file = ["AWS_SHARED_CREDENTIALS_FILE": path]
-            #expect(try found(file) == S3Credentials(accessKeyID: "ONE", secretAccessKey: "s1"))
-            #expect(
-                try found(file.merging(["AWS_PROFILE": "backup"]) { $1 })
-                    == S3Credentials(accessKeyID: "TWO", secretAccessKey: "s/2+=", sessionToken: "t"))
-            #expect(
-                try found(["AWS_ACCESS_KEY_ID": "E\n", "AWS_SECRET_ACCESS_KEY": "k", "AWS_SESSION_TOKEN": ""])
-                    == S3Credentials(accessKeyID: "E", secretAccessKey: "k"))
-            for (environment, words) in [
-                (["HOME": directory], "\(directory)/.aws/credentials cannot be read"),
-                (file.merging(["AWS_PROFILE": "gone"]) { $1 }, "has no profile \"gone\""),
-                (file.merging(["AWS_PROFILE": "empty"]) { $1 }, "has no aws_access_key_id"),
-            ] {
-                let error = #expect(throws: ArchiveError.self) { try found(environment) }
-                #expect(error?.code == .misconfigured && error?.detail.contains(words) == true)
-            }
         }
     }
 }

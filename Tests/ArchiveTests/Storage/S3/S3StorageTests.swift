@@ -220,11 +220,11 @@ struct S3StorageTests {
     private func objectLock(_ server: RealS3) async throws {
         try await S3Fixture.with(server, objectLock: true) { fixture in
             let storage = try fixture.storage()
-            let key = try ObjectKey(["locked", "object"])
+            let key = try ObjectKey(["locked", "snapshot.db"])
             try await fixture.write([1], to: key, in: storage)
             #expect(try await storage.keptUntil(key) == nil)
             let end = (Timestamp.now + .seconds(3600)).wholeSeconds
-            var request = S3Request("PUT", "locked/object", query: ["retention": ""])
+            var request = S3Request("PUT", "locked/snapshot.db", query: ["retention": ""])
             request.setBody(
                 Array("<Retention><Mode>COMPLIANCE</Mode><RetainUntilDate>\(end)</RetainUntilDate></Retention>".utf8))
             try await storage.client.send(request)
@@ -238,6 +238,14 @@ struct S3StorageTests {
             #expect(try await storage.list(below: ObjectKey([])).isEmpty)
             try await fixture.write([2], to: key, in: storage)
             #expect(try await storage.read(key).collect(upTo: 9, of: "") == [2])
+            // The lock of the place applies to new objects, and keeps them readable after a deletion.
+            var place = try server.place(fixture.bucket)
+            place.lock = S3Lock()
+            place.lock?.duration = .seconds(3600)
+            let locking = S3Storage(place, stagingDirectory: fixture.staging, engine: fixture.engine)
+            try await fixture.write([3], to: ObjectKey(["kept"]), in: locking)
+            try await storage.client.send(S3Request("DELETE", "kept"))
+            #expect(try await storage.read(ObjectKey(["kept"])).collect(upTo: 9, of: "") == [3])
         }
     }
 }

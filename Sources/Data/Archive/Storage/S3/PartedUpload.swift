@@ -51,6 +51,7 @@ struct PartedUpload {
         entry.partByteCount = Int64(storage.options.partByteCount(for: source.byteCount))
         var request = S3Request("POST", name, query: ["uploads": ""])
         request.headers.append((S3Storage.tokenField, entry.token))
+        request.headers += storage.place.creationFields(at: .now)
         let answer = try await client.document(request)
         guard let id = answer["UploadId"], !id.isEmpty else {
             throw S3Failure(.malformed("the storage started an upload without an upload ID"))
@@ -111,7 +112,7 @@ struct PartedUpload {
         request.setBody(Array("<CompleteMultipartUpload>\(parts.joined())</CompleteMultipartUpload>".utf8))
         request.silence = Self.completionSilence
         // Servers without conditional completion ignore the condition, so the key is always checked first.
-        if let head = try await client.head(name), head.header(S3Storage.tokenField) != entry.token {
+        if !storage.replaceable.contains(key), let head = try await client.head(name), head.header(S3Storage.tokenField) != entry.token {
             throw storage.alreadyThere(key)
         }
         do {

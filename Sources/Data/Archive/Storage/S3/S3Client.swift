@@ -27,15 +27,15 @@ package struct S3Client: Sendable {
     /// - Throws: `S3Failure` for every answer that is not successful; `CancellationError`.
     @discardableResult
     package func send(_ request: S3Request) async throws -> HTTPClientResponse {
-        try await repeating { try await attempt(request) }
+        try await repeating { try await attempt(request, $0) }
     }
 
-    private func attempt(_ request: S3Request) async throws -> HTTPClientResponse {
+    private func attempt(_ request: S3Request, _ credentials: S3Credentials) async throws -> HTTPClientResponse {
         let answer = try await Self.answered { () async throws(HTTPClientError) in
-            try await http.send(request.signed(for: place, at: .now, options))
+            try await http.send(request.signed(for: place, with: credentials, at: .now, options))
         }
         guard (200..<300).contains(answer.status) else {
-            throw S3Failure(answer.head, answer.body, accessKeyID: place.credentials.accessKeyID)
+            throw S3Failure(answer.head, answer.body, accessKeyID: credentials.accessKeyID)
         }
         return answer
     }
@@ -47,8 +47,8 @@ package struct S3Client: Sendable {
     ///
     /// - Throws: the errors of `send`.
     func document(_ request: S3Request) async throws -> XMLNode {
-        try await repeating {
-            let answer = try await attempt(request)
+        try await repeating { credentials in
+            let answer = try await attempt(request, credentials)
             let root: XMLNode
             do throws(XMLReader.Malformed) {
                 root = try XMLReader.read(answer.body)
@@ -56,7 +56,7 @@ package struct S3Client: Sendable {
                 throw S3Failure(.malformed(error.description))
             }
             guard root.name != "Error" else {
-                throw S3Failure(answer.head, answer.body, accessKeyID: place.credentials.accessKeyID)
+                throw S3Failure(answer.head, answer.body, accessKeyID: credentials.accessKeyID)
             }
             return root
         }
@@ -64,9 +64,9 @@ package struct S3Client: Sendable {
 
     /// Sends a request and returns the body of its answer in pieces.
     func stream(_ request: S3Request) async throws -> HTTPClientStream {
-        try await repeating {
+        try await repeating { credentials in
             let answer = try await Self.answered { () async throws(HTTPClientError) in
-                try await http.stream(request.signed(for: place, at: .now, options))
+                try await http.stream(request.signed(for: place, with: credentials, at: .now, options))
             }
             guard (200..<300).contains(answer.status) else {
                 var body: [UInt8] = []
@@ -76,16 +76,16 @@ package struct S3Client: Sendable {
                     // The status is sufficient for an error.
                     body = []
                 }
-                throw S3Failure(answer.head, body, accessKeyID: place.credentials.accessKeyID)
+                throw S3Failure(answer.head, body, accessKeyID: credentials.accessKeyID)
             }
             return answer
         }
     }
 
     /// The header fields of an object; nil if the object does not exist.
-    func head(_ name: String) async throws -> HTTPClientHead? {
+    func head(_ name: String, version: String? = nil) async throws -> HTTPClientHead? {
         do {
-            return try await send(S3Request("HEAD", name)).head
+            return try await send(S3Request("HEAD", name, query: version.map { ["versionId": $0] } ?? [:])).head
         } catch let failure as S3Failure {
             if failure.isNotFound { return nil }
             // The answer to HEAD has no body with a reason, but the answer to a listing has one.
@@ -98,17 +98,28 @@ package struct S3Client: Sendable {
         }
     }
 
-    private func repeating<Answer>(_ body: () async throws -> Answer) async throws -> Answer {
+    private func repeating<Answer>(_ body: (S3Credentials) async throws -> Answer) async throws -> Answer {
         let clock = ContinuousClock()
         let last = clock.now.advanced(by: options.patience)
         let backoff = Backoff(first: options.firstWait, cap: Self.longestWait)
         var attempt = 1
+        var hasRenewed: Bool = false
         while true {
             let advised: Duration
+            var credentials: S3Credentials = place.credentials
             do {
-                return try await body()
+                credentials = try await place.renewal?.current() ?? credentials
+                return try await body(credentials)
+            } catch let error as ArchiveError {
+                // The origin of the credentials has failed.
+                guard error.isRetryable, attempt < options.attempts, clock.now < last else { throw error }
+                advised = .zero
             } catch let failure as S3Failure {
                 if failure.isCancelled { throw CancellationError() }
+                if !hasRenewed, failure.mayBeOfExpiry, let renewal = place.renewal {
+                    hasRenewed = true
+                    if try await renewal.replace(credentials) != credentials { continue }
+                }
                 advised = failure.retryAfter ?? .zero
                 guard failure.isTransient, attempt < options.attempts, clock.now + advised < last else { throw failure }
             }

@@ -7,6 +7,8 @@ import Transport
 actor S3Download {
     private let client: S3Client
     private let name: String
+    /// The ID of the wanted version; nil for the current one.
+    private let version: String?
     private let subject: String
     private var chunks: HTTPClientStream.Iterator?
     /// The ETag from the first answer, which ensures that all pieces belong to the same object.
@@ -15,7 +17,8 @@ actor S3Download {
     private var expected: Int?
     private var failuresInARow = 0
 
-    init(client: S3Client, name: String, subject: String) {
+    init(client: S3Client, name: String, version: String? = nil, subject: String) {
+        self.version = version
         self.client = client
         self.name = name
         self.subject = subject
@@ -62,6 +65,7 @@ actor S3Download {
 
     private func connect() async throws {
         var request = S3Request("GET", name)
+        request.query["versionId"] = version
         if offset > 0 { request.headers.append(("Range", "bytes=\(offset)-")) }
         if let tag { request.headers.append(("If-Match", tag)) }
         let answer = try await client.stream(request)

@@ -79,7 +79,15 @@ struct S3Failure: Error {
     ///
     /// Buckets of Amazon with a default retention do.
     var asksForMD5: Bool {
-        if case .answer(400, _, let message) = cause { message.contains("Content-MD5") } else { false }
+        if case .answer(400, _, let message) = cause { message.lowercased().contains("content-md5") } else { false }
+    }
+
+    /// Whether the user is known, but lacks the permission.
+    var isDenied: Bool { status == 403 && code == "AccessDenied" }
+
+    /// Whether new credentials may help. MinIO forgets expired keys, and an answer to HEAD has no code.
+    var mayBeOfExpiry: Bool {
+        [400, 403].contains(status) && (code.isEmpty || code.contains("Token") || code == "InvalidAccessKeyId")
     }
 
     /// Whether the caller cancelled the request.
@@ -129,6 +137,11 @@ struct S3Failure: Error {
     ) -> ArchiveError {
         let said = [code, message].filter { !$0.isEmpty }.joined(separator: ", ")
         let detail = "the storage answered \(status)\(said.isEmpty ? "" : " (\(said))")"
+        if message.lowercased().filter({ $0 != " " }).contains("missingobjectlock") || message.contains("lock is not enabled") {
+            return ArchiveError(
+                .misconfigured, subject, "the bucket \"\(place.bucket)\" has no object lock",
+                remedy: "use a bucket with object lock enabled, or remove s3.lock from the storage")
+        }
         if isOfObjectLock(message) { return ArchiveError(.locked, subject, "object lock protects it") }
         switch (status, code) {
         case (_, "RequestTimeTooSkewed"), (_, "RequestExpired"):
@@ -155,12 +168,16 @@ struct S3Failure: Error {
         case (_, "ExpiredToken"), (_, "ExpiredTokenException"), (_, "TokenRefreshRequired"):
             return ArchiveError(
                 .accessDenied, subject, detail,
-                remedy: "the temporary credentials have expired; write new ones into the Secret or file")
+                remedy: "the temporary credentials have expired; "
+                    + (place.renewal == nil ? "write new ones into the Secret or file" : "renew them at their source"))
         case (_, "InvalidToken"):
             return ArchiveError(
                 .accessDenied, subject, detail,
                 remedy: "set sessionToken to the token that belongs to the access key, or remove it")
-        case (401, _), (403, _): return ArchiveError(.accessDenied, subject, detail)
+        case (401, _), (403, _):
+            return ArchiveError(
+                .accessDenied, subject, detail,
+                remedy: place.renewal == nil ? nil : "check the access keys or the role, and their permissions")
         // A proxy, or a server without this bucket, knows nothing about the object.
         case (404, ""):
             return ArchiveError(

@@ -47,6 +47,34 @@ package struct S3Listing: Sendable {
         try await page(below: beginning, nil, size: 1).child("Contents").map { try Self.object($0).name }
     }
 
+    /// The versions and delete markers of the objects whose names start with a text, by name.
+    func histories(below beginning: String) async throws -> [String: ObjectHistory] {
+        var histories: [String: ObjectHistory] = [:]
+        var query: [String: String] = [
+            "versions": "", "prefix": beginning, "max-keys": "\(client.options.pageSize)", "encoding-type": "url",
+        ]
+        while true {
+            let page: XMLNode = try await client.document(S3Request("GET", query: query))
+            guard page.name == "ListVersionsResult" else { throw Self.malformed("<\(page.name)> instead of versions") }
+            for node in page.children where node.name == "Version" || node.name == "DeleteMarker" {
+                guard let name = node["Key"].flatMap(Self.name), let id = node["VersionId"],
+                    let modified = node["LastModified"].flatMap({ Timestamp($0) })
+                else { throw Self.malformed("a version without key, ID or date") }
+                if node.name == "Version" {
+                    histories[name, default: ObjectHistory()].versions.append(
+                        ObjectHistory.Version(object: try Self.object(node), id: id, isCurrent: node["IsLatest"] == "true"))
+                } else {
+                    histories[name, default: ObjectHistory()].deletions.append(modified)
+                }
+            }
+            guard let key = try next(page, after: nil, "NextKeyMarker") else { return histories }
+            let former: [String: String] = query
+            query["key-marker"] = Self.name(key) ?? key
+            query["version-id-marker"] = page["NextVersionIdMarker"].flatMap { $0.isEmpty ? nil : $0 }
+            guard query != former else { throw Self.malformed("the same page of versions twice") }
+        }
+    }
+
     /// The pending uploads of objects whose names start with a text.
     package func uploads(below beginning: String) async throws -> [Upload] {
         var uploads: [Upload] = []

@@ -1,3 +1,4 @@
+public import Model
 public import Transport
 
 /// The location of objects in an object storage, with the credentials to access it.
@@ -10,7 +11,18 @@ public struct S3Place: Sendable {
     public let region: String
     /// Whether the bucket is part of the path instead of the host name.
     public let usesPathStyle: Bool
+    /// The credentials, unless `renewal` provides them.
     package let credentials: S3Credentials
+    /// Provides the current credentials for each request.
+    package var renewal: RenewedCredentials?
+    /// The lock for new objects; nil for the default of the bucket.
+    public var lock: S3Lock?
+    /// Whether nothing is deleted.
+    public var isAppendOnly: Bool = false
+    /// The encryption that the server applies to new objects; nil for the default of the bucket.
+    package var encryption: S3Encryption?
+    /// The time at which a bucket with versions is read; nil for the present.
+    package var versionTime: Timestamp?
 
     /// Creates a location.
     ///
@@ -52,6 +64,16 @@ public struct S3Place: Sendable {
         self.credentials = credentials
     }
 
+    /// The header fields with which an object is created at a moment.
+    func creationFields(at now: Timestamp) -> [(name: String, value: String)] {
+        var fields: [(name: String, value: String)] = encryption?.fields ?? []
+        if let lock {
+            fields.append(("x-amz-object-lock-mode", lock.mode.rawValue.uppercased()))
+            fields.append(("x-amz-object-lock-retain-until-date", (now + lock.duration).wholeSeconds.description))
+        }
+        return fields
+    }
+
     /// The location as messages name it: `s3://bucket/prefix at https://host:443`.
     var location: String { "\(address(of: "")) at \(endpoint.url)" }
 
@@ -84,7 +106,7 @@ public struct S3Place: Sendable {
     /// It contains a port only if it differs from the default of the scheme, as servers sign it.
     var host: String { Self.authority(of: endpoint) }
 
-    private static func authority(of endpoint: Endpoint) -> String {
+    static func authority(of endpoint: Endpoint) -> String {
         let name = endpoint.host.contains(":") ? "[\(endpoint.host)]" : endpoint.host
         return endpoint.port == (endpoint.scheme == .https ? 443 : 80) ? name : "\(name):\(endpoint.port)"
     }

@@ -41,21 +41,22 @@ package struct S3Request: Sendable {
     /// Adds the MD5 digest that some buckets also require.
     ///
     /// Returns false if this system does not permit MD5.
-    mutating func addMD5() -> Bool {
+    package mutating func addMD5() -> Bool {
         guard !headers.contains(where: { $0.name == Self.md5Field }) else { return false }
         guard let digest = MD5.hash(body ?? []) else { return false }
         headers.append((Self.md5Field, Base64.encode(digest)))
         return true
     }
 
-    func signed(for place: S3Place, at time: Timestamp, _ options: S3Options) -> HTTPClientRequest {
+    func signed(for place: S3Place, with renewed: S3Credentials? = nil, at time: Timestamp, _ options: S3Options) -> HTTPClientRequest {
+        let credentials: S3Credentials = renewed ?? place.credentials
         let path = place.path(of: name)
         // The signature requires the parameters in the order of their encoded names. Servers encode path and query
         // again before they check it ("URI encode" in AWS Signature Version 4), so any other encoding fails.
         let query = query.map { "\(PercentEncoding.encode($0.key))=\(PercentEncoding.encode($0.value))" }.sorted()
             .joined(separator: "&")
-        let signer = S3Signer(credentials: place.credentials, region: place.region)
-        let token = place.credentials.sessionToken.map { [("x-amz-security-token", $0)] } ?? []
+        let signer = S3Signer(credentials: credentials, region: place.region)
+        let token = credentials.sessionToken.map { [("x-amz-security-token", $0)] } ?? []
         let fields = signer.sign(
             method: method, path: path, query: query, headers: [("Host", place.host)] + token + headers,
             digest: digest, at: time)

@@ -10,6 +10,8 @@ import Model
 struct S3Signer: Sendable {
     let credentials: S3Credentials
     let region: String
+    /// The service in the scope of the signature.
+    var service: String = "s3"
 
     /// The name of the algorithm in the header.
     private static let algorithm = "AWS4-HMAC-SHA256"
@@ -33,7 +35,7 @@ struct S3Signer: Sendable {
         let canonical = [
             method, path, query, fields.map { "\($0.name):\($0.value)\n" }.joined(), signed, digest,
         ].joined(separator: "\n")
-        let scope = "\(moment.prefix(8))/\(region)/s3/aws4_request"
+        let scope = "\(moment.prefix(8))/\(region)/\(service)/aws4_request"
         let text = [Self.algorithm, moment, scope, Hex.encode(SHA256.hash(canonical))].joined(separator: "\n")
         let signature = Hex.encode(HMACSHA256.code(of: text, key: key(day: String(moment.prefix(8)))))
         headers.append(
@@ -46,7 +48,7 @@ struct S3Signer: Sendable {
     }
 
     private func key(day: String) -> [UInt8] {
-        [day, region, "s3", "aws4_request"].reduce(Array("AWS4\(credentials.secretAccessKey)".utf8)) {
+        [day, region, service, "aws4_request"].reduce(Array("AWS4\(credentials.secretAccessKey)".utf8)) {
             HMACSHA256.code(of: $1, key: $0)
         }
     }

@@ -70,6 +70,8 @@ extension S3Storage {
             _ = try await client.send(S3Request("DELETE", name, query: ["uploadId": id]))
         } catch let failure as S3Failure where failure.isNotFound {
             // The upload was already completed or aborted.
+        } catch let failure as S3Failure where failure.isDenied {
+            // Credentials that cannot delete leave this to a lifecycle rule of the bucket.
         }
     }
 }

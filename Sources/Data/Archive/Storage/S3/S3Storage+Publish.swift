@@ -18,6 +18,7 @@ extension S3Storage {
             } else {
                 try await PartedUpload(storage: self, source: source, key: key).run()
             }
+            replaceable.remove(key)
             // The file is discarded last: without a journal, an existing staging file has no upload.
             file.discard()
             return StoredObject(key: key, byteCount: source.byteCount, modified: .now)
@@ -30,12 +31,14 @@ extension S3Storage {
         request.setBody(try source.read(0..<source.byteCount))
         request.headers.append((Self.tokenField, token))
         request.headers.append(("x-amz-meta-lodestone-sha256", request.digest))
+        request.headers += place.creationFields(at: .now)
         try await onlyIfFree(key, request) { _ = try await put($0) }
         try await confirm(key, token, source.byteCount)
     }
 
     /// Sends a request that writes an object, on the condition that the object does not exist.
     func onlyIfFree(_ key: ObjectKey, _ request: S3Request, _ send: (S3Request) async throws -> Void) async throws {
+        if replaceable.contains(key) { return try await send(request) }
         if !lacksConditions.isSet {
             do {
                 var request = request
@@ -75,6 +78,12 @@ extension S3Storage {
             throw ArchiveError(
                 .storageUnavailable, subject(key),
                 "\(head.header("content-length") ?? "?") of \(byteCount) bytes are stored")
+        }
+        // Some servers ignore the header fields of a lock.
+        guard place.lock == nil || ObjectLock(head) != nil else {
+            throw ArchiveError(
+                .misconfigured, subject(key), "the storage shows no lock for the new object",
+                remedy: "give the user s3:GetObjectRetention, and use a bucket with object lock enabled")
         }
     }
 

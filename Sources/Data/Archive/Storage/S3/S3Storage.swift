@@ -25,6 +25,9 @@ public struct S3Storage: BackupStorage {
     let lacksConditions = SharedFlag()
     /// Whether the bucket requires a `Content-MD5` with every body.
     let wantsMD5 = SharedFlag()
+    /// The leftovers that could not be deleted, and are overwritten instead.
+    let replaceable: SharedKeys = SharedKeys()
+    private let versions: S3Versions
 
     /// The header field with the token that identifies the writer of an object.
     static let tokenField = "x-amz-meta-lodestone-token"
@@ -38,8 +41,10 @@ public struct S3Storage: BackupStorage {
     ///   - options: sizes and time limits.
     public init(_ place: S3Place, stagingDirectory: String, engine: HTTPEngine, options: S3Options = S3Options()) {
         client = S3Client(place, engine: engine, options: options)
+        versions = S3Versions(client: client)
         let digest = SHA256.hash("\(place.endpoint.url) \(place.bucket) \(place.prefix)")
         staging = "\(stagingDirectory)/\(Hex.encode(digest.prefix(8)))"
+        if place.lock != nil { wantsMD5.set() }
     }
 
     var place: S3Place { client.place }
@@ -55,19 +60,8 @@ public struct S3Storage: BackupStorage {
     ///
     /// - Throws: `ArchiveError`.
     public func stage(_ key: ObjectKey) async throws -> StagingFile {
-        guard try await !exists(key) else { throw alreadyThere(key) }
-        let directory = ([staging] + key.directory).joined(separator: "/")
-        // Another writer may delete the empty directory immediately after it was created.
-        for _ in 0..<5 {
-            try FileTree.makeDirectories(directory)
-            do {
-                return try StagingFile(in: directory, owner: "s3", root: staging)
-            } catch {
-                guard error.code == .notFound else { throw error }
-            }
-        }
-        throw ArchiveError(
-            .storageUnavailable, directory, "another process deletes the directory as soon as it is created")
+        if !replaceable.contains(key), try await exists(key) { throw alreadyThere(key) }
+        return try StagingFile.create(for: key, below: staging, owner: "s3")
     }
 
     /// The bytes of an object.
@@ -76,7 +70,9 @@ public struct S3Storage: BackupStorage {
     ///
     /// - Throws: `ArchiveError`.
     public func read(_ key: ObjectKey) async throws -> ByteStream {
-        let download = S3Download(client: client, name: place.name(of: key), subject: subject(key))
+        let name: String = place.name(of: key)
+        let version: String? = try await translatingFailures(of: subject(key)) { try await versions.hiddenVersion(of: name) }
+        let download = S3Download(client: client, name: name, version: version, subject: subject(key))
         try await download.begin()
         return ByteStream { try await download.next() }
     }
@@ -88,8 +84,9 @@ public struct S3Storage: BackupStorage {
         try await translatingFailures(of: location) {
             let own = place.beginning(below: prefix)
             let root = place.prefix.isEmpty ? "" : place.prefix + "/"
-            let listing = S3Listing(client: client)
-            return try await listing.objects(below: own).compactMap { object in
+            let chosen: [S3Listing.Object]? = try await versions.objects(below: own)
+            let objects: [S3Listing.Object] = if let chosen { chosen } else { try await S3Listing(client: client).objects(below: own) }
+            return objects.compactMap { object in
                 guard object.name.hasPrefix(root) else { return nil }
                 let names = object.name.dropFirst(root.count).split(separator: "/", omittingEmptySubsequences: false)
                 // Objects with names that are not valid keys belong to other programs and are ignored.
@@ -105,43 +102,71 @@ public struct S3Storage: BackupStorage {
     ///
     /// - Throws: `ArchiveError` with the code `locked` if the object is protected.
     public func delete(_ key: ObjectKey) async throws {
+        guard !place.isAppendOnly else {
+            throw ArchiveError(
+                .locked, subject(key), "the storage is append-only", remedy: "let a lifecycle rule of the bucket delete it")
+        }
         try await translatingFailures(of: subject(key)) {
             // S3 reports no error for a missing object, nor for a locked object in a bucket with versions.
-            guard let head = try await client.head(place.name(of: key)) else {
-                throw ArchiveError(.notFound, subject(key), "the object does not exist")
-            }
-            if let lock = ObjectLock(head), lock.holds(at: .now) {
+            if let lock = try await lock(of: key).lock, lock.holds(at: .now) {
                 throw ArchiveError(.locked, subject(key), lock.description)
             }
+            guard try await remove(key) else {
+                throw ArchiveError(
+                    .accessDenied, subject(key), "the storage answered 403 (AccessDenied) to the deletion",
+                    remedy: "give the user s3:DeleteObject, or set s3.appendOnly: true in the storage")
+            }
         }
-        try await clear(key)
     }
 
     /// Deletes an object, or hides it if an object lock protects it.
     ///
     /// A bucket with object lock always has versions. There the request hides the object, and its locked version stays.
+    /// Without the right to delete, the next object that this storage publishes with the key replaces it.
     ///
     /// - Throws: `ArchiveError`.
     public func clear(_ key: ObjectKey) async throws {
-        try await translatingFailures(of: subject(key)) {
-            do {
-                _ = try await client.send(S3Request("DELETE", place.name(of: key)))
-            } catch let failure as S3Failure where failure.isNotFound {
-                // Another process deleted the object first.
-            }
+        if !place.isAppendOnly, try await translatingFailures(of: subject(key), { try await remove(key) }) { return }
+        replaceable.insert(key)
+    }
+
+    /// Sends a deletion; false if the user may not delete.
+    private func remove(_ key: ObjectKey) async throws -> Bool {
+        do {
+            try await client.send(S3Request("DELETE", place.name(of: key)))
+        } catch let failure as S3Failure where failure.isNotFound {
+            // Another process deleted the object first.
+        } catch let failure as S3Failure where failure.isDenied && failure.archiveError("", in: place).code != .locked {
+            return false
         }
+        return true
     }
 
     /// The end of the object's lock; tomorrow for a legal hold, which ends only when a user removes it.
     ///
     /// - Throws: `ArchiveError`.
-    public func keptUntil(_ key: ObjectKey) async throws -> Timestamp? {
+    public func keptUntil(_ key: ObjectKey) async throws -> Timestamp? { try await lock(of: key).lock?.end(at: .now) }
+
+    /// The lock of the version that is read. A legal hold promises no time.
+    ///
+    /// - Throws: `ArchiveError`.
+    public func protection(of key: ObjectKey) async throws -> ObjectProtection {
+        let (found, isHidden): (ObjectLock?, Bool) = try await lock(of: key)
+        return ObjectProtection(lockedUntil: found?.until.flatMap { $0 > .now ? $0.wholeSeconds : nil }, isHidden: isHidden)
+    }
+
+    /// Names the option or the permissions with which deleted versions are read.
+    public func remedyForDeleted() async -> String? {
+        await versions.remedy(below: place.prefix.isEmpty ? "" : place.prefix + "/")
+    }
+
+    private func lock(of key: ObjectKey) async throws -> (lock: ObjectLock?, isHidden: Bool) {
         try await translatingFailures(of: subject(key)) {
-            guard let head = try await client.head(place.name(of: key)) else {
+            let version: String? = try await versions.hiddenVersion(of: place.name(of: key))
+            guard let head = try await client.head(place.name(of: key), version: version) else {
                 throw ArchiveError(.notFound, subject(key), "the object does not exist")
             }
-            guard let lock = ObjectLock(head), lock.holds(at: .now) else { return nil }
-            return lock.isHeld ? max(lock.until ?? .now, .now + .seconds(86_400)) : lock.until
+            return (ObjectLock(head), version != nil)
         }
     }
 
@@ -175,6 +200,15 @@ public struct S3Storage: BackupStorage {
             throw failure.archiveError(subject, in: place)
         }
     }
+}
+
+/// A set of keys that all copies of a storage share.
+final class SharedKeys: Sendable {
+    private let keys: Mutex<Set<ObjectKey>> = Mutex([])
+
+    func contains(_ key: ObjectKey) -> Bool { keys.withLock { $0.contains(key) } }
+    func insert(_ key: ObjectKey) { keys.withLock { _ = $0.insert(key) } }
+    func remove(_ key: ObjectKey) { keys.withLock { _ = $0.remove(key) } }
 }
 
 /// A property of the server that the storage detected, shared by all copies of the storage.
