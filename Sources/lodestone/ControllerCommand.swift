@@ -11,7 +11,7 @@ struct ControllerCommand: Command {
     var memberAddress = "127.0.0.1"
     var etcdDirectories: [String] = []
     var backupDirectory: String?
-    var buckets: [String] = []
+    var storages: StorageGrantOptions = StorageGrantOptions()
     var secretsKeyFile: String?
     var access = AccessOptions()
     var records = StoreChoice()
@@ -51,9 +51,6 @@ struct ControllerCommand: Command {
                 "backup-dir", \.backupDirectory, placeholder: "DIRECTORY",
                 "Directory for backups without configured storage; DATA-DIR/backups if not given"),
             CommandOption(
-                "s3-bucket", \.buckets, placeholder: "BUCKET",
-                "S3 bucket that all clusters may use with the controller's own credentials"),
-            CommandOption(
                 "secrets-key-file", \.secretsKeyFile, placeholder: "FILE",
                 "File with the keys that encrypt Secrets; DATA-DIR/keys/records.key if not given"),
             CommandOption(
@@ -66,6 +63,7 @@ struct ControllerCommand: Command {
             CommandOption("log-format", \.logFormat, "Format of log lines"),
             CommandOption("log-level", \.logLevel, "Write only log lines of this level or above"),
         ] + AccessOptions.options.map { $0.within(\ControllerCommand.access) }
+        + StorageGrantOptions.options.map { $0.within(\ControllerCommand.storages) }
         + StoreChoice.options.map { $0.within(\ControllerCommand.records) }
     static let examples = [
         CommandExample("lodestone controller", "Run the controller with its data in .lodestone."),
@@ -79,7 +77,7 @@ struct ControllerCommand: Command {
 
     func complaint() -> String? {
         guard (1...64).contains(backupsAtOnce) else { return "\"--backups-at-once\" must be between 1 and 64" }
-        return records.complaint() ?? access.complaint()
+        return records.complaint() ?? access.complaint() ?? storages.complaint()
     }
 
     func run(in session: Session) async throws -> ExitCode {

@@ -159,7 +159,8 @@ struct ControllerService {
             archives: BackupArchives(
                 defaultDirectory: try Self.directory(command.backupDirectory ?? data + "/backups"),
                 scratchDirectory: data + "/scratch", writer: "lodestone \(Version.current)", engine: basis.engine,
-                lentBuckets: command.buckets, directories: basis.directories),
+                grants: command.storages.grants(environment: session.environment, engine: basis.engine),
+                directories: basis.directories),
             spools: MigrationSpools(in: basis.spoolDirectory) { await basis.formerLeaders?.all() ?? [] },
             profileDirectory: data + "/profiles",
             trendDirectory: data + "/trends", otherTrends: { await others?.trends(of: $0, $1) ?? [] },

@@ -141,7 +141,7 @@ package struct ChildProgram: Sendable {
     }
 
     /// How a child process ended; nil if it still runs and `options` is `WNOHANG`, without which the call waits.
-    package static func reap(_ pid: pid_t, _ options: Int32) -> Ending? {
+    package static func reap(_ pid: Int32, _ options: Int32) -> Ending? {
         var status: Int32 = 0
         while true {
             let ended = waitpid(pid, &status, options)

@@ -87,6 +87,7 @@ struct ImportedRecovery {
         }
         let extras: [String?] = [
             plan.location.hasPrefix("s3://") ? " with --s3-endpoint" : nil,
+            plan.location.hasPrefix("rclone:") ? " with --rclone-config" : nil,
             plan.backup.stored.encryption == nil ? nil : " and --key-file",
         ]
         let lines =

@@ -82,6 +82,13 @@ struct ClusterText {
                 .init("\((now - to).ageText) ago"), .init(span),
             ])
         }
+        if let lock = cluster.backup.lock {
+            let newest: String = lock.newestUntil > lock.until ? ", the newest until \(lock.newestUntil)" : ""
+            table.add([
+                .init("Protected", .bold), .init("Locked", .green), .init(""),
+                .init("all states since \(lock.from) are locked until \(lock.until)\(newest)"),
+            ])
+        }
         return table.lines(paint, headings: false)
     }
 

@@ -11,6 +11,7 @@ struct RestoreStorageOptions: Sendable {
     var authority: String?
     var hostStyle = false
     var allowsInsecure: Bool = false
+    var rclone: String?
 
     static let options: [CommandOption<RestoreStorageOptions>] = [
         CommandOption(
@@ -34,9 +35,12 @@ struct RestoreStorageOptions: Sendable {
         CommandOption(
             "s3-allow-insecure", \.allowsInsecure,
             "Allow an S3 server with http:// on another machine; sets allowInsecure"),
+        CommandOption(
+            "rclone", \.rclone, placeholder: "REMOTE:PATH", "Place of the backups in an rclone remote of the controller"
+        ),
     ]
 
-    var isGiven: Bool { path != nil || isS3 }
+    var isGiven: Bool { path != nil || isS3 || rclone != nil }
 
     private var isS3: Bool {
         [endpoint, bucket, prefix, region, credentials, authority].contains { $0 != nil } || hostStyle || allowsInsecure
@@ -44,6 +48,9 @@ struct RestoreStorageOptions: Sendable {
 
     /// The problem of a combination; nil if it is valid.
     var complaint: String? {
+        if rclone != nil, isS3 || path != nil {
+            return "\"--rclone\" cannot be used with \"--storage-path\" or the options for S3"
+        }
         guard isS3 else { return nil }
         if path != nil { return "\"--storage-path\" cannot be used with the options for S3" }
         let needed = [("--s3-endpoint", endpoint), ("--s3-bucket", bucket)]
@@ -59,6 +66,7 @@ struct RestoreStorageOptions: Sendable {
     var spec: BackupStorageSpec {
         var storage = BackupStorageSpec()
         storage.path = path
+        if let rclone { (storage.type, storage.rclone) = (.rclone, RcloneStorageSpec(text: rclone)) }
         guard let endpoint, let bucket else { return storage }
         var s3 = S3StorageSpec()
         (s3.endpoint, s3.bucket, s3.prefix) = (endpoint, bucket, prefix ?? "")

@@ -89,6 +89,10 @@ struct SnapshotExportCommand: Command {
         try session.console.print(
             "\(target) is written: \(ByteCount(Int64(state.summary.byteCount)).rounded), revision \(state.plan.revision), "
                 + "\(state.summary.liveKeys) keys, from the backup \(state.plan.backup.name)")
+        if let end = state.plan.lockedUntil {
+            session.result?.add(["lockedUntil": end.encoded])
+            try session.console.print("Object lock protects this state until \(end).")
+        }
         if let warning = state.plan.warning { try session.warnOnce(warning) }
     }
 

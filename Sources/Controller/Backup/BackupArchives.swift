@@ -2,6 +2,7 @@ import Archive
 import Etcd
 import Model
 import Plans
+import Store
 public import Transport
 
 /// Opens the archives that storage settings name; only this type distinguishes the types of storage.
@@ -14,8 +15,8 @@ public struct BackupArchives: Sendable {
     let writer: String
     /// The HTTP client for remote storages.
     let engine: HTTPEngine
-    /// The S3 buckets for which records may use the controller's own credentials.
-    let lentBuckets: [String]
+    /// The controller's own credentials and remotes that records may use.
+    let grants: StorageGrants
     /// Which directories the other controllers have too.
     let directories: SharedDirectories
 
@@ -27,14 +28,14 @@ public struct BackupArchives: Sendable {
     ///     storage.
     ///   - writer: The program that writes manifests, with its version.
     ///   - engine: The HTTP client for remote storages.
-    ///   - lentBuckets: The S3 buckets for which records may use the controller's own credentials.
+    ///   - grants: The controller's own credentials and remotes that records may use.
     ///   - directories: Which directories the other controllers have too.
     public init(
         defaultDirectory: String, scratchDirectory: String, writer: String, engine: HTTPEngine,
-        lentBuckets: [String] = [], directories: SharedDirectories = SharedDirectories()
+        grants: StorageGrants = StorageGrants(), directories: SharedDirectories = SharedDirectories()
     ) {
         self.directories = directories
-        self.lentBuckets = lentBuckets
+        self.grants = grants
         self.defaultDirectory = defaultDirectory
         self.scratchDirectory = scratchDirectory
         self.writer = writer
@@ -52,8 +53,9 @@ public struct BackupArchives: Sendable {
         case .directory: return .directory(spec.path ?? defaultDirectory)
         case .s3:
             // Admission rejects settings of type S3 without a bucket.
-            let access = S3Access(spec: spec.s3 ?? S3StorageSpec(), secrets: secrets, lentBuckets: lentBuckets)
+            let access = S3Access(spec: spec.s3 ?? S3StorageSpec(), secrets: secrets, grants: grants)
             return .s3(try await access.place())
+        case .rclone: return .rclone(try grants.place(spec.rclone ?? RcloneStorageSpec(), in: secrets.record.namespace))
         }
     }
 

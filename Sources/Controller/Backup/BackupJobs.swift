@@ -40,7 +40,10 @@ struct BackupTransfer: Job {
         // An earlier attempt may have left data without a manifest, which no listing shows. If this removal fails, the
         // next backup removes it.
         _ = try? await to.archive.removeLeftovers(of: id.cluster)
-        return manifest.figures
+        var figures: StoredBackup = manifest.figures
+        // If the storage does not answer, the next check of the backup reads the lock.
+        figures.lockedUntil = try? await to.archive.protection(of: id).lockedUntil
+        return figures
     }
 
     private func make(_ handle: JobHandle<TransferProgress>) async throws -> BackupManifest {
@@ -90,7 +93,10 @@ struct BackupLookup: Job {
         let manifest =
             if let turns { try await turns.run { try await archive.verify(id) } } else { try await archive.confirm(id) }
         try await archive.nodeFiles(of: manifest).verify()
-        return BackupPresence.Found(sha256: manifest.file.sha256, request: request)
+        var found: BackupPresence.Found = BackupPresence.Found(sha256: manifest.file.sha256, request: request)
+        let protection: ObjectProtection = try await archive.protection(of: id)
+        (found.lockedUntil, found.isHidden) = (protection.lockedUntil, protection.isHidden)
+        return found
     }
 }
 

@@ -1,5 +1,4 @@
 import Archive
-import Glibc
 import Model
 import Observers
 import Store
@@ -9,30 +8,35 @@ import Transport
 struct S3Access {
     let spec: S3StorageSpec
     let secrets: RecordSecrets
-    /// The buckets for which records may use the controller's own credentials.
-    let lentBuckets: [String]
+    let grants: StorageGrants
 
     /// The storage location with its credentials.
     ///
     /// - Throws: `AccessProblem` if a Secret is missing or incomplete, `ArchiveError` if the endpoint is invalid.
     func place() async throws -> S3Place {
-        try S3Place(
+        let keys: S3Credentials? = try await credentials()
+        var place: S3Place = try S3Place(
             url: spec.endpoint, certificateAuthority: try await authority(), bucket: spec.bucket, prefix: spec.prefix,
-            region: spec.region, usesPathStyle: spec.pathStyle, credentials: try await credentials(),
+            region: spec.region, usesPathStyle: spec.pathStyle, credentials: keys ?? RenewedCredentials.placeholder,
             proxy: spec.proxy.map { .at($0) } ?? .ofEnvironment)
+        if keys == nil { place.renewal = grants.credentials[spec.bucket] }
+        (place.lock, place.isAppendOnly) = (spec.lock, spec.appendOnly ?? false)
+        place.encryption = grants.encryptions[spec.bucket]
+        return place
     }
 
-    private func credentials() async throws -> S3Credentials {
+    /// The keys; nil for the controller's temporary credentials, for which a pass must not wait.
+    private func credentials() async throws -> S3Credentials? {
         guard let reference = spec.credentialsSecretRef?.name else {
             // Otherwise everybody who may create clusters could read all buckets of the controller.
-            guard lentBuckets.contains(spec.bucket) else {
+            guard let own = grants.credentials[spec.bucket] else {
                 throw AccessProblem(
                     reason: "CredentialsMissing",
                     description:
                         "storage.s3.credentialsSecretRef is missing; set it, or start the controller with "
                         + "`--s3-bucket \(spec.bucket)` to use its own credentials for this bucket")
             }
-            return try S3CredentialsSource { name in getenv(name).map { String(cString: $0) } }.credentials()
+            return try own.permanentKeys()
         }
         let keys = try await find(reference, field: "credentialsSecretRef")
         // Kstone keeps the credentials file of the AWS tools in the Secret.

@@ -66,7 +66,7 @@ struct RestoreFetch {
         replayed = try await local.staging.replay(
             SnapshotChanges(
                 of: id.cluster, in: place, keys: keys, to: .revision(revision), etcdVersion: manifest.etcdVersion,
-                revisionBump: bump), for: cluster
+                revisionBump: bump, base: revision), for: cluster
         ) { _ in }
         return RestoreResult(backup: DataFigures(manifest), replayed: DataFigures(replayed), revisionBump: bump)
     }
@@ -91,7 +91,7 @@ struct RestoreFetch {
             return try await local.staging.replay(
                 SnapshotChanges(
                     of: source.id.cluster, in: place, keys: keys, to: point, etcdVersion: manifest.etcdVersion,
-                    revisionBump: wish.revisionBump ?? 0, knownThrough: await knownThrough(source)),
+                    revisionBump: wish.revisionBump ?? 0, knownThrough: await knownThrough(source), base: own),
                 for: cluster, progress: report)
         } catch let error as ArchiveError where error.code == .incomplete {
             throw RestoreFailure("NotRecoverable", "\(error)", .over)

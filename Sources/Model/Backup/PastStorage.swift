@@ -25,6 +25,9 @@ package enum PastStorage {
     /// What distinguishes storages; their credentials can change.
     private static func place(of backup: EtcdBackup) -> [String?] {
         let storage = backup.status.storage
-        return [storage?.path, storage?.s3?.endpoint, storage?.s3?.bucket, storage?.s3?.prefix, storage?.rclone?.remote, storage?.rclone?.path]
+        return [
+            storage?.path, storage?.s3?.endpoint, storage?.s3?.bucket, storage?.s3?.prefix, storage?.rclone?.remote,
+            storage?.rclone?.path,
+        ]
     }
 }

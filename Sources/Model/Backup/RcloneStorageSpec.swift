@@ -22,7 +22,9 @@ public struct RcloneStorageSpec: Structure {
             "The relative path in the remote, such as \"container/fleet\"; the root of the remote if not given."),
     ]
 
-    /// Whether a text is only a name. In other texts, rclone finds options (`name,key=value`) or a type (`:local`).
+    /// Whether a text is only a name.
+    ///
+    /// In other texts, rclone finds options (`name,key=value`) or a type (`:local`).
     package static func isName(_ text: some StringProtocol) -> Bool {
         guard let first = text.first, first != "-", first != "." else { return false }
         return text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }

@@ -145,7 +145,7 @@ public struct FindingCode: OpenName {
     public static let nodeFilesOutdated: FindingCode = "NodeFilesOutdated"
     /// The storage refuses to delete backups that retention or a user has deleted.
     public static let backupDeletionRefused: FindingCode = "BackupDeletionRefused"
-    /// Another client has deleted or overwritten backups. They can be restored only until their object lock ends.
+    /// Another client has deleted or overwritten backups, which can be restored only until their object lock ends.
     public static let backupHidden: FindingCode = "BackupHidden"
     /// The newest backup is of a member whose data differed from the others.
     public static let backupInDoubt: FindingCode = "BackupInDoubt"

@@ -88,6 +88,8 @@ package struct StoredBackup: Retainable {
     package var doubt: String = ""
     /// Whether it has node files that fit its data; nil if its cluster did not ask for them.
     package var nodeFiles: Condition?
+    /// The end of its object lock; nil without one.
+    package var lockedUntil: Timestamp?
 
     package init() {}
 

@@ -13,6 +13,10 @@ package enum BackupPresence {
         let sha256: String
         /// The request that asked for a complete verification; nil if only the manifest was read.
         let request: String?
+        /// The end of its object lock; nil without one.
+        package var lockedUntil: Timestamp?
+        /// Whether another client has deleted or overwritten it, so that only the lock keeps it.
+        package var isHidden: Bool = false
 
         package init(sha256: String, request: String? = nil) { (self.sha256, self.request) = (sha256, request) }
     }
@@ -58,7 +62,10 @@ package enum BackupPresence {
         let spread = backup.metadata.uid.utf8.reduce(UInt64(17)) { $0 &* 31 &+ UInt64($1) } % 600
         // A damaged backup is read completely.
         let pause = backup.status.conditions[.stored]?.reason == damaged ? wholeInterval : interval
-        return last + pause + .seconds(Int64(spread))
+        let usual: Timestamp = last + pause + .seconds(Int64(spread))
+        guard backup.status.conditions[.stored]?.reason == EtcdBackup.hiddenReason else { return usual }
+        // A hidden backup is lost when its lock ends. The lock of its manifest ends shortly after that of its data.
+        return min(usual, max(backup.status.lockedUntil ?? last, last + retryDelay))
     }
 
     /// The request for a complete verification that is still open.
@@ -137,13 +144,14 @@ package enum BackupPresence {
         case .there:
             step.record.status.phase = .succeeded
             step.record.status.checkedTime = now.wholeSeconds
-            set(.stored, .true, "Found", "the backup is in its storage", &step.record, now)
+            noteLock(try? result.get(), &step, at: now)
             set(.ready, .true, "BackupSucceeded", step.record.status.message, &step.record, now)
             if before == .lost {
                 step.normal("BackupFound", "the backup is in its storage again")
             }
         case .gone(let reason):
             step.record.status.phase = .lost
+            step.record.status.lockedUntil = nil
             step.record.status.checkedTime = now.wholeSeconds
             set(.stored, .false, Self.cause(of: result, finding), reason, &step.record, now)
             set(.ready, .false, "Lost", reason, &step.record, now)
@@ -162,7 +170,20 @@ package enum BackupPresence {
         if case .unknown = finding {
             return .again(after: Self.retryDelay, because: "the storage could not be checked for the backup")
         }
-        return .again(after: Self.interval, because: "the next check of the storage is due")
+        return .again(
+            after: min(Self.interval, due(step.record) - now), because: "the next check of the storage is due")
+    }
+
+    private static func noteLock(_ found: Found?, _ step: inout Step<EtcdBackup, BackupEffect>, at now: Timestamp) {
+        step.record.status.lockedUntil = found?.lockedUntil
+        guard found?.isHidden ?? false else {
+            return set(.stored, .true, "Found", "the backup is in its storage", &step.record, now)
+        }
+        let message: String = "another client has deleted or overwritten the backup; only object lock keeps it"
+        if step.record.status.conditions[.stored]?.reason != EtcdBackup.hiddenReason {
+            step.warning("BackupHidden", message)
+        }
+        set(.stored, .true, EtcdBackup.hiddenReason, message, &step.record, now)
     }
 
     private static func set(

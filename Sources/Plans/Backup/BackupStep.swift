@@ -100,6 +100,7 @@ package struct BackupStep: TimedStage {
     /// Whether stored files are removed with the record.
     package static func removesFiles(_ backup: EtcdBackup) -> Bool {
         backup.spec.deletionPolicy == .delete && !backup.status.incarnation.isEmpty
+            && backup.status.storage?.isAppendOnly != true
     }
 
     // MARK: Making the backup
@@ -202,6 +203,7 @@ package struct BackupStep: TimedStage {
         status.completionTime = stored.finishTime.wholeSeconds
         status.checkedTime = now.wholeSeconds
         status.startTime = stored.startTime.wholeSeconds
+        status.lockedUntil = stored.lockedUntil
         status.member = stored.member
         status.revision = stored.heldRevision
         status.compactRevision = stored.compactRevision
@@ -256,6 +258,13 @@ package struct BackupStep: TimedStage {
     private mutating func removeFiles(
         _ job: JobState<Never, RetentionListing>, _ cluster: EtcdCluster?, _ defaultDirectory: String
     ) -> Outcome? {
+        // The storage may have become append-only after this backup was made.
+        if let present = cluster?.spec.backup?.storage, present.isAppendOnly,
+            present.mayBe(Self.storage(of: backup, cluster))
+        {
+            step.effects.append(.cancelJobs)
+            return nil
+        }
         switch BackupFailure.result(of: job) {
         case .success: return nil
         case .failure(let error) where BackupFailure.kind(of: error) == .notFound:

@@ -142,6 +142,11 @@ extension RecordRules {
                 "spec.backup.storage.s3.pathStyle: the certificates of most servers, also Amazon's, are not valid for "
                     + "the host name of a bucket with dots (\(s3.bucket)); set pathStyle: true")
         }
+        if let lock = spec.backup?.storage.s3?.lock, let interval = spec.backup?.interval, lock.duration <= interval {
+            warnings.append(
+                "spec.backup.storage.s3.lock.duration: the lock of each backup ends before the next backup is made; use "
+                    + "more than \(interval.goText)")
+        }
         var kept = cluster
         kept.spec.autopilot = ClusterAutopilot()
         if spec.autopilot == nil, case let own = kept.autopilotSettings, own != AutopilotSettings() {

@@ -142,6 +142,7 @@ public struct BackupReport: Structure {
     public var size: ByteCount?
     public var kept = 0
     public var nextTime: Timestamp?
+    public var lock: LockReport?
     public var isOverdue = false
     public var running = ""
     public var recoverableFrom: Timestamp?
@@ -161,6 +162,7 @@ public struct BackupReport: Structure {
         Field("size", \.size, "The size of the newest good backup."),
         Field("kept", \.kept, "The number of good backups that are kept."),
         Field("nextTime", \.nextTime, "When the next backup is due."),
+        Field("lock", \.lock, "What object lock protects; missing if the newest good backup has no lock."),
         Field("overdue", \.isOverdue, "Whether the next backup is overdue."),
         Field("running", \.running, "The name of the backup that is running."),
         Field("recoverableFrom", \.recoverableFrom, "The earliest point in time that can be restored."),

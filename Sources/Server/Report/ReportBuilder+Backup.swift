@@ -25,6 +25,7 @@ extension ReportBuilder {
         }
         report.age = report.time.map { .seconds(max(.zero, now - $0).components.seconds) }
         report.running = backups.first { $0.status.phase == .running }?.metadata.name ?? ""
+        report.lock = LockReport(of: backups, at: now)
         report.isOverdue = isOverdue(cluster, report)
         // The span begins at the end of a backup, but only the changes up to its start are certain to be in it.
         report.recoverableFrom = status?.recoverableFrom.map { min($0, status?.recoverableTo ?? $0) }
@@ -34,7 +35,11 @@ extension ReportBuilder {
         report.loggedFrom = status?.log?.sinceTime.map { max($0, status?.recoverableFrom ?? $0) }
         if let from = report.loggedFrom, let to = report.recoverableTo, from > to { report.loggedFrom = nil }
         let unshared = UnsharedBackups(of: cluster).map { [$0.withdrawPromise(of: &report)] } ?? []
-        return (report, findings(cluster, report, backups) + unshared + RefusedDeletions.findings(among: backups))
+        return (
+            report,
+            findings(cluster, report, backups) + unshared + RefusedDeletions.findings(among: backups)
+                + HiddenBackups.findings(among: backups)
+        )
     }
 
     private func finished(_ backup: EtcdBackup) -> Timestamp {

@@ -7,7 +7,9 @@ import Testing
 @Suite(.timeLimit(.minutes(10)), .enabled(if: access("/usr/bin/rclone", X_OK) == 0, "rclone is not installed"))
 struct RcloneStorageTests {
     /// A storage in the remote `far`, which has these settings.
-    static func storage(_ settings: String, path: String = "fleet", remote: String = "far", in directory: String) throws -> RcloneStorage {
+    static func storage(_ settings: String, path: String = "fleet", remote: String = "far", in directory: String) throws
+        -> RcloneStorage
+    {
         try writeTextFile("\(directory)/rclone.conf", "[far]\n\(settings)\n")
         let place = try RclonePlace(
             remote: remote, path: path, configuration: "\(directory)/rclone.conf",
@@ -51,7 +53,8 @@ struct RcloneStorageTests {
     func log() {
         var log = RcloneLog()
         let pieces = [
-            "{\"stats\":{\"by", "tes\":5}}\n", "2026/01/01 10:00:00 Failed: GET https://me:secret@host/a?sig=secret ended\n",
+            "{\"stats\":{\"by", "tes\":5}}\n",
+            "2026/01/01 10:00:00 Failed: GET https://me:secret@host/a?sig=secret ended\n",
             "{\"stats\":{\"bytes\":5}}\n",
         ]
         let progress = pieces.map { log.add(Array($0.utf8)) }

@@ -83,13 +83,14 @@ final class ControllerFixture: Sendable {
     static let etcdArguments = RealEtcd.Version.v3_4.directory.map { $0 == "/usr/bin" ? [] : ["--etcd-dir", $0] } ?? []
 
     /// Starts a controller on the data directory; there may only be one at a time.
-    func start() async throws -> ChildProcess {
+    func start(environment: [String: String] = [:]) async throws -> ChildProcess {
         try await ChildProcess.start(
             Self.executable,
             [
                 "controller", "--data-dir", data, "--listen", "127.0.0.1:\(port)", "--member-ports",
                 "\(memberPorts.lowerBound)-\(memberPorts.upperBound)",
-            ] + Self.etcdArguments + extraArguments, output: directory.file("controller.log"))
+            ] + Self.etcdArguments + extraArguments, environment: environment.merging(["PATH": "/usr/bin:/bin"]) { $1 },
+            output: directory.file("controller.log"))
     }
 
     /// Kills the controller and starts another one on its data.

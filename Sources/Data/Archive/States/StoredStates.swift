@@ -68,7 +68,8 @@ package struct StoredStates: Sendable {
     /// The first end of a lock among the backup and both ends of its changes; the locks between them end in order.
     private func lock(of plan: StatePlan, _ segments: [LogSegmentName: ObjectKey]) async throws -> Timestamp? {
         let chain: [LogSegmentName] =
-            LogSegmentName.chain(segments.keys.sorted(), from: plan.backup.content.revision, through: plan.revision) ?? []
+            LogSegmentName.chain(segments.keys.sorted(), from: plan.backup.content.revision, through: plan.revision)
+            ?? []
         var needed: [ObjectKey] = Set(chain.prefix(1) + chain.suffix(1)).compactMap { segments[$0] }
         for name in [BackupID.manifestName, plan.backup.stored.name] { needed.append(try plan.backup.id.key(of: name)) }
         return try await ObjectProtection.of(needed, in: storage).lockedUntil

@@ -2,7 +2,9 @@ import Glibc
 import Synchronization
 import System
 
-/// A running program whose output is read in pieces. It is killed with its children when this object ends.
+/// A running program whose output is read in pieces.
+///
+/// It is killed with its children when this object ends.
 ///
 /// One task at a time may use it, and its thread blocks.
 final class HelperProgram: Sendable {

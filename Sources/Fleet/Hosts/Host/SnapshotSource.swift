@@ -76,11 +76,16 @@ public struct SnapshotChanges: Sendable {
     ///
     /// That saves a copy of the file and its SHA-256. An agent of an earlier release ignores this and makes the copy.
     public var defersRaise: Bool?
+    /// The revision of the staged backup.
+    ///
+    /// The controller sends no earlier segments to another machine.
+    public var base: Int64 = 0
 
     public init(
         of cluster: ClusterIncarnation, in place: StoragePlace, keys: BackupKeyring?, to point: PointInTime,
-        etcdVersion: String, revisionBump: Int64 = 0, knownThrough: ChangeLogRecorder.Progress? = nil
+        etcdVersion: String, revisionBump: Int64 = 0, knownThrough: ChangeLogRecorder.Progress? = nil, base: Int64 = 0
     ) {
+        self.base = base
         self.cluster = cluster
         self.place = place
         self.keys = keys

@@ -183,7 +183,9 @@ extension RemoteHost: MemberHost {
     ) async throws -> SnapshotFigures {
         var changes = changes
         let log = [changes.cluster.namespace, changes.cluster.name, changes.cluster.incarnation, ChangeLog.place]
-        changes.place = try await reachable(changes.place, below: log, for: cluster)
+        let base: Int64 = changes.base
+        changes.place = try await reachable(
+            changes.place, below: log, for: cluster, only: { LogSegmentName(objectName: $0)?.through ?? 0 >= base })
         return try await perform(HostCalls.replay, changes, cluster, staging: cluster, progress: progress)
     }
 

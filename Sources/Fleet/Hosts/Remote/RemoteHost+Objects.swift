@@ -3,7 +3,7 @@ import Model
 import System
 internal import Threads
 
-/// Backups in a directory of the controller, which another machine cannot read.
+/// Backups that only the controller can read: in its directories, in its rclone remotes, or with its role.
 ///
 /// The stored objects are sent as they are, also if they are encrypted. The machine then uses them like a storage of its
 /// own.
@@ -14,30 +14,31 @@ extension RemoteHost {
     /// The place at which the machine finds the objects below a key.
     ///
     /// - Parameters:
-    ///   - place: the storage; a bucket stays as it is.
+    ///   - place: the storage; a bucket with keys stays as it is.
     ///   - key: the names that begin the keys of the objects.
     ///   - cluster: the uid of the new cluster; the objects are removed with its staged snapshot.
+    ///   - isNeeded: whether the machine needs the object with a name.
     ///   - progress: receives the number of sent bytes and the number of all.
     /// - Returns: the place for the machine.
     /// - Throws: `ArchiveError` if the objects cannot be read, `HostError`, `NodeError`.
     func reachable(
-        _ place: StoragePlace, below key: [String], for cluster: String, progress: (Int, Int) -> Void = { _, _ in }
+        _ place: StoragePlace, below key: [String], for cluster: String,
+        only isNeeded: (String) -> Bool = { _ in true }, progress: (Int, Int) -> Void = { _, _ in }
     ) async throws -> StoragePlace {
-        guard case .directory(let path) = place else { return place }
-        let storage = try DirectoryStorage(path: path)
+        guard let storage = try place.openIfPrivate() else { return place }
         let prefix = try ObjectKey(key)
         let objects = try await BlockingTask.run { try await storage.list(below: prefix) }
+            .filter { isNeeded($0.key.components.last ?? "") }
         let total = objects.reduce(0) { $0 + $1.byteCount }
         var (sent, directory) = (0, "")
         for object in objects {
             let file = storage.address(of: object.key)
             // Without bytes, the answer is the number of bytes that the machine has from an interrupted attempt.
             var answer = try await send([], of: object, at: 0, for: cluster)
+            var pieces: ObjectPieces = ObjectPieces(of: object.key, in: storage)
             while answer.position < object.byteCount {
                 let position = answer.position
-                let piece = try await BlockingTask.run {
-                    try LocalFiles.read(file, from: position, upTo: Self.pieceSize) ?? []
-                }
+                let piece: [UInt8] = try await pieces.piece(at: position, upTo: Self.pieceSize)
                 guard !piece.isEmpty else {
                     throw ArchiveError(.notFound, file, "the object was deleted while it was sent to another machine")
                 }
@@ -48,7 +49,8 @@ extension RemoteHost {
             directory = answer.directory
         }
         // Without objects, the machine reports in its own words that there is no backup.
-        return directory.isEmpty ? place : .directory(directory)
+        if directory.isEmpty, case .directory = place { return place }
+        return .directory(directory.isEmpty ? "/nonexistent" : directory)
     }
 
     private func send(

@@ -167,7 +167,7 @@ function factList(cluster, record, quota, scope, silences) {
     ["Provider", cluster.provider], ["etcd", cluster.version], ["Cluster ID", status.clusterID], ["Leader", cluster.leader], ["Revision", num(cluster.revision)],
     ["Quota", quota && bytes(quota)], ["Gateway", cluster.gateways?.map(({ name, state, endpoints = [] }) => h("div", h("a", { href: addressOf(cluster.namespace, cluster.name, "traffic") }, name), `: ${words(state)}`, endpoints.map((url) => h("div", url))))],
     ["Backups", record && (backup ? [backup.interval ? `every ${backup.interval}` : backup.schedule, backup.log && `, change log every ${backup.log.interval ?? "5s"}`] : "not scheduled")],
-    ["Stored in", place && (place.path ?? [place.s3?.bucket, place.s3?.prefix].filter(Boolean).join("/"))], ["Encrypted", backup && (backup.encryption ? "yes" : "no")],
+    ["Stored in", place && (place.path ?? [place.s3?.bucket, place.s3?.prefix, place.rclone?.remote, place.rclone?.path].filter(Boolean).join("/"))], ["Encrypted", backup && (backup.encryption ? "yes" : "no")],
     ["Autopilot", record && cluster.provider === "Local" && (spec.autopilot?.mode ?? "Off")],
     ["Paused", cluster.paused && "yes: the controller makes no changes"],
     ["Silenced", silences.length > 0 && silences.map(({ notifier, until, reason }) => h("div", notifier, until && ` until ${stamp(until)}`, reason && `: ${reason}`))],

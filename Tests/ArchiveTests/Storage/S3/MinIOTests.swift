@@ -6,7 +6,9 @@ import Transport
 @testable import Archive
 
 /// Locks, versions, roles and server-side encryption on one real MinIO.
-@Suite(.timeLimit(.minutes(10)), .enabled(if: RealMinIO.isInstalled, "put micromamba on the PATH and run scripts/fetch-companions"))
+@Suite(
+    .timeLimit(.minutes(10)),
+    .enabled(if: RealMinIO.isInstalled, "put micromamba on the PATH and run scripts/fetch-companions"))
 struct MinIOTests {
     private let directory: TemporaryDirectory
     private let large = SampleBytes.make(S3Options.smallestPart + 1)
@@ -15,8 +17,11 @@ struct MinIOTests {
 
     @Test("Locked objects outlive deletion and overwriting, and roles without the right to delete can store them")
     func all() async throws {
-        try await RealMinIO.with(settings: ["MINIO_KMS_SECRET_KEY": "fleet:\(String(repeating: "A", count: 43))="]) { minio in
-            try await BackupStorageConformance(open(minio.place(minio.makeBucket(objectLock: true)), minio), manyObjects: 7).run()
+        try await RealMinIO.with(settings: ["MINIO_KMS_SECRET_KEY": "fleet:\(String(repeating: "A", count: 43))="]) {
+            minio in
+            try await BackupStorageConformance(
+                open(minio.place(minio.makeBucket(objectLock: true)), minio), manyObjects: 7
+            ).run()
             try await hidden(minio)
             try await withoutDeletion(minio)
             try await role(minio)
@@ -76,11 +81,16 @@ struct MinIOTests {
             "ListBucketVersions", "GetObjectVersion", "GetObjectRetention", "GetObjectLegalHold", "PutObjectRetention",
         ].map { Value.string("s3:\($0)") }
         let policy: Value = [
-            "Version": "2012-10-17", "Statement": [["Effect": "Allow", "Action": .array(actions), "Resource": "arn:aws:s3:::*"]],
+            "Version": "2012-10-17",
+            "Statement": [["Effect": "Allow", "Action": .array(actions), "Resource": "arn:aws:s3:::*"]],
         ]
         let bucket = try await minio.makeBucket(objectLock: true)
-        let issued = try await CredentialsIssuer(source: S3CredentialsSource(environment: [:], remedy: ""), engine: minio.engine).issue(
-            from: .assumed(.init(service: minio.url, region: "us-east-1", parameters: ["Policy": policy.json]), by: .keys(minio.place(bucket).credentials)))
+        let issued = try await CredentialsIssuer(
+            source: S3CredentialsSource(environment: [:], remedy: ""), engine: minio.engine
+        ).issue(
+            from: .assumed(
+                .init(service: minio.url, region: "us-east-1", parameters: ["Policy": policy.json]),
+                by: .keys(minio.place(bucket).credentials)))
         var place = try S3Place(url: minio.url, bucket: bucket, credentials: issued.credentials)
         let storage = open(place, minio, isLocking: true)
         // Two interrupted attempts leave their data.
@@ -101,29 +111,36 @@ struct MinIOTests {
     }
 
     private func role(_ minio: RealMinIO) async throws {
-        try writeTextFile(directory.file("config"), "[default]\nrole_arn = arn:aws:iam::1:role/etcd\ncredential_source = Environment\n")
+        try writeTextFile(
+            directory.file("config"),
+            "[default]\nrole_arn = arn:aws:iam::1:role/etcd\ncredential_source = Environment\n")
         let environment = [
             "HOME": directory.path, "AWS_CONFIG_FILE": directory.file("config"), "AWS_ENDPOINT_URL_STS": minio.url,
             "AWS_ACCESS_KEY_ID": minio.accessKeyID, "AWS_SECRET_ACCESS_KEY": minio.secretAccessKey,
         ]
         // By this clock all credentials have expired, so each request of an upload gets new ones.
-        let renewal = RenewedCredentials(S3CredentialsSource(environment: environment, profile: "default", remedy: ""), engine: minio.engine) { .now + .seconds(86_400) }
+        let renewal = RenewedCredentials(
+            S3CredentialsSource(environment: environment, profile: "default", remedy: ""), engine: minio.engine
+        ) { .now + .seconds(86_400) }
         let first = try await renewal.current()
         #expect(try await renewal.current() != first)
-        var place = try await S3Place(url: minio.url, bucket: minio.makeBucket(), credentials: RenewedCredentials.placeholder)
+        var place = try await S3Place(
+            url: minio.url, bucket: minio.makeBucket(), credentials: RenewedCredentials.placeholder)
         place.renewal = renewal
         for (method, bytes) in [("AES256", [1]), ("aws:kms:fleet", large)] {
             place.encryption = S3Encryption(method)
             let (storage, name) = (open(place, minio), "\(bytes.count)")
             try await write(bytes, name, storage)
             #expect(try await holds(bytes, name, storage))
-            #expect(try await storage.client.head(name)?.header("x-amz-server-side-encryption") == String(method.prefix(7)))
+            #expect(
+                try await storage.client.head(name)?.header("x-amz-server-side-encryption") == String(method.prefix(7)))
         }
     }
 
     /// rclone treats remotes with buckets differently from those with files.
     private func remote(_ minio: RealMinIO) async throws {
-        let settings = "type = s3\nprovider = Minio\nendpoint = \(minio.url)\naccess_key_id = \(minio.accessKeyID)\n"
+        let settings =
+            "type = s3\nprovider = Minio\nendpoint = \(minio.url)\naccess_key_id = \(minio.accessKeyID)\n"
             + "secret_access_key = \(minio.secretAccessKey)"
         let storage = try await RcloneStorageTests.storage(settings, path: minio.makeBucket(), in: directory.path)
         try await BackupStorageConformance(storage, manyObjects: 1).run()

@@ -14,17 +14,22 @@ struct VersionChoiceTests {
             if event == "x" {
                 history.deletions.append(time)
             } else {
-                history.versions.append(.init(object: object, id: "\(event)\(second)", isCurrent: second == events.count - 1))
+                history.versions.append(
+                    .init(object: object, id: "\(event)\(second)", isCurrent: second == events.count - 1))
             }
         }
         return history
     }
 
-    @Test("The oldest locked manifest counts, with the last data before it", arguments: [
-        ("u", " u", "u0 u1"), ("L x", " Lx", "L0 L1"), ("u x", " ux", ""), ("L L", " LL", "L0 L1"), ("L ux", " Lux", "L0 L1"),
-        ("LxL x", "   Lx", "L2 L3"), ("Lx", "", ""), ("LL", "", "L1"), ("u x", " Lx", "u0 L1"), ("u xL x", " ux Lx", "L3 L4"),
-        ("L x", " L", "L0 L1"),
-    ])
+    @Test(
+        "The oldest locked manifest counts, with the last data before it",
+        arguments: [
+            ("u", " u", "u0 u1"), ("L x", " Lx", "L0 L1"), ("u x", " ux", ""), ("L L", " LL", "L0 L1"),
+            ("L ux", " Lux", "L0 L1"),
+            ("LxL x", "   Lx", "L2 L3"), ("Lx", "", ""), ("LL", "", "L1"), ("u x", " Lx", "u0 L1"),
+            ("u xL x", " ux Lx", "L3 L4"),
+            ("L x", " L", "L0 L1"),
+        ])
     func backups(data: String, manifest: String, expected: String) async throws {
         let names = ["b/snapshot.db.zst", "b/manifest.json"]
         let chosen = try await VersionChoice { $0.id.hasPrefix("L") }.choose(
@@ -48,6 +53,7 @@ struct VersionChoiceTests {
     @Test("A bucket is read as it was at a time")
     func times() {
         let history = Self.history("a", " uuxu")
-        #expect((0...4).map { history.visible(at: Timestamp(secondsSinceEpoch: $0))?.id } == [nil, "u1", "u2", nil, "u4"])
+        #expect(
+            (0...4).map { history.visible(at: Timestamp(secondsSinceEpoch: $0))?.id } == [nil, "u1", "u2", nil, "u4"])
     }
 }

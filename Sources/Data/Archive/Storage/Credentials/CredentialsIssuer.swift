@@ -26,10 +26,12 @@ struct CredentialsIssuer: Sendable {
         case .webIdentity(var role, let file):
             // The kubelet replaces the file before its token expires.
             role.parameters["WebIdentityToken"] = try Self.token(in: file, subject)
-            return try await assume(role, "AssumeRoleWithWebIdentity", as: nil, subject,
+            return try await assume(
+                role, "AssumeRoleWithWebIdentity", as: nil, subject,
                 remedy: "check that the token in \(file) is renewed, and that the role trusts its issuer and audience")
         case .assumed(let role, let base):
-            return try await assume(role, "AssumeRole", as: try await issue(from: base).credentials, subject,
+            return try await assume(
+                role, "AssumeRole", as: try await issue(from: base).credentials, subject,
                 remedy: "check that the credentials of its source are valid, and that the role trusts them")
         case .container(let url): return try await askContainer(url, subject)
         case .process(let command): return try await BlockingTask.run { try run(command, subject) }
@@ -53,20 +55,28 @@ struct CredentialsIssuer: Sendable {
             headers.append(("Host", S3Place.authority(of: endpoint)))
             if let token = caller.sessionToken { headers.append(("x-amz-security-token", token)) }
             headers = S3Signer(credentials: caller, region: role.region, service: "sts").sign(
-                method: "POST", path: path, query: "", headers: headers, digest: Hex.encode(SHA256.hash(form)), at: .now)
+                method: "POST", path: path, query: "", headers: headers, digest: Hex.encode(SHA256.hash(form)), at: .now
+            )
         }
         let answer: HTTPClientResponse = try await send(
-            HTTPClientRequest(method: "POST", path: path, headers: headers, body: Array(form.utf8)), to: endpoint, subject)
+            HTTPClientRequest(method: "POST", path: path, headers: headers, body: Array(form.utf8)), to: endpoint,
+            subject)
         let root: XMLNode? = try? XMLReader.read(answer.body)
         guard answer.status == 200 else {
             let error: XMLNode? = root?.child("Error") ?? root
             var said: String = ["Code", "Message"].compactMap { error?[$0] }.joined(separator: ", ")
-            for case let secret? in [role.parameters["WebIdentityToken"], caller?.sessionToken] { said.replace(secret, with: "…") }
-            let isBusy: Bool = answer.status >= 500 || answer.status == 429 || said.hasPrefix("Throttling") || said.hasPrefix("IDPComm")
-            let cause: String = said.lowercased().contains("expired") ? "the token for it has expired" : "it cannot be assumed"
+            for case let secret? in [role.parameters["WebIdentityToken"], caller?.sessionToken] {
+                said.replace(secret, with: "…")
+            }
+            let isBusy: Bool =
+                answer.status >= 500 || answer.status == 429 || said.hasPrefix("Throttling")
+                || said.hasPrefix("IDPComm")
+            let cause: String =
+                said.lowercased().contains("expired") ? "the token for it has expired" : "it cannot be assumed"
             throw ArchiveError(
                 isBusy ? .storageUnavailable : .accessDenied, subject,
-                "\(cause): \(endpoint.url) answered \(answer.status) (\(said.prefix { !$0.isNewline }.prefix(300)))", remedy: remedy)
+                "\(cause): \(endpoint.url) answered \(answer.status) (\(said.prefix { !$0.isNewline }.prefix(300)))",
+                remedy: remedy)
         }
         return try Self.read(subject) { root?.child("\(action)Result")?.child("Credentials")?[$0] }
     }
@@ -79,7 +89,8 @@ struct CredentialsIssuer: Sendable {
                 remedy: "use https in AWS_CONTAINER_CREDENTIALS_FULL_URI")
         }
         let name: String = "AWS_CONTAINER_AUTHORIZATION_TOKEN"
-        let token: String? = try source.given("\(name)_FILE").map { try Self.token(in: $0, subject) } ?? source.given(name)
+        let token: String? =
+            try source.given("\(name)_FILE").map { try Self.token(in: $0, subject) } ?? source.given(name)
         let answer: HTTPClientResponse = try await send(
             HTTPClientRequest(path: path, headers: token.map { [("Authorization", $0)] } ?? []), to: endpoint, subject)
         guard answer.status == 200 else {
@@ -96,7 +107,8 @@ struct CredentialsIssuer: Sendable {
         let program: HelperProgram = try HelperProgram("/bin/sh", ["-c", command], environment: source.environment)
         let deadline: ContinuousClock.Instant = .now + Self.processLimit
         func failure(_ detail: String) -> ArchiveError {
-            ArchiveError(.storageUnavailable, subject, detail, remedy: "run its command as the same user to see the cause")
+            ArchiveError(
+                .storageUnavailable, subject, detail, remedy: "run its command as the same user to see the cause")
         }
         var output: [UInt8] = []
         while output.count <= Self.answerLimit {
@@ -122,7 +134,8 @@ struct CredentialsIssuer: Sendable {
             expiry != nil || field("Expiration") == nil
         else {
             throw ArchiveError(
-                .misconfigured, subject, "the answer lacks AccessKeyId or SecretAccessKey, or its Expiration is no time",
+                .misconfigured, subject,
+                "the answer lacks AccessKeyId or SecretAccessKey, or its Expiration is no time",
                 remedy: "check the source of the credentials")
         }
         if let expiry, expiry <= .now {
@@ -131,12 +144,14 @@ struct CredentialsIssuer: Sendable {
                 remedy: "renew them at their source, and check the clock of this machine")
         }
         let token: String? = (field("SessionToken") ?? field("Token")).flatMap { $0.isEmpty ? nil : $0 }
-        return Issued(credentials: S3Credentials(accessKeyID: id, secretAccessKey: key, sessionToken: token), expiry: expiry)
+        return Issued(
+            credentials: S3Credentials(accessKeyID: id, secretAccessKey: key, sessionToken: token), expiry: expiry)
     }
 
     private static func token(in file: String, _ subject: String) throws(ArchiveError) -> String {
         guard let text = try? S3CredentialsSource.text(of: file), !text.isEmpty else {
-            throw ArchiveError(.misconfigured, subject, "\(file) is empty or cannot be read", remedy: "check the file and its owner")
+            throw ArchiveError(
+                .misconfigured, subject, "\(file) is empty or cannot be read", remedy: "check the file and its owner")
         }
         return text
     }
@@ -145,22 +160,29 @@ struct CredentialsIssuer: Sendable {
     private func server(_ url: String, _ subject: String) throws -> (Endpoint, String) {
         let base: String = url.split(separator: "/", omittingEmptySubsequences: false).prefix(3).joined(separator: "/")
         let bundle: String? = url.hasPrefix("https:") ? source.given("AWS_CA_BUNDLE") : nil
-        let tls: TLSOptions? = try bundle.map { TLSOptions(certificateAuthority: try Self.token(in: $0, subject) + "\n") }
+        let tls: TLSOptions? = try bundle.map {
+            TLSOptions(certificateAuthority: try Self.token(in: $0, subject) + "\n")
+        }
         guard var endpoint = try? Endpoint(url: base, tls: tls) else {
-            throw ArchiveError(.misconfigured, subject, "the URL of the server is not valid", remedy: "write it like https://sts.example.com")
+            throw ArchiveError(
+                .misconfigured, subject, "the URL of the server is not valid",
+                remedy: "write it like https://sts.example.com")
         }
         endpoint.proxy = Self.isLocal(endpoint.host) ? .never : .ofEnvironment
         return (endpoint, base == url ? "/" : String(url.dropFirst(base.count)))
     }
 
-    private func send(_ request: HTTPClientRequest, to endpoint: Endpoint, _ subject: String) async throws -> HTTPClientResponse {
+    private func send(_ request: HTTPClientRequest, to endpoint: Endpoint, _ subject: String) async throws
+        -> HTTPClientResponse
+    {
         var request: HTTPClientRequest = request
         (request.isIdempotent, request.maximumAnswerByteCount) = (true, Self.answerLimit)
         do {
             return try await HTTPClient(engine: engine, endpoint: endpoint).send(request)
         } catch {
             try Task.checkCancellation()
-            throw ArchiveError(.storageUnavailable, subject, error.message, remedy: "check the connection to \(endpoint.url)")
+            throw ArchiveError(
+                .storageUnavailable, subject, error.message, remedy: "check the connection to \(endpoint.url)")
         }
     }
 }

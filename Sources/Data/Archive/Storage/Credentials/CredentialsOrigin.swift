@@ -16,7 +16,9 @@ enum CredentialsOrigin: Sendable, Equatable {
     /// The command line of `credential_process`.
     case process(String)
 
-    /// The origin as messages name it. A command line or a URL may contain a secret.
+    /// The origin as messages name it.
+    ///
+    /// A command line or a URL may contain a secret.
     var subject: String {
         switch self {
         case .keys: "the credentials for S3"

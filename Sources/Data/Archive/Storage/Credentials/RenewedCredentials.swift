@@ -3,7 +3,9 @@ import Synchronization
 import System
 package import Transport
 
-/// Keeps the credentials of this machine fresh. Each request asks for them, so an upload can outlast them.
+/// Keeps the credentials of this machine fresh.
+///
+/// Each request asks for them, so an upload can outlast them.
 ///
 /// They are renewed when half of their time has passed. If that fails, the old ones serve until they expire.
 package final class RenewedCredentials: Sendable {
@@ -11,7 +13,9 @@ package final class RenewedCredentials: Sendable {
         var issued: CredentialsIssuer.Issued?
         /// The error of the last attempt.
         var failure: ArchiveError?
-        /// The time in which the origin is not asked again. A clock that is set back leaves it too.
+        /// The time in which the origin is not asked again.
+        ///
+        /// A clock that is set back leaves it too.
         var rest: Range<Timestamp>?
     }
 
@@ -38,7 +42,9 @@ package final class RenewedCredentials: Sendable {
 
     var engine: HTTPEngine { issuer.engine }
 
-    /// The keys if the origin is keys without an end; nil if they need renewal. No server is asked.
+    /// The keys if the origin is keys without an end; nil if they need renewal.
+    ///
+    /// No server is asked.
     ///
     /// - Throws: `ArchiveError` with the code `misconfigured` if there is no origin.
     package func permanentKeys() throws(ArchiveError) -> S3Credentials? {
@@ -66,7 +72,8 @@ package final class RenewedCredentials: Sendable {
     }
 
     private var valid: S3Credentials? {
-        state.withLock(\.issued).flatMap { issued in issued.expiry.map { now() < $0 } ?? true ? issued.credentials : nil }
+        state.withLock(\.issued).flatMap { issued in issued.expiry.map { now() < $0 } ?? true ? issued.credentials : nil
+        }
     }
 
     private var isDue: Bool { !(state.withLock(\.rest)?.contains(now()) ?? false) }

@@ -15,7 +15,9 @@ package struct S3CredentialsSource: Sendable {
         (self.environment, self.profile, self.remedy) = (environment, profile, remedy)
     }
 
-    /// Reads the files, which another program may have changed. No server is asked.
+    /// Reads the files, which another program may have changed.
+    ///
+    /// No server is asked.
     ///
     /// - Throws: `ArchiveError` with the code `misconfigured`.
     func origin() throws(ArchiveError) -> CredentialsOrigin {
@@ -23,12 +25,15 @@ package struct S3CredentialsSource: Sendable {
         if let keys = keysOfEnvironment { return keys }
         if let file = given("AWS_WEB_IDENTITY_TOKEN_FILE") {
             var settings: [String: String] = [:]
-            (settings["role_arn"], settings["role_session_name"]) = (given("AWS_ROLE_ARN"), given("AWS_ROLE_SESSION_NAME"))
+            (settings["role_arn"], settings["role_session_name"]) = (
+                given("AWS_ROLE_ARN"), given("AWS_ROLE_SESSION_NAME")
+            )
             return .webIdentity(role(settings), tokenFile: file)
         }
         if let named = given("AWS_PROFILE") { return try origin(of: named, after: []) }
         if let found = try origin(in: entries(of: "default") ?? [:], ["default"]) ?? container { return found }
-        throw problem("the environment names none, and neither does a profile \"default\" in \(files.joined(separator: " or "))")
+        throw problem(
+            "the environment names none, and neither does a profile \"default\" in \(files.joined(separator: " or "))")
     }
 
     /// The value of a variable without the white space around it; nil if it is empty.
@@ -52,14 +57,16 @@ package struct S3CredentialsSource: Sendable {
         }
         guard let found = try origin(in: entries, chain + [name]) else {
             throw problem(
-                "the profile \"\(name)\" has no aws_access_key_id with aws_secret_access_key, no role_arn and no credential_process")
+                "the profile \"\(name)\" has no aws_access_key_id with aws_secret_access_key, no role_arn and no credential_process"
+            )
         }
         return found
     }
 
     /// The origin of the last profile of a chain; nil if its entries name none.
     private func origin(in entries: [String: String], _ chain: [String]) throws(ArchiveError) -> CredentialsOrigin? {
-        let keys: CredentialsOrigin? = Self.keys(entries["aws_access_key_id"], entries["aws_secret_access_key"], entries["aws_session_token"])
+        let keys: CredentialsOrigin? = Self.keys(
+            entries["aws_access_key_id"], entries["aws_secret_access_key"], entries["aws_session_token"])
         // The keys of a source profile end a chain of roles.
         if chain.count > 1, let keys { return keys }
         if let file = entries["web_identity_token_file"] { return .webIdentity(role(entries), tokenFile: file) }
@@ -89,7 +96,8 @@ package struct S3CredentialsSource: Sendable {
         parameters["ExternalId"] = entries["external_id"]
         parameters["DurationSeconds"] = entries["duration_seconds"]
         return CredentialsOrigin.Role(
-            service: named ?? "https://sts.\(region).amazonaws.com\(region.hasPrefix("cn-") ? ".cn" : "")", region: region,
+            service: named ?? "https://sts.\(region).amazonaws.com\(region.hasPrefix("cn-") ? ".cn" : "")",
+            region: region,
             parameters: parameters)
     }
 
@@ -110,11 +118,16 @@ package struct S3CredentialsSource: Sendable {
     /// The entries of the first file take precedence.
     private var files: [String] {
         let home: String = given("HOME") ?? "/root"
-        return [given("AWS_SHARED_CREDENTIALS_FILE") ?? "\(home)/.aws/credentials", given("AWS_CONFIG_FILE") ?? "\(home)/.aws/config"]
+        return [
+            given("AWS_SHARED_CREDENTIALS_FILE") ?? "\(home)/.aws/credentials",
+            given("AWS_CONFIG_FILE") ?? "\(home)/.aws/config",
+        ]
     }
 
     private func entries(of name: String) -> [String: String]? {
-        let found: [[String: String]] = files.compactMap { ProfileFile.entries(of: name, in: (try? Self.text(of: $0)) ?? "") }
+        let found: [[String: String]] = files.compactMap {
+            ProfileFile.entries(of: name, in: (try? Self.text(of: $0)) ?? "")
+        }
         return found.isEmpty ? nil : found.reduce([:]) { $0.merging($1) { first, _ in first } }
     }
 

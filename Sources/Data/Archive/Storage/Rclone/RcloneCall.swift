@@ -1,7 +1,9 @@
 import Synchronization
 import System
 
-/// One run of rclone. Its functions block their thread.
+/// One run of rclone.
+///
+/// Its functions block their thread.
 final class RcloneCall: Sendable {
     private let program: HelperProgram
     private let remote: String
@@ -18,7 +20,8 @@ final class RcloneCall: Sendable {
     /// Starts rclone, which is killed if it neither prints nor transfers anything for the time `silence`.
     init(_ arguments: [String], in place: RclonePlace, about subject: String, silence: Duration) throws(ArchiveError) {
         let configuration: [String] = place.configuration.map { ["--config=\($0)"] } ?? []
-        program = try HelperProgram(place.program, arguments + Self.options + configuration, environment: place.environment)
+        program = try HelperProgram(
+            place.program, arguments + Self.options + configuration, environment: place.environment)
         (remote, self.subject, self.silence) = (place.remote, subject, silence)
     }
 
@@ -51,6 +54,7 @@ final class RcloneCall: Sendable {
         let detail: String = "rclone failed (\(reason))"
         return reason.contains("no space left")
             ? ArchiveError(.storageFull, subject, detail)
-            : ArchiveError(.storageUnavailable, subject, detail, remedy: "check the remote with `rclone lsd \(remote):`")
+            : ArchiveError(
+                .storageUnavailable, subject, detail, remedy: "check the remote with `rclone lsd \(remote):`")
     }
 }

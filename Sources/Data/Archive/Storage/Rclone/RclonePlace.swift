@@ -14,16 +14,21 @@ public struct RclonePlace: Sendable, CustomReflectable {
     ///
     /// - Throws: `ArchiveError` with the code `misconfigured` if `remote` is no name, rclone is not on the `PATH` of
     ///   `environment`, or the configuration cannot be read.
-    package init(remote: String, path: String, configuration: String?, environment: [String: String]) throws(ArchiveError) {
+    package init(remote: String, path: String, configuration: String?, environment: [String: String])
+        throws(ArchiveError)
+    {
         guard RcloneStorageSpec.isName(remote) else {
             throw ArchiveError(
                 .misconfigured, "rclone", "the remote is not a name",
                 remedy: "name a remote of the configuration file, without options")
         }
-        let candidates: [String] = (environment["PATH"] ?? "/usr/local/bin:/usr/bin").split(separator: ":").map { "\($0)/rclone" }
+        let candidates: [String] = (environment["PATH"] ?? "/usr/local/bin:/usr/bin").split(separator: ":").map {
+            "\($0)/rclone"
+        }
         guard let found = candidates.first(where: { access($0, X_OK) == 0 }) else {
             throw ArchiveError(
-                .misconfigured, "rclone:\(remote):\(path)", "rclone is not on the PATH", remedy: "run `apt install rclone`")
+                .misconfigured, "rclone:\(remote):\(path)", "rclone is not on the PATH",
+                remedy: "run `apt install rclone`")
         }
         if let configuration, access(configuration, R_OK) != 0 {
             throw ArchiveError(

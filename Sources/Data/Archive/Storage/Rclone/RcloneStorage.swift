@@ -13,12 +13,16 @@ struct RcloneStorage: BackupStorage {
     private let place: RclonePlace
     /// The directory for the staging files of this location.
     private let staging: String
-    /// How long rclone may make no progress. A server needs some of it for the checksum of a large file.
+    /// How long rclone may make no progress.
+    ///
+    /// A server needs some of it for the checksum of a large file.
     var silence: Duration = .seconds(180)
     /// The age after which a hidden upload is a leftover, if this machine has no staging file for it.
     var foreignUploadAge: Duration = .seconds(86_400)
 
-    /// Each process needs about 50 MiB. A remote that hangs takes no turns from the others.
+    /// Each process needs about 50 MiB.
+    ///
+    /// A remote that hangs takes no turns from the others.
     private static let turns: Mutex<[String: Limiter]> = Mutex([:])
     private static let callsAtOnce: Int = 6
     private static let owner: String = "rclone"
@@ -74,7 +78,8 @@ struct RcloneStorage: BackupStorage {
             // Hidden uploads and the files of other programs have names that are not valid keys.
             guard let key = try? ObjectKey(file.components) else { return nil }
             return StoredObject(
-                key: key, byteCount: file.byteCount, modified: Timestamp(nanosecondsSinceEpoch: file.modifiedNanoseconds))
+                key: key, byteCount: file.byteCount,
+                modified: Timestamp(nanosecondsSinceEpoch: file.modifiedNanoseconds))
         }.sorted { $0.key < $1.key }
     }
 
@@ -93,13 +98,16 @@ struct RcloneStorage: BackupStorage {
 
     /// Deletes the staging files that no writer holds, with their hidden uploads, and old uploads of other writers.
     func removeLeftovers(below prefix: ObjectKey) async throws -> Int {
-        func staged() throws -> Set<[String]> { Set(try FileTree.files(below: staging, hidden: true).map(\.components)) }
+        func staged() throws -> Set<[String]> {
+            Set(try FileTree.files(below: staging, hidden: true).map(\.components))
+        }
         let before: Set<[String]> = try staged()
         var count: Int = try await DirectoryStorage(path: staging, owner: Self.owner).removeLeftovers(below: prefix)
         let active: Set<[String]> = try staged()
         let oldest: Int64 = (Timestamp.now - foreignUploadAge).nanosecondsSinceEpoch
         for file in try await files(below: prefix) {
-            guard file.components.last?.hasPrefix(StagingFile.prefix + Self.owner) ?? false, !active.contains(file.components),
+            guard file.components.last?.hasPrefix(StagingFile.prefix + Self.owner) ?? false,
+                !active.contains(file.components),
                 before.contains(file.components) || file.modifiedNanoseconds < oldest
             else { continue }
             // A leftover that cannot be deleted must not prevent backups.
@@ -173,10 +181,15 @@ struct RcloneStorage: BackupStorage {
     }
 
     private var unreadable: ArchiveError {
-        ArchiveError(.storageUnavailable, location, "the output of rclone cannot be read", remedy: "use rclone 1.60 or later")
+        ArchiveError(
+            .storageUnavailable, location, "the output of rclone cannot be read", remedy: "use rclone 1.60 or later")
     }
 
-    private func missing(_ key: ObjectKey) -> ArchiveError { ArchiveError(.notFound, address(of: key), "the object does not exist") }
+    private func missing(_ key: ObjectKey) -> ArchiveError {
+        ArchiveError(.notFound, address(of: key), "the object does not exist")
+    }
 
-    private func alreadyThere(_ key: ObjectKey) -> ArchiveError { ArchiveError(.exists, address(of: key), "the object already exists") }
+    private func alreadyThere(_ key: ObjectKey) -> ArchiveError {
+        ArchiveError(.exists, address(of: key), "the object already exists")
+    }
 }

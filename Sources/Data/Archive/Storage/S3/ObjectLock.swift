@@ -22,7 +22,9 @@ struct ObjectLock: Equatable, CustomStringConvertible {
         isHeld || until.map { now < $0 } ?? false
     }
 
-    /// The end as it is known at a moment; nil if it has passed. A legal hold counts for one more day.
+    /// The end as it is known at a moment; nil if it has passed.
+    ///
+    /// A legal hold counts for one more day.
     func end(at now: Timestamp) -> Timestamp? {
         guard holds(at: now) else { return nil }
         return isHeld ? max(until ?? now, now + .seconds(86_400)) : until

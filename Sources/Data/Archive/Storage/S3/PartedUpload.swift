@@ -112,7 +112,9 @@ struct PartedUpload {
         request.setBody(Array("<CompleteMultipartUpload>\(parts.joined())</CompleteMultipartUpload>".utf8))
         request.silence = Self.completionSilence
         // Servers without conditional completion ignore the condition, so the key is always checked first.
-        if !storage.replaceable.contains(key), let head = try await client.head(name), head.header(S3Storage.tokenField) != entry.token {
+        if !storage.replaceable.contains(key), let head = try await client.head(name),
+            head.header(S3Storage.tokenField) != entry.token
+        {
             throw storage.alreadyThere(key)
         }
         do {

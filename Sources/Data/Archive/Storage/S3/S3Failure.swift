@@ -85,7 +85,9 @@ struct S3Failure: Error {
     /// Whether the user is known, but lacks the permission.
     var isDenied: Bool { status == 403 && code == "AccessDenied" }
 
-    /// Whether new credentials may help. MinIO forgets expired keys, and an answer to HEAD has no code.
+    /// Whether new credentials may help.
+    ///
+    /// MinIO forgets expired keys, and an answer to HEAD has no code.
     var mayBeOfExpiry: Bool {
         [400, 403].contains(status) && (code.isEmpty || code.contains("Token") || code == "InvalidAccessKeyId")
     }
@@ -137,7 +139,9 @@ struct S3Failure: Error {
     ) -> ArchiveError {
         let said = [code, message].filter { !$0.isEmpty }.joined(separator: ", ")
         let detail = "the storage answered \(status)\(said.isEmpty ? "" : " (\(said))")"
-        if message.lowercased().filter({ $0 != " " }).contains("missingobjectlock") || message.contains("lock is not enabled") {
+        if message.lowercased().filter({ $0 != " " }).contains("missingobjectlock")
+            || message.contains("lock is not enabled")
+        {
             return ArchiveError(
                 .misconfigured, subject, "the bucket \"\(place.bucket)\" has no object lock",
                 remedy: "use a bucket with object lock enabled, or remove s3.lock from the storage")

@@ -62,7 +62,8 @@ package struct S3Listing: Sendable {
                 else { throw Self.malformed("a version without key, ID or date") }
                 if node.name == "Version" {
                     histories[name, default: ObjectHistory()].versions.append(
-                        ObjectHistory.Version(object: try Self.object(node), id: id, isCurrent: node["IsLatest"] == "true"))
+                        ObjectHistory.Version(
+                            object: try Self.object(node), id: id, isCurrent: node["IsLatest"] == "true"))
                 } else {
                     histories[name, default: ObjectHistory()].deletions.append(modified)
                 }

@@ -48,7 +48,9 @@ package struct S3Request: Sendable {
         return true
     }
 
-    func signed(for place: S3Place, with renewed: S3Credentials? = nil, at time: Timestamp, _ options: S3Options) -> HTTPClientRequest {
+    func signed(for place: S3Place, with renewed: S3Credentials? = nil, at time: Timestamp, _ options: S3Options)
+        -> HTTPClientRequest
+    {
         let credentials: S3Credentials = renewed ?? place.credentials
         let path = place.path(of: name)
         // The signature requires the parameters in the order of their encoded names. Servers encode path and query

@@ -71,7 +71,9 @@ public struct S3Storage: BackupStorage {
     /// - Throws: `ArchiveError`.
     public func read(_ key: ObjectKey) async throws -> ByteStream {
         let name: String = place.name(of: key)
-        let version: String? = try await translatingFailures(of: subject(key)) { try await versions.hiddenVersion(of: name) }
+        let version: String? = try await translatingFailures(of: subject(key)) {
+            try await versions.hiddenVersion(of: name)
+        }
         let download = S3Download(client: client, name: name, version: version, subject: subject(key))
         try await download.begin()
         return ByteStream { try await download.next() }
@@ -85,7 +87,8 @@ public struct S3Storage: BackupStorage {
             let own = place.beginning(below: prefix)
             let root = place.prefix.isEmpty ? "" : place.prefix + "/"
             let chosen: [S3Listing.Object]? = try await versions.objects(below: own)
-            let objects: [S3Listing.Object] = if let chosen { chosen } else { try await S3Listing(client: client).objects(below: own) }
+            let objects: [S3Listing.Object] =
+                if let chosen { chosen } else { try await S3Listing(client: client).objects(below: own) }
             return objects.compactMap { object in
                 guard object.name.hasPrefix(root) else { return nil }
                 let names = object.name.dropFirst(root.count).split(separator: "/", omittingEmptySubsequences: false)
@@ -104,7 +107,8 @@ public struct S3Storage: BackupStorage {
     public func delete(_ key: ObjectKey) async throws {
         guard !place.isAppendOnly else {
             throw ArchiveError(
-                .locked, subject(key), "the storage is append-only", remedy: "let a lifecycle rule of the bucket delete it")
+                .locked, subject(key), "the storage is append-only",
+                remedy: "let a lifecycle rule of the bucket delete it")
         }
         try await translatingFailures(of: subject(key)) {
             // S3 reports no error for a missing object, nor for a locked object in a bucket with versions.
@@ -147,12 +151,15 @@ public struct S3Storage: BackupStorage {
     /// - Throws: `ArchiveError`.
     public func keptUntil(_ key: ObjectKey) async throws -> Timestamp? { try await lock(of: key).lock?.end(at: .now) }
 
-    /// The lock of the version that is read. A legal hold promises no time.
+    /// The lock of the version that is read.
+    ///
+    /// A legal hold promises no time.
     ///
     /// - Throws: `ArchiveError`.
     public func protection(of key: ObjectKey) async throws -> ObjectProtection {
         let (found, isHidden): (ObjectLock?, Bool) = try await lock(of: key)
-        return ObjectProtection(lockedUntil: found?.until.flatMap { $0 > .now ? $0.wholeSeconds : nil }, isHidden: isHidden)
+        return ObjectProtection(
+            lockedUntil: found?.until.flatMap { $0 > .now ? $0.wholeSeconds : nil }, isHidden: isHidden)
     }
 
     /// Names the option or the permissions with which deleted versions are read.

@@ -10,7 +10,9 @@ final class S3Versions: Sendable {
     /// Whether versions are read; nil until the bucket has answered.
     private let isUsed: Mutex<Bool?> = Mutex(nil)
 
-    /// When hidden versions were found without a lock. Each listing would otherwise ask for all that retention removed.
+    /// When hidden versions were found without a lock.
+    ///
+    /// Each listing would otherwise ask for all that retention removed.
     private static let unlocked: Mutex<[String: ContinuousClock.Instant]> = Mutex([:])
     /// After this time, a lock that a user has added to a hidden version is noticed.
     private static let memory: Duration = .seconds(86_400)
@@ -28,7 +30,9 @@ final class S3Versions: Sendable {
     func hiddenVersion(of name: String) async throws -> String? {
         guard let history = try await histories(below: name)?[name], !history.isUntouched else { return nil }
         var all: [String: ObjectHistory] = [name: history]
-        if let manifest = VersionChoice.manifest(of: name) { all[manifest] = try await histories(below: manifest)?[manifest] }
+        if let manifest = VersionChoice.manifest(of: name) {
+            all[manifest] = try await histories(below: manifest)?[manifest]
+        }
         return try await choose(among: all)[name].flatMap { $0.isCurrent ? nil : $0.id }
     }
 
@@ -55,11 +59,14 @@ final class S3Versions: Sendable {
         return try await VersionChoice { try await self.isLocked($0) }.choose(among: all)
     }
 
-    /// Whether the user has asked for locks or versions. A missing permission is then an error before it matters.
+    /// Whether the user has asked for locks or versions.
+    ///
+    /// A missing permission is then an error before it matters.
     private var isRequired: Bool { client.place.lock != nil || client.place.versionTime != nil }
 
     private var denial: ArchiveError {
-        ArchiveError(.accessDenied, client.place.location, "the user may not read versions of objects", remedy: Self.permissions)
+        ArchiveError(
+            .accessDenied, client.place.location, "the user may not read versions of objects", remedy: Self.permissions)
     }
 
     private func histories(below beginning: String) async throws -> [String: ObjectHistory]? {
@@ -78,7 +85,9 @@ final class S3Versions: Sendable {
         if let known = isRequired ? true : isUsed.withLock(\.self) { return known }
         let found: Bool
         do {
-            found = try await client.document(S3Request("GET", query: ["object-lock": ""]))["ObjectLockEnabled"] == "Enabled"
+            found =
+                try await client.document(S3Request("GET", query: ["object-lock": ""]))["ObjectLockEnabled"]
+                == "Enabled"
         } catch let failure as S3Failure where !failure.isTransient {
             // The plain request that follows reports bad credentials.
             if failure.mayBeOfExpiry { return false }
@@ -91,7 +100,8 @@ final class S3Versions: Sendable {
     private func isLocked(_ version: Version) async throws -> Bool {
         // A server shows locks only to some users.
         let place: S3Place = client.place
-        let entry: String = "\(place.host)/\(place.bucket)/\(version.object.name) \(version.id) \(place.credentials.accessKeyID)"
+        let entry: String =
+            "\(place.host)/\(place.bucket)/\(version.object.name) \(version.id) \(place.credentials.accessKeyID)"
         if let seen = Self.unlocked.withLock({ $0[entry] }), .now - seen < Self.memory { return false }
         let lock: ObjectLock?
         do {

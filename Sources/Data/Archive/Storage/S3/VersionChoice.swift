@@ -21,7 +21,9 @@ struct VersionChoice: Sendable {
 
     /// The name of the manifest that belongs to the data of a backup; nil for any other object.
     static func manifest(of name: String) -> String? {
-        guard let last = name.split(separator: "/").last, dataNames.contains(where: { last.hasPrefix($0) }) else { return nil }
+        guard let last = name.split(separator: "/").last, dataNames.contains(where: { last.hasPrefix($0) }) else {
+            return nil
+        }
         return String(name.dropLast(last.count)) + BackupID.manifestName
     }
 
@@ -54,7 +56,9 @@ struct VersionChoice: Sendable {
         for (directory, all) in directories {
             // A log has thousands of segments for each day, and their locks end in the order in which they were written.
             let length: Int = directory.last == ChangeLog.place[...] ? Self.runLength : 1
-            let sorted: [Version] = all.sorted { ($0.object.modified, $0.object.name) < ($1.object.modified, $1.object.name) }
+            let sorted: [Version] = all.sorted {
+                ($0.object.modified, $0.object.name) < ($1.object.modified, $1.object.name)
+            }
             runs += stride(from: 0, to: sorted.count, by: length).map { sorted[$0...].prefix(length) }
         }
         return try await withThrowingTaskGroup(of: [Version].self) { [runs] group in

@@ -110,6 +110,8 @@ extension StoragePlace: WireValue {
         switch self {
         case .directory(let path): WireParts.write("directory", path)
         case .s3(let place): WireParts.write("s3", place)
+        // The controller sends the objects of a remote, and never its settings.
+        case .rclone: WireParts.write("rclone")
         }
     }
 }
