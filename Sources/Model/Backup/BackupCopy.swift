@@ -42,6 +42,14 @@ public struct BackupCopy: Structure {
     }
 }
 
+extension BackupPolicy {
+    /// The first storage and those of the copies, with their fields in a cluster.
+    package var storages: [(field: FieldPath, storage: BackupStorageSpec)] {
+        [("spec.backup.storage", storage)]
+            + copies.enumerated().map { (FieldPath("spec.backup.copies").appending($0).appending("storage"), $1.storage) }
+    }
+}
+
 extension BackupStorageSpec {
     /// Whether both are known to name the same place, whatever their credentials are.
     package func isSamePlace(as other: BackupStorageSpec) -> Bool {

@@ -57,20 +57,3 @@ public struct BackupCopyStatus: Structure {
         Field("keySecrets", \.keySecrets, "The Secrets with whose keys the copied backups were encrypted."),
     ]
 }
-
-extension EtcdCluster {
-    /// The copies in the spec with what is known about them, the one with the latest revision first.
-    ///
-    /// The storages are those of the spec, so a check of the record's reach covers them.
-    package var backupCopies: [BackupCopyStatus] {
-        let all: [BackupCopyStatus] = (spec.backup?.copies ?? []).map { copy in
-            var known: BackupCopyStatus = status.backup?.copies.first { $0.name == copy.name } ?? BackupCopyStatus()
-            var storage: BackupStorageSpec = copy.storage
-            if storage.type == .directory { storage.path = storage.path ?? known.storage.path }
-            if !known.storage.isSamePlace(as: storage) { known = BackupCopyStatus() }
-            (known.name, known.storage) = (copy.name, copy.storage)
-            return known
-        }
-        return all.sorted { $0.revision ?? 0 > $1.revision ?? 0 }
-    }
-}

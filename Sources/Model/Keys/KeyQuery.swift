@@ -60,8 +60,11 @@ public struct KeyReadingError: Error, Equatable {
 
     public var reason: Reason
     public var message: String
+    /// Whether the wanted state was read, and does not have the key.
+    package let isKeyAbsent: Bool
 
-    public init(_ reason: Reason, _ message: String) {
+    public init(_ reason: Reason, _ message: String, isKeyAbsent: Bool = false) {
+        self.isKeyAbsent = isKeyAbsent
         self.reason = reason
         self.message = message
     }

@@ -116,6 +116,27 @@ public struct BackupArchive: Sendable {
         try await withProof(of: id) { try await $0.run() }.manifest
     }
 
+    /// Compares all stored bytes of a backup with the digest in its manifest; this needs neither a key nor disk space.
+    ///
+    /// - Throws: `ArchiveError` with the code `contradiction` if they differ.
+    package func verifyStoredBytes(of id: BackupID, withNodeFiles: Bool = true) async throws {
+        let manifest: BackupManifest = try await manifest(of: id)
+        let stored: BackupManifest.Stored = manifest.stored
+        if withNodeFiles { try await NodeFileObject(of: manifest, in: storage).verify() }
+        _ = try await BlockingTask.run {
+            try await ObjectCopier.digest(of: try id.key(of: stored.name), in: storage, expecting: stored.sha256)
+        }
+    }
+
+    /// The last revision that a backup and the change log after it restore.
+    package func lastRevision(of id: BackupID) async throws -> Int64 {
+        let manifest: BackupManifest = try await manifest(of: id)
+        let own: Int64 = manifest.content.revision
+        let last: Int64 = try await ChangeLog(of: id.cluster, in: storage).reach(behind: own)
+        // Changes that were stored before the backup was made belong to data that was replaced.
+        return last <= manifest.replaced?.log ?? own ? own : last
+    }
+
     /// Writes the plain database file of a backup to a path on this machine and verifies it.
     ///
     /// The file appears only when it is complete and verified, and only this user can read it. The directory must
@@ -284,7 +305,7 @@ public struct BackupArchive: Sendable {
         }
     }
 
-    private static func requireData(
+    static func requireData(
         of manifest: BackupManifest, _ id: BackupID, _ sizes: [ObjectKey: Int]
     ) throws(ArchiveError) {
         let size = sizes[try id.key(of: manifest.stored.name)]

@@ -3,7 +3,7 @@ import Threads
 
 /// The states of one cluster that its backups and change logs in a storage can give.
 package struct StoredStates: Sendable {
-    private let storage: any BackupStorage
+    package let storage: any BackupStorage
     private let keys: BackupKeyring?
     private let namespace: String
     private let cluster: String
@@ -31,6 +31,15 @@ package struct StoredStates: Sendable {
             }
             if !isPlanOnly { try await send(plan, to: take) }
             try await take(.end)
+        }
+    }
+
+    /// Reads all stored bytes of a state without passing them on, so that another storage can still be chosen.
+    package func verify(_ plan: StatePlan) async throws {
+        try await BackupArchive(storage: storage).verifyStoredBytes(of: plan.backup.id, withNodeFiles: sendsNodeFiles)
+        let log = log(of: plan.backup)
+        for (name, key) in try await log.objects() where name.through > plan.backup.content.revision && name.after < plan.revision {
+            _ = try await log.read(name, at: key, selecting: .times)
         }
     }
 

@@ -1,0 +1,31 @@
+import Threads
+
+/// The backups of one incarnation in a copy.
+///
+/// Unlike a `BackupListing`, it names the damaged backups, and fails if the storage does not deliver a manifest.
+package struct CopyInventory: Sendable {
+    /// All valid manifests, also those of damaged backups.
+    package private(set) var manifests: [BackupManifest] = []
+    /// What is wrong with backups, by their names.
+    package private(set) var damaged: [String: String] = [:]
+
+    /// Reads the manifests, and compares the sizes of the data with them.
+    ///
+    /// - Throws: `ArchiveError`.
+    package init(of cluster: ClusterIncarnation, in storage: any BackupStorage) async throws {
+        let objects: [StoredObject] = try await BlockingTask.run {
+            try await storage.list(below: try cluster.key()).filter { $0.key.directory.last != ChangeLog.place }
+        }
+        let sizes: [ObjectKey: Int] = Dictionary(objects.map { ($0.key, $0.byteCount) }) { first, _ in first }
+        for object in objects where object.key.components.last == BackupID.manifestName {
+            guard let id = BackupID(objectKey: object.key) else { continue }
+            do {
+                let manifest: BackupManifest = try await BackupArchive(storage: storage).manifest(of: id)
+                manifests.append(manifest)
+                try BackupArchive.requireData(of: manifest, id, sizes)
+            } catch let error as ArchiveError where [.contradiction, .invalidManifest].contains(error.code) {
+                damaged[id.name] = "\(storage.address(of: try id.key())): \(error.detail)"
+            }
+        }
+    }
+}

@@ -1,0 +1,103 @@
+import Threads
+
+/// Copies the segments of a change log to another storage; a damaged one is left out.
+package struct LogCopier: Sendable {
+    /// What one call has done.
+    package struct Batch: Sendable {
+        package fileprivate(set) var copied: [LogSegmentName] = []
+        /// Whether no segment is left for another call.
+        package fileprivate(set) var isComplete: Bool = true
+        /// The damaged segments of the first storage.
+        package fileprivate(set) var damaged: [(name: LogSegmentName, error: ArchiveError)] = []
+    }
+
+    private typealias Segment = (name: LogSegmentName, object: StoredObject)
+
+    /// How many segments one call copies, so that a long log delays no new backup.
+    private static let limit: Int = 1000
+
+    private let log: ChangeLog
+    private let objects: ObjectCopier
+
+    /// Creates the copier; without `keys`, encrypted segments are only compared with their originals.
+    package init(of cluster: ClusterIncarnation, from source: any BackupStorage, to target: any BackupStorage, keys: BackupKeyring?) {
+        log = ChangeLog(of: cluster, in: source, keys: keys)
+        objects = ObjectCopier(source: source, target: target)
+    }
+
+    /// Copies the segments that end after a revision.
+    ///
+    /// A log of weeks has hundreds of pages in a listing. None is needed if `recent`, the revisions at which the last
+    /// segments have ended, go back to that revision, and these segments are stored in `form`.
+    package func copy(after revision: Int64, recent: [Int64], form: StoredForm) async throws -> Batch {
+        try await BlockingTask.run {
+            if let first = recent.first, first <= revision {
+                let names: [LogSegmentName] = zip(recent, recent.dropFirst()).filter { $1 > revision }.map {
+                    LogSegmentName(after: $0, through: $1)
+                }
+                let batch: Batch = try await copy(names.map { ($0, try place.appending($0.description + form.suffix)) })
+                if batch.copied == names { return batch }
+            }
+            return try await copy(segments(in: objects.source, after: revision).map { ($0.name, $0.object.key) })
+        }
+    }
+
+    /// Copies the segments after a revision that the copy lacks, or has with another size.
+    ///
+    /// Those after the revision `newest` come first, and with `comparesBytes` all of these are compared.
+    package func complete(after revision: Int64, newest: Int64, comparesBytes: Bool) async throws -> Batch {
+        try await BlockingTask.run {
+            let all: [Segment] = try await segments(in: objects.source, after: revision)
+            let sizes: [ObjectKey: Int] = Dictionary(
+                try await segments(in: objects.target, after: revision).map { ($0.object.key, $0.object.byteCount) }
+            ) { first, _ in first }
+            let late: [Segment] = all.filter { $0.name.through > newest }
+            let early: [Segment] = all.reversed().filter { $0.name.through <= newest }
+            let open: [Segment] = (late + early).filter { sizes[$0.object.key] != $0.object.byteCount }
+            for segment in late where comparesBytes && sizes[segment.object.key] == segment.object.byteCount {
+                _ = try await copy([(segment.name, segment.object.key)])
+            }
+            return try await copy(open.map { ($0.name, $0.object.key) })
+        }
+    }
+
+    private var place: ObjectKey {
+        get throws { try log.cluster.key().appending(ChangeLog.place) }
+    }
+
+    private func segments(in storage: any BackupStorage, after revision: Int64) async throws -> [Segment] {
+        try await storage.list(below: try place).compactMap { object in
+            guard let name = LogSegmentName(objectName: object.key.components.last ?? ""), name.through > revision
+            else { return nil }
+            return (name, object)
+        }
+    }
+
+    private func copy(_ segments: [(LogSegmentName, ObjectKey)]) async throws -> Batch {
+        var batch: Batch = Batch()
+        for (name, key) in segments {
+            batch.isComplete = batch.copied.count < Self.limit
+            guard batch.isComplete else { break }
+            do {
+                try await objects.copy(key, replaces: try await isProven(name, at: key))
+                batch.copied.append(name)
+            } catch let error as ArchiveError where error.code == .contradiction {
+                let address: String = objects.source.address(of: key)
+                batch.damaged.append((name, ArchiveError(.contradiction, address, error.detail, remedy: "make a new backup")))
+            } catch let error as ArchiveError where error.code == .notFound {
+                // The retention of the first storage has removed it.
+            }
+        }
+        return batch
+    }
+
+    /// Verifies the original of a segment; false if its key is not available.
+    private func isProven(_ name: LogSegmentName, at key: ObjectKey) async throws -> Bool {
+        do {
+            _ = try await log.read(name, at: key, selecting: .times)
+            return true
+        } catch let error as ArchiveError where [.keyMissing, .wrongKey].contains(error.code) {
+            return false
+        }
+    }
+}
