@@ -57,7 +57,7 @@ struct BackupPruneCommand: Command {
 
     func run(in session: Session) async throws -> ExitCode {
         let session = session.forSeveralChanges
-        let connection = try await connection.connect(in: session)
+        let connection = try await connection.forBackups.connect(in: session)
         let query = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
         _ = try await connection.client.get(query)
         let records = RecordQuery(EtcdBackup.kind, namespace: connection.namespace)

@@ -64,6 +64,7 @@ struct ClusterText {
             ])
         }
         table.add(row(cluster.backup))
+        for copy in cluster.backup.copies { table.add(row(copy)) }
         if let drill = cluster.drill { table.add(row(drill)) }
         if cluster.findings.contains(where: { $0.finding.code == .backupStorageNotShared }) {
             table.add([
@@ -108,6 +109,20 @@ struct ClusterText {
         return [
             .init("Backup", .bold), verdict, .init(backup.age.map { "\($0.ageText) ago" } ?? "never"),
             .init(sentence(backup)),
+        ]
+    }
+
+    private func row(_ copy: BackupCopyReport) -> [TextTable.Cell] {
+        let parts: [String?] = [
+            copy.lag.map { "lag \($0.ageText)" }, copy.revision.map { "revision \($0)" },
+            copy.kept.map { "\($0) kept" + (copy.recoverableFrom.map { " since \($0)" } ?? "") },
+            copy.lockedUntil.map { "the newest is locked until \($0)" },
+        ]
+        return [
+            .init("Copy \(copy.name)", .bold),
+            .init(copy.state.rawValue, copy.state == .copied ? .green : copy.state == .unknown ? .magenta : .yellow),
+            .init(copy.recoverableTo.map { "\((now - $0).ageText) ago" } ?? "never"),
+            .init(parts.compactMap(\.self).joined(separator: "; ")),
         ]
     }
 

@@ -46,6 +46,11 @@ extension RecordAdmission {
         let current = secret.text(BackupKeyring.currentEntry)?.split(whereSeparator: \.isWhitespace).first
         var needers: [String] = []
         for cluster in try await store.list(EtcdCluster.self, in: namespace) {
+            // A copy can keep backups after their records are deleted.
+            if let copy = cluster.backupCopies.first(where: { $0.keySecrets.contains(name) }) {
+                needers.append("EtcdCluster \"\(cluster.metadata.name)\" in the copy \(copy.name)")
+                continue
+            }
             guard let policy = cluster.spec.backup, policy.encryption?.secretRef.name == name else { continue }
             // The records do not show which keys the change log needs.
             guard key == nil || policy.log != nil || key == current.map({ String($0) }) else { continue }

@@ -66,6 +66,7 @@ extension RecordAdmission {
         var names: Set<String> = []
         for cluster in try await store.list(EtcdCluster.self, in: namespace) {
             if let name = cluster.spec.backup?.encryption?.secretRef.name { names.insert(name) }
+            names.formUnion(cluster.backupCopies.flatMap(\.keySecrets))
         }
         for backup in try await store.list(EtcdBackup.self, in: namespace) {
             if let encryption = backup.status.encryption ?? backup.spec.encryption {

@@ -85,14 +85,16 @@ public struct RecordAdmission: Sendable {
     static func secrets(of cluster: EtcdCluster) -> [(field: String, name: String)] {
         let spec = cluster.spec
         let isManaged = spec.auth?.enabled ?? false
-        let all: [(String, LocalReference?)] = [
+        var all: [(String, LocalReference?)] = [
             ("spec.tls.secretRef", spec.tls?.secretRef),
             ("spec.auth.secretRef", isManaged ? nil : spec.auth?.secretRef),
             ("spec.backup.encryption.secretRef", spec.backup?.encryption?.secretRef),
-            ("spec.backup.storage.s3.credentialsSecretRef", spec.backup?.storage.s3?.credentialsSecretRef),
-            ("spec.backup.storage.s3.caSecretRef", spec.backup?.storage.s3?.caSecretRef),
             ("spec.restore.encryption.secretRef", spec.restore?.encryption?.secretRef),
         ]
+        for (field, storage) in spec.backup?.storages ?? [] {
+            all.append(("\(field).s3.credentialsSecretRef", storage.s3?.credentialsSecretRef))
+            all.append(("\(field).s3.caSecretRef", storage.s3?.caSecretRef))
+        }
         return all.compactMap { field, reference in reference.map { (field, $0.name) } }
     }
 }

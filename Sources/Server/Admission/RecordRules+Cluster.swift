@@ -20,8 +20,9 @@ extension RecordRules {
                 problems.append(FieldProblem(field, .invalid, error.description))
             }
         }
-        if let path = new.spec.backup?.storage.path, !path.hasPrefix("/") {
-            problems.append(FieldProblem("spec.backup.storage.path", .invalid, "\"\(path)\" must be an absolute path"))
+        for (field, storage) in new.spec.backup?.storages ?? [] {
+            guard let path = storage.path, !path.hasPrefix("/") else { continue }
+            problems.append(FieldProblem(field.appending("path"), .invalid, "\"\(path)\" must be an absolute path"))
         }
         if let path = new.spec.restore?.storage?.path, !path.hasPrefix("/") {
             problems.append(FieldProblem("spec.restore.storage.path", .invalid, "\"\(path)\" must be an absolute path"))
@@ -137,9 +138,10 @@ extension RecordRules {
                         + "\"\(meant)\"; next: \(line.times(after: now, count: 3))")
             }
         }
-        if let s3 = spec.backup?.storage.s3, !s3.pathStyle, s3.bucket.contains("."), s3.endpoint.hasPrefix("https:") {
+        for (field, storage) in spec.backup?.storages ?? [] {
+            guard let s3 = storage.s3, !s3.pathStyle, s3.bucket.contains("."), s3.endpoint.hasPrefix("https:") else { continue }
             warnings.append(
-                "spec.backup.storage.s3.pathStyle: the certificates of most servers, also Amazon's, are not valid for "
+                "\(field).s3.pathStyle: the certificates of most servers, also Amazon's, are not valid for "
                     + "the host name of a bucket with dots (\(s3.bucket)); set pathStyle: true")
         }
         if let lock = spec.backup?.storage.s3?.lock, let interval = spec.backup?.interval, lock.duration <= interval {

@@ -149,6 +149,7 @@ public struct BackupReport: Structure {
     public var recoverableTo: Timestamp?
     public var isLogged = false
     public var loggedFrom: Timestamp?
+    public var copies: [BackupCopyReport] = []
 
     public init() {}
 
@@ -171,6 +172,7 @@ public struct BackupReport: Structure {
         Field(
             "loggedFrom", \.loggedFrom,
             "The start of the period in which the change log allows a restore to any point in time."),
+        Field("copies", \.copies, "The copies in further storages."),
     ]
 }
 

@@ -34,11 +34,14 @@ extension ReportBuilder {
         // No state before the oldest backup can be restored: the log needs a backup to start from.
         report.loggedFrom = status?.log?.sinceTime.map { max($0, status?.recoverableFrom ?? $0) }
         if let from = report.loggedFrom, let to = report.recoverableTo, from > to { report.loggedFrom = nil }
+        let copies: [BackupCopyStatus] = cluster.backupCopies.sorted { $0.name < $1.name }
+        report.copies = copies.map { BackupCopyReport($0, at: now) }
+        let ofCopies: [Finding] = CopyFindings.findings(about: copies, of: cluster.metadata, at: now)
         let unshared = UnsharedBackups(of: cluster).map { [$0.withdrawPromise(of: &report)] } ?? []
         return (
             report,
             findings(cluster, report, backups) + unshared + RefusedDeletions.findings(among: backups)
-                + HiddenBackups.findings(among: backups)
+                + HiddenBackups.findings(among: backups) + ofCopies
         )
     }
 

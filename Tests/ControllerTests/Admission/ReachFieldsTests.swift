@@ -36,6 +36,9 @@ struct ReachFieldsTests {
         spec.backup.storage: s3.lock.mode s3.lock.duration s3.appendOnly rclone.remote rclone.path
         spec.backup.storage.s3: bucket prefix region pathStyle credentialsSecretRef.name caSecretRef.name
         spec.backup.storage.s3: allowInsecure
+        spec.backup.copies[]: name retention storage.type storage.rclone.remote storage.rclone.path
+        spec.backup.copies[].storage.s3: bucket prefix region pathStyle credentialsSecretRef.name caSecretRef.name
+        spec.backup.copies[].storage.s3: allowInsecure lock.mode lock.duration appendOnly
         spec.inspections: health.enabled health.interval health.timeout health.thresholds.slowProbe
         spec.inspections: health.thresholds.lag health.thresholds.quotaPercent consistency.enabled
         spec.inspections: consistency.interval consistency.timeout consistency.thresholds.slowProbe

@@ -22,6 +22,8 @@ package enum ReachFields {
             "spec.args": .flags, "spec.storage.walPath": .logDirectory,
             "spec.backup.storage.path": .directory, "spec.backup.storage.s3.endpoint": .address,
             "spec.backup.storage.s3.proxy": .address,
+            "spec.backup.copies[].storage.path": .directory, "spec.backup.copies[].storage.s3.endpoint": .address,
+            "spec.backup.copies[].storage.s3.proxy": .address,
             "spec.restore.storage.path": .directory, "spec.restore.storage.s3.endpoint": .address,
             "spec.restore.storage.s3.proxy": .address, "spec.restore.cluster.namespace": .namespaceOfBackups,
         ],

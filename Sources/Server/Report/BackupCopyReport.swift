@@ -1,0 +1,60 @@
+public import Model
+
+/// A copy of a cluster's backups in the report.
+public struct BackupCopyReport: Structure {
+    public enum State: String, Choice {
+        /// The copy has a verified backup, and follows the first storage.
+        case copied = "Copied"
+        /// The copy waits for its first backup.
+        case pending = "Pending"
+        case behind = "Behind"
+        case failing = "Failing"
+        case damaged = "Damaged"
+        /// The last check is too old.
+        case unknown = "Unknown"
+    }
+
+    public var name: String = ""
+    public var state: State = .unknown
+    public var lag: Duration?
+    public var kept: Int?
+    public var revision: Int64?
+    public var recoverableFrom: Timestamp?
+    public var recoverableTo: Timestamp?
+    public var lockedUntil: Timestamp?
+
+    /// The lag above which a copy is behind.
+    private static let longestLag: Duration = .seconds(900)
+
+    public init() {}
+
+    public static let fields: [Field<BackupCopyReport>] = [
+        Field("name", \.name, "The name of the copy."),
+        Field("state", \.state, "The state: Copied, Pending, Behind, Failing, Damaged or Unknown."),
+        Field("lag", \.lag, "How long a backup or a change has waited to be copied; missing if that is unknown."),
+        Field("kept", \.kept, "The number of good backups in the copy."),
+        Field("revision", \.revision, "The last revision that the copy can restore."),
+        Field("recoverableFrom", \.recoverableFrom, "When the oldest good backup in the copy was completed."),
+        Field("recoverableTo", \.recoverableTo, "The latest point in time that the copy can restore."),
+        Field("lockedUntil", \.lockedUntil, "Until when the storage refuses to delete the newest backup."),
+    ]
+
+    init(_ copy: BackupCopyStatus, at now: Timestamp) {
+        (name, kept, revision) = (copy.name, copy.kept, copy.revision)
+        (recoverableFrom, recoverableTo) = (copy.recoverableFrom, copy.recoverableTo)
+        lockedUntil = copy.lockedUntil.flatMap { $0 > now ? $0 : nil }
+        lag = copy.behindTime.map { max(.zero, now.wholeSeconds - $0) }
+        if !copy.message.isEmpty || !copy.logMessage.isEmpty {
+            state = .failing
+        } else if lag ?? .zero > Self.longestLag {
+            state = .behind
+        } else if now - (copy.checkedTime ?? now) > BackupCopyStatus.maximumAge {
+            state = .unknown
+        } else if !copy.damaged.isEmpty {
+            state = .damaged
+        } else {
+            state = copy.lastBackup.isEmpty ? .pending : .copied
+        }
+        if state == .copied { lag = lag ?? .zero }
+    }
+}
