@@ -39,6 +39,8 @@ public struct ControllerAssembly: Sendable {
     let presence: JobBoard<Never, BackupPresence.Found>
     let chores: JobBoard<Never, RetentionListing>
     let logs: JobBoard<ChangeLogPlan.Progress, Int64>
+    let copies: JobBoard<Never, CopyResult>
+    let copyTurns: Limiter = Limiter()
     let readings: JobBoard<Never, DataReading>
     let watches: JobBoard<Never, DataReading>
     let migrations: JobBoard<Never, MigrationResult>
@@ -111,6 +113,7 @@ public struct ControllerAssembly: Sendable {
         presence = JobBoard("checks of backups", limit: 8, wakeups: wakeups, logger: logger)
         chores = JobBoard("removals of backups", limit: 8, wakeups: wakeups, logger: logger)
         logs = JobBoard("change logs", limit: 10_000, wakeups: wakeups, logger: logger)
+        copies = JobBoard("copies of backups", limit: 100_000, wakeups: wakeups, logger: logger)
         readings = JobBoard("readings of snapshots", limit: 2, wakeups: wakeups, logger: logger)
         // A watch waits most of its time, and those of a large fleet must all end within an hour.
         watches = JobBoard("watches of writes", limit: 32, wakeups: wakeups, logger: logger)
@@ -174,6 +177,8 @@ public struct ControllerAssembly: Sendable {
             }, creation: ClusterCreator(store: store, reach: reach, local: local), succession: succession,
             restorer: restorer, recovery: recovery,
             drills: DrillExecutor(store: store, hosts: local.hosts, turns: drillTurns), backups: backupScheduler,
+            copies: CopyKeeper(
+                store: store, access: access, archives: archives, jobs: copies, logs: logs, turns: copyTurns),
             certificates: CertificateKeeper(
                 reader: CertificateReader(store: store, access: access), store: store, local: local), users: users,
             oldClients: OldClientWatch(access: access, finder: members, jobs: changes, board: oldClients),
@@ -218,7 +223,8 @@ public struct ControllerAssembly: Sendable {
     func deletionWatch(logger: Logger) -> DeletionWatch {
         DeletionWatch(
             store: store, planner: local.planner, observing: observing, secretUsers: secretUsers, finder: members,
-            endWork: { [logs, drillTurns] uid in
+            endWork: { [logs, copies, drillTurns] uid in
+                await copies.forget(recordWith: uid)
                 await logs.forget(recordWith: uid)
                 drillTurns.release(uid)
             }, logger: logger)

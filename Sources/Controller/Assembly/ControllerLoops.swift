@@ -92,7 +92,7 @@ public enum ControllerLoops {
                 parts.makeNotifierReconciler(), store: parts.store, wakeups: parts.wakeups,
                 options: notifiers, related: [secrets(parts, of: EtcdNotifier.kind)], clock: ContinuousClock(),
                 logger: logger, metrics: metrics),
-            parts.observer, parts.jobs, parts.presence, parts.chores, parts.logs, parts.restores,
+            parts.observer, parts.jobs, parts.presence, parts.chores, parts.logs, parts.copies, parts.restores,
             parts.migrations, parts.changes, parts.readings, parts.watches,
             parts.events, parts.leaks, parts.trends, parts.budget, parts.pools,
             parts.memberWatch, parts.gatewayOrphans,

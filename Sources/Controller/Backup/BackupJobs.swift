@@ -131,6 +131,7 @@ struct RetentionSurvey: Job {
     let former: [BackupStorageSpec]
     let names: Set<String>
     let policy: RetentionPolicy
+    let inUse: BackupsInUse
     let archives: BackupArchives
     let secrets: RecordSecrets
 
@@ -154,7 +155,25 @@ struct RetentionSurvey: Job {
         }
         var result = try await Self.list(at: incarnation, in: all, named: names, by: policy)
         result.isPartial = result.isPartial || all.count <= former.count
+        while let name = result.survivor(by: policy, besides: inUse, at: .now) {
+            if try await isSound(name, in: all) { return result }
+            result.reject(name)
+        }
+        result.isUnproven = true
         return result
+    }
+
+    /// Whether a backup has the right bytes in the first archive that has it.
+    private func isSound(_ name: String, in archives: [BackupArchive]) async throws -> Bool {
+        for archive in archives {
+            do {
+                try await archive.verifyStoredBytes(of: BackupID(cluster: incarnation, name: name))
+                return true
+            } catch let error as ArchiveError where [.notFound, .contradiction].contains(error.code) {
+                if error.code == .contradiction { break }
+            }
+        }
+        return false
     }
 
     /// Lists the stored backups, and which of those beyond retention are locked.
@@ -188,7 +207,7 @@ struct RetentionSurvey: Job {
 }
 
 extension BackupManifest {
-    fileprivate var figures: StoredBackup {
+    var figures: StoredBackup {
         var backup = StoredBackup()
         (backup.name, backup.startTime, backup.finishTime, backup.doubt) = (name, started, finished, doubt)
         (backup.clusterID, backup.member, backup.etcdVersion) = (cluster.id, member.name, etcdVersion)

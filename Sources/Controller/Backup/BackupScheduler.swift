@@ -77,7 +77,8 @@ struct BackupScheduler: Sendable {
         case .list(let present, let former, let names, let retention):
             let survey = RetentionSurvey(
                 incarnation: Self.id(cluster.backupIncarnation, of: cluster), clusterID: cluster.status.clusterID,
-                present: present, former: former, names: names, policy: RetentionPolicy(retention), archives: archives,
+                present: present, former: former, names: names, policy: RetentionPolicy(retention),
+                inUse: BackupsInUse(of: cluster, by: try await store.list(EtcdCluster.self)), archives: archives,
                 secrets: access.secrets(of: cluster))
             await chores.start(survey, for: cluster)
         case .keep(let record, let news):

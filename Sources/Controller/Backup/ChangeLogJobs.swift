@@ -13,6 +13,8 @@ struct ChangeLogRecording: Job {
     ///
     /// Each attempt lists the whole log.
     private static let conflictDelay: Duration = .seconds(60)
+    /// How many segments the progress names: more than are stored between two passes.
+    private static let recentSegments: Int = 64
 
     let id: ClusterIncarnation
     let incarnation: String
@@ -59,8 +61,14 @@ struct ChangeLogRecording: Job {
             changes, of: members.endpoints, clusterID: members.clusterID, options: options, reopen: { try await open() }
         )
         let hasReported = Atomic(false)
-        try await recorder.run(after: after) {
-            handle.report(ChangeLogPlan.Progress(revision: $0.revision, time: $0.time, problem: $0.problem))
+        let segmentEnds: Mutex<[Int64]> = Mutex([after])
+        try await recorder.run(after: after) { stored in
+            var progress = ChangeLogPlan.Progress(revision: stored.revision, time: stored.time, problem: stored.problem)
+            progress.segmentEnds = segmentEnds.withLock { ends in
+                if stored.revision > ends.last ?? 0 { ends = ends.suffix(Self.recentSegments) + [stored.revision] }
+                return ends
+            }
+            handle.report(progress)
             // Commands wait for the log to begin. Later progress can wait for the next pass.
             if !hasReported.exchange(true, ordering: .relaxed) { wakeups.wake(cluster) }
         }

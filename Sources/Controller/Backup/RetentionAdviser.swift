@@ -31,7 +31,9 @@ package struct RetentionAdviser: Sendable {
             incarnation: ClusterIncarnation(
                 namespace: namespace, name: name, incarnation: question.cluster.backupIncarnation),
             clusterID: cluster.status.clusterID, present: present, former: former, names: names,
-            policy: RetentionPolicy(policy), archives: archives, secrets: access.secrets(of: cluster)
+            policy: RetentionPolicy(policy),
+            inUse: BackupsInUse(of: question.cluster, by: try await store.list(EtcdCluster.self)), archives: archives,
+            secrets: access.secrets(of: cluster)
         ).listing()
         let verdict = question.verdict(listing, clusters: try await store.list(EtcdCluster.self), at: .now)
         (report.kept, report.removed) = (

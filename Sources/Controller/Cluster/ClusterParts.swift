@@ -31,6 +31,7 @@ struct ClusterParts: Sendable {
     let recovery: ClusterRecovery
     let drills: DrillExecutor
     let backups: BackupScheduler
+    let copies: CopyKeeper
     let certificates: CertificateKeeper
     let users: UserKeeper
     let oldClients: OldClientWatch

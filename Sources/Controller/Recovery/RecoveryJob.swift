@@ -80,12 +80,19 @@ struct RecoveryJob: Job {
         let backups = try await store.list(EtcdBackup.self, in: cluster.metadata.namespace, labels: labels)
         let served = try await local.remains.servedIncarnations(of: cluster)
         var evidence = RecoveryEvidence(of: cluster, findings, found: try await foundHomes(), silentHosts: silent)
+        // If no storage answers, the status still shows a part of the log.
         evidence.add(backups, of: cluster, served: served, at: clock.now)
-        // If the storage does not answer, the status still shows a part of the log.
-        if let backup = backups.first(where: { $0.metadata.name == evidence.backupName }),
-            let reach = try? await sources.lastRevision(of: backup, for: cluster)
-        {
-            evidence.noteLog(reaching: reach)
+        // The newest backup may be only in a first storage that is gone.
+        let copied = backups.filter { backup in cluster.backupCopies.contains { $0.lastBackup == backup.storedName } }
+        for candidates in [backups, copied] where !candidates.isEmpty {
+            var tried = evidence
+            tried.add(candidates, of: cluster, served: served, at: clock.now)
+            guard let backup = backups.first(where: { $0.metadata.name == tried.backupName }),
+                let reach = try? await RestoreFallback(sources: sources, cluster: cluster).lastRevision(of: backup)
+            else { continue }
+            tried.noteLog(reaching: reach)
+            evidence = tried
+            break
         }
         if let best = evidence.fullest, let member = cluster.hostedMembers.first(where: { $0.name == best.name }) {
             let revisions = evidence.comparedRevisions.sorted()

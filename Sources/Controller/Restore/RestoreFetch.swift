@@ -28,7 +28,10 @@ struct RestoreFetch {
         if cluster.recoveredChoice?.isEmpty == true { return try await stageEmpty() }
         if let choice = cluster.recoveredChoice, !choice.isBackup { return try await extract(choice, report) }
         if let snapshot = cluster.spec.restore?.snapshot { return try await takeSnapshot(snapshot, report) }
-        return try await fetch(report)
+        return try await RestoreFallback(sources: sources, cluster: cluster).fetch(restore) { attempt in
+            try await RestoreFetch(cluster: cluster, restore: attempt, local: local, sources: sources, origins: origins)
+                .fetch(report)
+        }
     }
 
     private func fetch(_ report: @escaping Report) async throws -> RestoreResult {
@@ -121,7 +124,8 @@ struct RestoreFetch {
     private func knownThrough(_ source: RestoreSource) async -> ChangeLogRecorder.Progress? {
         let owner = source.id.cluster
         let record = try? await store.get(EtcdCluster.self, named: owner.name, in: owner.namespace)
-        guard let log = record?.status.backup?.log, log.incarnation == owner.incarnation, log.storage == source.storage,
+        guard let log = record?.status.backup?.log, log.incarnation == owner.incarnation,
+            log.storage == source.storage || !restore.copy.isEmpty,
             let revision = log.revision, let time = log.time
         else { return nil }
         return ChangeLogRecorder.Progress(revision: revision, time: time)

@@ -30,7 +30,10 @@ struct RestoreReader: Sendable {
             try await local.staging.requireRestoreTool(for: cluster)
             return nil
         }
-        let source = try await sources.find(for: cluster)
+        return try await RestoreFallback(sources: sources, cluster: cluster).read { try await check($0, for: cluster) }
+    }
+
+    private func check(_ source: RestoreSource, for cluster: EtcdCluster) async throws -> ChosenBackup {
         let keys = try await BackupKeys(store: sources.store).keyring(source.encryption, in: cluster.metadata.namespace)
         let archive = try await sources.archives.archive(
             source.storage, with: sources.access.secrets(of: cluster), keys: keys)
@@ -52,13 +55,7 @@ struct RestoreReader: Sendable {
         }
         try await local.staging.requireRoom(
             for: cluster, backupSize: Int(manifest.file.size), isReplayed: cluster.spec.restore?.isRewritten ?? false)
-        var owner = BackedUpCluster()
-        owner.namespace = source.id.cluster.namespace
-        owner.name = source.id.cluster.name
-        owner.incarnation = source.id.cluster.incarnation
-        return ChosenBackup(
-            name: source.id.name, owner: owner, storage: source.storage, encryption: source.encryption,
-            figures: DataFigures(manifest))
+        return source.chosen(with: DataFigures(manifest))
     }
 
     /// An older etcd cannot read the data of a newer one.

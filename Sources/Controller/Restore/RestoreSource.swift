@@ -13,6 +13,19 @@ struct RestoreSource {
     var id: BackupID
     /// The keys of the backup, if it is encrypted.
     var encryption: BackupEncryption?
+    /// The name of the storage among the copies; empty for the storage that the record names.
+    var copy: String = ""
+
+    func chosen(with figures: DataFigures) -> ChosenBackup {
+        var owner: BackedUpCluster = BackedUpCluster()
+        (owner.namespace, owner.name, owner.incarnation) = (
+            id.cluster.namespace, id.cluster.name, id.cluster.incarnation
+        )
+        var backup: ChosenBackup = ChosenBackup(
+            name: id.name, owner: owner, storage: storage, encryption: encryption, figures: figures)
+        backup.copy = copy
+        return backup
+    }
 
     /// Chooses the backup among those of a cluster, which are listed newest first.
     static func choose(
@@ -66,16 +79,17 @@ struct RestoreSources: Sendable {
     let archives: BackupArchives
     let events: EventRecorder
 
-    /// Finds the backup that a record names.
+    /// Finds the backup that a record names, in its storage or in a copy.
     ///
     /// - Throws: `RestoreFailure`, `ArchiveError`, `StoreError`.
-    func find(for cluster: EtcdCluster) async throws -> RestoreSource {
+    func find(for cluster: EtcdCluster, in copy: BackupCopyStatus? = nil) async throws -> RestoreSource {
         guard let wish = cluster.spec.restore else {
             throw RestoreFailure("NothingToRestore", "the record names no backup", .over)
         }
         try await reach.require(cluster)
-        if let reference = wish.backupRef { return try await find(reference, of: cluster) }
-        guard let storage = wish.storage.map({ archives.resolved($0) }), let owner = wish.cluster else {
+        if let reference = wish.backupRef { return try await find(reference, of: cluster, in: copy) }
+        guard let storage = (copy?.storage ?? wish.storage).map({ archives.resolved($0) }), let owner = wish.cluster
+        else {
             throw RestoreFailure("NothingToRestore", "the record names no backup", .over)
         }
         let archive = try await archives.archive(storage, with: access.secrets(of: cluster))
@@ -99,10 +113,12 @@ struct RestoreSources: Sendable {
         if !manifest.doubt.isEmpty {
             events.warning(cluster, "BackupInDoubt", "the backup \(manifest.name) was \(manifest.doubt)")
         }
-        return RestoreSource(storage: storage, id: manifest.id, encryption: wish.encryption)
+        return RestoreSource(storage: storage, id: manifest.id, encryption: wish.encryption, copy: copy?.name ?? "")
     }
 
-    private func find(_ reference: LocalReference, of cluster: EtcdCluster) async throws -> RestoreSource {
+    private func find(_ reference: LocalReference, of cluster: EtcdCluster, in copy: BackupCopyStatus?) async throws
+        -> RestoreSource
+    {
         guard
             let backup = try await store.find(
                 EtcdBackup.self, named: reference.name, in: cluster.metadata.namespace)
@@ -115,6 +131,7 @@ struct RestoreSources: Sendable {
         }
         switch backup.status.phase {
         case .succeeded: break
+        case .lost where copy != nil: break
         case .pending, .running:
             throw RestoreFailure(
                 "BackupNotDone", "EtcdBackup \"\(reference.name)\" is not complete yet; the restore waits for it",
@@ -126,7 +143,7 @@ struct RestoreSources: Sendable {
                     + "create a new EtcdCluster that names another backup",
                 .over)
         }
-        guard let storage = backup.status.storage else {
+        guard let storage = copy.map({ archives.resolved($0.storage) }) ?? backup.status.storage else {
             throw RestoreFailure(
                 "BackupUnusable", "EtcdBackup \"\(reference.name)\" has no storage in its status", .over)
         }
@@ -137,19 +154,7 @@ struct RestoreSources: Sendable {
         }
         return RestoreSource(
             storage: storage, id: backup.storedID,
-            encryption: cluster.spec.restore?.encryption ?? backup.status.encryption)
-    }
-
-    /// The last revision that a backup and its change log restore; nil if the record names no storage.
-    func lastRevision(of backup: EtcdBackup, for cluster: EtcdCluster) async throws -> Int64? {
-        guard let storage = backup.status.storage else { return nil }
-        let archive = try await archives.archive(storage, with: access.secrets(of: cluster))
-        let manifest = try await archive.manifest(of: backup.storedID)
-        let own = manifest.content.revision
-        let source = RestoreSource(storage: storage, id: backup.storedID, encryption: nil)
-        let last = try await log(of: source, nil, for: cluster).reach(behind: own)
-        // Changes that were stored before the backup was made belong to data that was replaced.
-        return last <= manifest.replaced?.log ?? own ? own : last
+            encryption: cluster.spec.restore?.encryption ?? backup.status.encryption, copy: copy?.name ?? "")
     }
 
     func log(of source: RestoreSource, _ keys: BackupKeyring?, for cluster: EtcdCluster) async throws -> ChangeLog {

@@ -22,7 +22,7 @@ package struct StateSender: Sendable {
         let point = query.past ?? PastPoint()
         let feed: StatePart.Feed
         do {
-            feed = try await states(of: query, at: point).feed(at: point, isPlanOnly: isPlanOnly)
+            feed = try await self.feed(of: query, at: point, isPlanOnly: isPlanOnly)
         } catch {
             throw error as? KeyReadingError
                 ?? KeyReadingError(.unavailable, "EtcdCluster \"\(query.cluster)\": \(error)")
@@ -38,7 +38,35 @@ package struct StateSender: Sendable {
         }
     }
 
-    private func states(of query: KeyQuery, at point: PastPoint) async throws -> StoredStates {
+    /// The state from the first storage, or from a copy if it is missing or damaged there.
+    private func feed(of query: KeyQuery, at point: PastPoint, isPlanOnly: Bool) async throws -> StatePart.Feed {
+        let cluster = try await store.find(EtcdCluster.self, named: query.cluster, in: query.namespace)
+        guard cluster?.backupCopies.isEmpty == false else {
+            return try await states(of: query, at: point, in: nil).feed(at: point, isPlanOnly: isPlanOnly)
+        }
+        let copies = CopyFallback(of: cluster) { try await states(of: query, at: point, in: $0).storage }
+        return { take in
+            do {
+                let chosen: StoredStates = try await copies.read { copy in
+                    let states = try await states(of: query, at: point, in: copy)
+                    let plan = try await StateFile.plan(of: states.feed(at: point, isPlanOnly: true))
+                    if copy == nil, point.time == nil, point.revision == nil, point.backup == nil {
+                        try copies.requireLatest(plan.revision, of: plan.backup.id.cluster)
+                    }
+                    if !isPlanOnly { try await states.verify(plan) }
+                    return states
+                }
+                try await chosen.feed(at: point, isPlanOnly: isPlanOnly)(take)
+            } catch let all as CopyFallback.Failure {
+                guard let first = all.first as? ArchiveError else { throw all }
+                throw ArchiveError(first.code, first.subject, first.detail + all.notes, remedy: first.remedy)
+            }
+        }
+    }
+
+    private func states(of query: KeyQuery, at point: PastPoint, in copy: BackupCopyStatus?) async throws
+        -> StoredStates
+    {
         guard var cluster = try await store.find(EtcdCluster.self, named: query.cluster, in: query.namespace) else {
             throw KeyReadingError(.notFound, "\(EtcdCluster.kind.qualifiedPlural) \"\(query.cluster)\" not found")
         }
@@ -52,10 +80,13 @@ package struct StateSender: Sendable {
         let incarnation = point.incarnation ?? cluster.acceptedIncarnation
         let former = PastStorage.formerBase(of: point, among: backups.filter { $0.status.incarnation == incarnation })
         let place: BackupStorageSpec
-        // Backups by hand can be in a storage of their own, and the policy can name one that has none yet.
-        if let backup = named ?? former ?? backups.last(where: { $0.status.storage == policy }) ?? backups.last,
+        if let copy {
+            try await reach.require(cluster)
+            place = copy.storage
+        } else if let backup = named ?? former ?? backups.last(where: { $0.status.storage == policy }) ?? backups.last,
             let storage = backup.status.storage, storage != policy
         {
+            // Backups by hand can be in a storage of their own, and the policy can name one that has none yet.
             try await reach.require(backup)
             place = storage
         } else if let policy {
@@ -64,7 +95,7 @@ package struct StateSender: Sendable {
         } else {
             throw KeyReadingError(.notFound, "EtcdCluster \"\(query.cluster)\" has no backup")
         }
-        let encryptions = backups.filter { $0.status.storage == place }.map(\.status.encryption)
+        let encryptions = backups.filter { $0.status.storage == place || copy != nil }.map(\.status.encryption)
         var states = StoredStates(
             of: query.cluster, namespace: query.namespace,
             in: try await archives.storage(place, with: access.secrets(of: cluster)),
@@ -72,7 +103,8 @@ package struct StateSender: Sendable {
                 encryptions + [cluster.spec.backup?.encryption, named?.status.encryption], query.namespace))
         states.sendsNodeFiles = query.includesNodeFiles
         states.seenRevision = max(cluster.status.revision ?? 0, cluster.history?.highestRevision ?? 0)
-        if let log = cluster.status.backup?.log, log.storage == place, let revision = log.revision, let time = log.time
+        if let log = cluster.status.backup?.log, log.storage == place || copy != nil, let revision = log.revision,
+            let time = log.time
         {
             states.recorded = (log.incarnation, ChangeLogRecorder.Progress(revision: revision, time: time))
         }

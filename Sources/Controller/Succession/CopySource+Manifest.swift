@@ -30,6 +30,15 @@ extension CopySource {
         }
     }
 
+    /// The settings without the copies of backups that only a manifest names.
+    ///
+    /// A writer of a storage could add one, and would get all later backups.
+    var trustedSettings: SourceSettings {
+        var trusted: SourceSettings = settings
+        trusted.spec.backup?.copies.removeAll { !(record?.spec.backup?.copies.contains($0) ?? false) }
+        return trusted
+    }
+
     /// The settings that a copy does not get, as `backup` or `args.NAME`.
     ///
     /// A writer of a storage can change a manifest. So a directory, an address or a flag that may name one is
@@ -40,6 +49,7 @@ extension CopySource {
         }
         var (flags, policy, origin) = (EtcdCluster(), EtcdCluster(), EtcdCluster())
         (flags.spec.args, policy.spec.backup) = (settings.spec.args, settings.spec.backup)
+        policy.spec.backup?.copies = []
         origin.spec.restore = ClusterRestore()
         origin.spec.restore?.storage = storage
         let named = [copy, record, origin].compactMap(\.self).flatMap(claims)

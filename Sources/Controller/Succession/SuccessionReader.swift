@@ -28,14 +28,14 @@ struct SuccessionReader: Sendable {
             let gateways = record?.networkEndpoint == nil ? [] : try await store.list(EtcdGateway.self, in: namespace)
             return CopySource(of: migration, record: record, gateways: gateways)
         }
-        let backup = try await sources.find(for: cluster)
-        let archive = try await sources.archives.archive(backup.storage, with: sources.access.secrets(of: cluster))
+        let (backup, manifest) = try await RestoreFallback(sources: sources, cluster: cluster).read { backup in
+            let archive = try await sources.archives.archive(backup.storage, with: sources.access.secrets(of: cluster))
+            return (backup, try await archive.manifest(of: backup.id))
+        }
         let owner = backup.id.cluster
         let isNear = owner.namespace == namespace
         let record = isNear ? try await store.find(EtcdCluster.self, named: owner.name, in: namespace) : nil
-        var source = CopySource(
-            try await archive.manifest(of: backup.id),
-            record: record?.metadata.uid == cluster.metadata.uid ? nil : record)
+        var source = CopySource(manifest, record: record?.metadata.uid == cluster.metadata.uid ? nil : record)
         (source.sharesSecrets, source.storage) = (isNear, backup.storage)
         return source
     }
@@ -47,7 +47,7 @@ struct SuccessionReader: Sendable {
         where try await store.find(Secret.self, named: name, in: namespace) != nil {
             available.insert(name)
         }
-        let settings = source.settings.limited(to: available)
+        let settings = source.trustedSettings.limited(to: available)
         let certificates = try await SourceCertificates.read(of: source.record, settings, in: namespace, store)
         let stored = try await store.get(EtcdCluster.self, named: cluster.metadata.name, in: namespace)
         var heritage = Heritage(stored: stored, settings: settings)

@@ -44,7 +44,8 @@ struct PastHistory {
         guard known.history.isEmpty else { return answer }
         guard let first = versions.first else {
             let rest = answer.historyEnd.isEmpty ? "" : "; \(answer.historyEnd)"
-            throw KeyReadingError(.notFound, "the key \(EtcdKey(key)) was not found up to revision \(revision)\(rest)")
+            throw KeyReadingError(
+                .notFound, "the key \(EtcdKey(key)) was not found up to revision \(revision)\(rest)", isKeyAbsent: true)
         }
         answer.entry.key = EtcdKey(key)
         if first.isDeleted { answer.deleteRevision = first.modRevision }

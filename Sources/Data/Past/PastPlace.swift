@@ -12,6 +12,10 @@ package struct PastPlace: Sendable {
     package var keysOfBackup: @Sendable (String) async throws -> BackupKeyring? = { _ in nil }
     /// The names of the records of backups, by their stored names.
     package var recordNames: [String: String] = [:]
+    /// The name of the storage among the copies; nil for the first storage.
+    package var copy: String?
+    /// Whether another storage can be asked if this one has no backup.
+    package var hasAlternative: Bool = false
     /// The last progress that the recorder has reported.
     package var known: ChangeLogRecorder.Progress?
     /// How long the recorder needs to store a change; zero if no changes are recorded.

@@ -70,6 +70,9 @@ package final class PastReader: Sendable {
     {
         try await reading(place) { [limits] session in
             try await session.list()
+            if place.hasAlternative, session.catalog.backups.isEmpty {
+                throw KeyReadingError(.notFound, "\(place.storage.location) has no backup of \(place.cluster)")
+            }
             let end = session.catalog.end
             if live?.history.last.map({ $0.modRevision - 1 > end }) ?? true { try await session.catchUp() }
             var known = live ?? StoredKey()

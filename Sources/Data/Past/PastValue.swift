@@ -30,7 +30,8 @@ struct PastValue {
         } else if !query.findsDeleted {
             throw KeyReadingError(
                 .notFound,
-                "the key \(EtcdKey(key)) does not exist at revision \(state.revision); --history finds a deleted key")
+                "the key \(EtcdKey(key)) does not exist at revision \(state.revision); --history finds a deleted key",
+                isKeyAbsent: true)
         }
         return try await history.completing(answer, through: state.revision)
     }

@@ -62,6 +62,9 @@ struct StateFinder {
         (source.backup, source.incarnation) = (place.name(of: base), place.cluster.incarnation)
         (source.revision, source.time) = (revision, time)
         if !base.doubt.isEmpty { source.warning = "the backup \(source.backup) was \(base.doubt)" }
+        if let copy = place.copy {
+            source.warn("the first storage does not give this state, so the copy \(copy) is read")
+        }
         if time == nil, let last = try await session.queue(segments.suffix(1)).next() {
             source.time = last.entries.first { $0.change.revision == revision }?.time
         }

@@ -46,7 +46,9 @@ extension BackupPolicy {
     /// The first storage and those of the copies, with their fields in a cluster.
     package var storages: [(field: FieldPath, storage: BackupStorageSpec)] {
         [("spec.backup.storage", storage)]
-            + copies.enumerated().map { (FieldPath("spec.backup.copies").appending($0).appending("storage"), $1.storage) }
+            + copies.enumerated().map {
+                (FieldPath("spec.backup.copies").appending($0).appending("storage"), $1.storage)
+            }
     }
 }
 

@@ -74,6 +74,14 @@ package enum BackupPresence {
         return wish == backup.status.verifyRequest ? nil : wish
     }
 
+    /// The record with a request for a complete verification; nil if a request is open already.
+    static func requestingVerification(of backup: EtcdBackup, at now: Timestamp) -> EtcdBackup? {
+        guard request(of: backup) == nil else { return nil }
+        var asking: EtcdBackup = backup
+        asking.metadata.annotations[EtcdBackup.verifyAnnotation] = now.description
+        return asking
+    }
+
     /// The result for a record, from the answer of the archive.
     static func judge(_ result: Result<Found, any Error>, of backup: EtcdBackup) -> Finding {
         switch result {

@@ -1,7 +1,7 @@
 package import Model
 
 /// The backups of a cluster that running restores read; retention keeps them until those restores end.
-package struct BackupsInUse {
+package struct BackupsInUse: Sendable {
     private let names: Set<String>
     private let records: Set<String>
 
@@ -13,16 +13,19 @@ package struct BackupsInUse {
         }
         names = Set(
             restores.compactMap { other in
-                guard let restore = other.status.restore, let owner = restore.cluster,
+                guard let owner = other.status.restore?.cluster ?? other.spec.restore?.cluster,
                     owner.name == cluster.metadata.name, owner.incarnation == cluster.acceptedIncarnation
                 else { return nil }
-                return restore.backup
+                return other.status.restore?.cluster == nil ? other.spec.restore?.backup : other.status.restore?.backup
             })
         // A restore that has not chosen its backup yet may name it by its record.
         records = Set(
             restores.filter { $0.metadata.namespace == cluster.metadata.namespace }
                 .compactMap { $0.spec.restore?.backupRef?.name })
     }
+
+    /// Whether a restore reads the backup that has this name in its storage.
+    package func contains(stored name: String) -> Bool { names.contains(name) }
 
     /// Whether a restore reads the stored backup `name`, or the backup of the record `record`.
     package func contains(_ name: String, record: String) -> Bool { names.contains(name) || records.contains(record) }

@@ -14,6 +14,8 @@ package enum ChangeLogPlan {
         let time: Timestamp
         /// Why changes cannot be stored; nil if there is no problem.
         let problem: String?
+        /// The revisions at which the last segments have ended, so that copies need no listing.
+        package var segmentEnds: [Int64] = []
 
         package init(revision: Int64, time: Timestamp, problem: String? = nil) {
             (self.revision, self.time, self.problem) = (revision, time, problem)
@@ -132,7 +134,7 @@ package enum ChangeLogPlan {
     }
 
     /// Removes the part of the log from before the oldest backup.
-    static func prune(_ step: inout Step<EtcdCluster, ScheduleEffect>, _ facts: RetentionFacts) {
+    static func prune(_ step: inout Step<EtcdCluster, ScheduleEffect>, _ facts: RetentionFacts, at now: Timestamp) {
         var delay = Duration.zero
         switch facts.pruning {
         case .waiting, .running: return
@@ -146,6 +148,13 @@ package enum ChangeLogPlan {
             let oldest = facts.plan.oldest(in: facts.place),
             let revision = oldest.status.revision, log.firstRevision.map({ $0 < revision }) ?? true
         else { return }
+        // A copy may keep older backups, and needs the changes after them. One that fails for hours gets a gap.
+        let isAwaited: Bool = (step.record.status.backup?.copies ?? []).contains { copy in
+            guard let copied = copy.logRevision, let since = oldest.status.completionTime else { return false }
+            return copied < revision && now - since < BackupCopyStatus.maximumAge
+                && now - (copy.behindTime ?? now) < BackupCopyStatus.maximumAge
+        }
+        guard !isAwaited else { return }
         step.effects.append(
             .pruneLog(facts.place, incarnation: oldest.status.incarnation, through: revision, delay: delay))
     }

@@ -41,6 +41,7 @@ package struct RequestedRetention: Sendable {
         func reasons(for record: EtcdBackup) -> [String] {
             let name = record.storedName
             if let kept = plan.kept.first(where: { $0.backup.name == name }) { return kept.reasons.map(\.description) }
+            if listing.damaged.contains(name) { return ["damaged, so it does not count"] }
             guard listing.stored.contains(where: { $0.name == name }) else {
                 return [listing.isPartial ? "missing, or its storage does not answer" : "missing from its storage"]
             }

@@ -8,10 +8,30 @@ package struct RetentionListing: Sendable {
     package var kept: [String: Timestamp] = [:]
     /// Whether a former storage did not answer, so that its backups are missing here.
     package var isPartial: Bool = false
+    /// Whether no backup was verified, because locks or restores kept all others at that time.
+    package var isUnproven: Bool = false
     /// When the job that made the listing ended; nil if the listing is used at once.
     package var time: Timestamp?
 
+    /// The backups whose bytes were found to be wrong; they are not among the stored ones.
+    private(set) var damaged: [String] = []
+
     package init() {}
+
+    /// The backup whose bytes must be verified before others are removed: the newest one; nil if none can be removed.
+    ///
+    /// A listing does not show wrong bytes of the right size.
+    package func survivor(by policy: RetentionPolicy, besides inUse: BackupsInUse, at now: Timestamp) -> String? {
+        let plan: RetentionPlan<StoredBackup> = RetentionPlan(of: stored, policy: policy, at: now)
+        let removes: Bool = plan.removed.contains { kept[$0.name] ?? now <= now && !inUse.contains(stored: $0.name) }
+        return removes ? plan.kept.first?.backup.name : nil
+    }
+
+    /// Notes that a backup has wrong bytes, so that it does not count.
+    package mutating func reject(_ name: String) {
+        stored.removeAll { $0.name == name }
+        damaged.append(name)
+    }
 
     /// Whether it has waited so long, as in a paused cluster, that backups which it shows may be lost by now.
     func isOutdated(at now: Timestamp) -> Bool { time.map { now - $0 > .seconds(60) } ?? false }
@@ -46,7 +66,7 @@ package enum RetentionAction: Sendable, Equatable {
     case dropFailure(EtcdBackup)
     /// Lists the backups with these names in a job, in the present storage and in former ones.
     case list(BackupStorageSpec, former: [BackupStorageSpec], names: Set<String>, BackupRetention)
-    /// Stores a record with the time before which it is not removed; `news` is for an event.
+    /// Stores a record with the time before which it is not removed, or with a request to verify it; `news` is for an event.
     case keep(EtcdBackup, news: String?)
     /// Stores a record with the deletion policy Delete, and deletes it.
     case remove(EtcdBackup, news: String)
@@ -73,7 +93,7 @@ package enum RetentionStep {
             step.warning("PruneFailed", failure(error))
         }
         if !actions.isEmpty { step.effects.append(.retain(actions)) }
-        if facts.prunesLog { ChangeLogPlan.prune(&step, facts) }
+        if facts.prunesLog { ChangeLogPlan.prune(&step, facts, at: now) }
         return step
     }
 
@@ -101,6 +121,10 @@ package enum RetentionStep {
         }
         let records = byName(scheduled)
         let removed = removed(from: found, records, policy, at: now)
+        let suspects: [EtcdBackup] = found.damaged.compactMap { records[$0] }
+        for record in suspects.compactMap({ BackupPresence.requestingVerification(of: $0, at: now) }) {
+            actions.append(.keep(record, news: nil))
+        }
         // Otherwise every pass would list all storages again.
         for var record in found.waiting(among: surplus, besides: removed) {
             record.metadata.annotations[EtcdBackup.keptUntilAnnotation] = (now + absenceDelay).wholeSeconds.description
@@ -114,7 +138,7 @@ package enum RetentionStep {
             if let end = found.kept[stored.name], now < end {
                 record.metadata.annotations[EtcdBackup.keptUntilAnnotation] = end.description
                 actions.append(.keep(record, news: "\(record.metadata.name) is locked in its storage until \(end)"))
-            } else {
+            } else if !found.isUnproven {
                 record.spec.deletionPolicy = .delete
                 let news =
                     "removed \(record.metadata.name) with revision \(stored.heldRevision), which is beyond retention"

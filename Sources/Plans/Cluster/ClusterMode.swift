@@ -33,7 +33,9 @@ package enum ClusterMode: Int, CaseIterable, Sendable {
         ReportStage
     >
     package typealias Restoring = Stages<Preparation, RestoreStage>
-    package typealias Hibernated = Stages<Preparation, ReservationStage, RestStage, OwnedInspectionStage, StopStage>
+    package typealias Hibernated = Stages<
+        Preparation, ReservationStage, RestStage, OwnedInspectionStage, BackupCopyStage, StopStage
+    >
     package typealias Serving = Stages<
         Preparation, AdoptionStage, RunStage, Observation, SearchStage, PlacementStage, OldClientStage, UserStage,
         AutopilotStage, Changes, HibernationStage, ReportStage
@@ -43,7 +45,7 @@ package enum ClusterMode: Int, CaseIterable, Sendable {
     package typealias Preparation = Stages<Opening, SettingsStage, UndeletionStage, SuccessionStage, Certificates>
     package typealias Certificates = Stages<PeerURLStage, SecretRemovalStage, CertificateStage, LastCertificateStage>
     package typealias Observation = Stages<
-        DrillStage, OwnedInspectionStage, EvidenceStage, ScheduleStage, RetentionStage, StatusStage
+        DrillStage, OwnedInspectionStage, EvidenceStage, ScheduleStage, BackupCopyStage, RetentionStage, StatusStage
     >
     package typealias Changes = Stages<OperationStage, ActionStage, DecisionStage, BudgetStage, ChangeStage>
 

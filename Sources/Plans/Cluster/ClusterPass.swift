@@ -13,7 +13,7 @@ package struct ClusterPass {
     package internal(set) var retention: RetentionFacts?
     /// When the next step of a trial restore is due.
     var nextDrill: Timestamp?
-    /// When the next backup is due.
+    /// When the next backup, or the next step of a copy, is due.
     var nextBackup: Timestamp?
     /// When the next step of a change to the members is due; nil if they match the spec.
     var nextChange: Duration?

@@ -68,7 +68,8 @@ package enum DrillJudge {
                 message: "\(run.backup) was removed during the trial restore: \(message)")
         }
         return .over(
-            accusations.contains(reason) ? .failed : .unknown, reason: reason, message: "\(run.backup): \(message)")
+            accusations.contains(reason) ? .failed : .unknown, reason: reason,
+            message: "\(run.backup)\(run.copy.asOrigin): \(message)")
     }
 
     /// The restore has already compared every figure with the manifest; here they are compared with the backup's
@@ -95,7 +96,7 @@ package enum DrillJudge {
         return .over(
             .passed, reason: "DrillPassed",
             message:
-                "restored \(run.backup)\(restore.replayedText): revision \(restore.revision ?? 0), "
+                "restored \(run.backup)\(restore.replayedText)\(run.copy.asOrigin): revision \(restore.revision ?? 0), "
                 + "\(restore.keys ?? 0) keys, \(restore.leases ?? 0) leases, HashKV \(restore.hashKV ?? 0)")
     }
 
@@ -114,6 +115,7 @@ package enum DrillJudge {
     ) -> DrillResult {
         var result = DrillResult()
         result.backup = run.backup
+        result.copy = run.copy
         result.verdict = verdict
         result.reason = reason
         result.message = message

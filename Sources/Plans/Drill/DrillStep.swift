@@ -104,9 +104,9 @@ package struct DrillStep {
             return nil
         }
         try facts.after(.readBackups)
-        let newest = BackupSchedulePlan(facts.backups, incarnation: cluster.acceptedIncarnation, at: now).good.first
+        let good = BackupSchedulePlan(facts.backups, incarnation: cluster.acceptedIncarnation, at: now).good
         // While the cluster is paused, only requested trial restores start.
-        let due = cluster.spec.paused ? nil : DrillPlan(policy, cluster.status.drill).due(newest: newest, at: now)
+        let due = cluster.spec.paused ? nil : DrillPlan(policy, cluster.status.drill).due(newest: good.first, at: now)
         var status = cluster.status.drill ?? ClusterDrillStatus()
         // While it waits for its turn, the due time stays the same.
         if let known = status.nextTime, known <= now, let due, due <= now {
@@ -116,15 +116,15 @@ package struct DrillStep {
         }
         cluster.status.drill = status
         guard request != nil || due.map({ $0 <= now }) ?? false else { return due }
-        return try begin(newest, request)
+        return try begin(DrillSource.next(of: cluster, among: good), request)
     }
 
     /// Chooses the backup and the etcd version, and stores the choice.
-    private mutating func begin(_ newest: EtcdBackup?, _ request: String?) throws(Awaited<DrillEffect>) -> Timestamp {
+    private mutating func begin(_ source: DrillSource?, _ request: String?) throws(Awaited<DrillEffect>) -> Timestamp {
         var run = DrillRun()
         run.startTime = now.wholeSeconds
         run.request = request ?? ""
-        guard let newest else {
+        guard let source else {
             let command = cluster.metadata.command("backup \(cluster.metadata.name)")
             conclude(run, .unknown, "NoBackup", "no good backup exists; run \(command)")
             return now
@@ -139,7 +139,8 @@ package struct DrillStep {
         }
         let stamp = now.description.filter { $0.isNumber }
         run.cluster = "\(cluster.metadata.name.prefix(220))-drill-\(stamp)"
-        run.backup = newest.metadata.name
+        let newest: EtcdBackup = source.backup
+        (run.backup, run.copy) = (newest.metadata.name, source.copy)
         try facts.after(.readVersions)
         guard
             let version = DrillVersion.choose(
@@ -154,8 +155,8 @@ package struct DrillStep {
             return now + Self.pollInterval
         }
         run.version = version
-        run.revision = cluster.loggedRevision(behind: newest)
-        run.message = "restoring \(run.backup) into \(run.cluster)"
+        run.revision = source.revision
+        run.message = "restoring \(run.backup)\(run.copy.asOrigin) into \(run.cluster)"
         cluster.status.drill?.running = run
         cluster.status.drill?.nextTime = nil
         step.normal("DrillBegun", run.message)
@@ -247,7 +248,8 @@ package struct DrillStep {
 
     /// The record of a cluster with one member that starts from the backup and serves no clients.
     static func copy(for run: DrillRun, of backup: EtcdBackup, _ cluster: EtcdCluster) -> EtcdCluster? {
-        guard let storage = backup.status.storage else { return nil }
+        let other: BackupStorageSpec? = cluster.backupCopies.first { $0.name == run.copy }?.storage
+        guard let storage = run.copy.isEmpty ? backup.status.storage : other else { return nil }
         var copy = EtcdCluster()
         copy.metadata = ObjectMeta(name: run.cluster, namespace: cluster.metadata.namespace)
         copy.metadata.labels[EtcdCluster.drillKey] = "true"

@@ -44,6 +44,11 @@ extension ClusterRestoreStatus {
     }
 }
 
+extension String {
+    /// The name of a copy as a part of a message; empty for the first storage, which has no name.
+    var asOrigin: String { isEmpty ? "" : " from the copy \(self)" }
+}
+
 extension SentSnapshotSpec {
     package var title: String { name.isEmpty ? "the snapshot" : name }
 }

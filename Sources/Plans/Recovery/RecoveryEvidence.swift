@@ -226,6 +226,12 @@ extension RecoveryEvidence {
     /// that had the same name are not considered.
     package mutating func add(_ backups: [EtcdBackup], of cluster: EtcdCluster, served: [String], at now: Timestamp) {
         var served = served
+        // A backup that the first storage has lost is restored from its copy.
+        let copied: [String] = cluster.backupCopies.map(\.lastBackup)
+        var backups = backups
+        for index in backups.indices where copied.contains(backups[index].storedName) {
+            backups[index].status.phase = .succeeded
+        }
         // If no home of the members that were given up has reached quarantine, only their backups name the incarnation.
         let own = backups.filter { cluster.isRecoveryBegun && $0.status.clusterID == cluster.status.history?.clusterID }
             .map(\.status.incarnation).filter { !$0.isEmpty && !$0.hasSuffix(EtcdCluster.unacceptedSuffix) }

@@ -88,12 +88,18 @@ struct RestoreDraft {
         let took = restore.startTime.map { Duration.seconds((now - $0).components.seconds).goText } ?? ""
         let members = cluster.plannedMembers.count
         restore.message =
-            "\(what)\(restore.replayedText): revision \(restore.revision ?? 0), \(restore.keys ?? 0) keys, "
-            + "\(restore.leases ?? 0) leases, HashKV \(restore.hashKV ?? 0) on \(members) "
+            "\(what)\(restore.replayedText)\(restore.copy.asOrigin): revision \(restore.revision ?? 0), "
+            + "\(restore.keys ?? 0) keys, \(restore.leases ?? 0) leases, HashKV \(restore.hashKV ?? 0) on \(members) "
             + "\(members == 1 ? "member" : "members"), in \(took)"
         cluster.status.phase = .creating
         set(Condition(.restored, .true, reason: "Proven", message: restore.message))
         step.normal("Restored", restore.message)
+        if !restore.copy.isEmpty, cluster.spec.restore?.latest ?? false {
+            step.warning(
+                "RestoredFromCopy",
+                "the first storage did not give the latest state, and the copy \(restore.copy) may lack the last changes"
+            )
+        }
         return .again(after: .zero, because: "the completed restore is stored before the cluster serves")
     }
 

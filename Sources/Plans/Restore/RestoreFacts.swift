@@ -67,6 +67,8 @@ package struct ChosenBackup: Sendable {
     package var name: String
     package var owner: BackedUpCluster
     package var storage: BackupStorageSpec
+    /// The name of the storage among the copies; empty for the storage that the record names.
+    package var copy: String = ""
     package var encryption: BackupEncryption?
     package var figures: DataFigures
 

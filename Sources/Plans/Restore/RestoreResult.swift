@@ -29,6 +29,8 @@ package struct DataFigures: Sendable {
 package struct RestoreResult: Sendable {
     /// The figures in the manifest of the backup, after it is fetched and verified.
     package var backup: DataFigures?
+    /// The backup in another storage that was fetched instead of the chosen one.
+    package var choice: ChosenBackup?
     /// The figures of a snapshot that is no backup, such as the one that starts a migration.
     package var seed: DataFigures?
     /// The figures after the change log was replayed or the revision was raised.
@@ -56,8 +58,15 @@ package struct RestoreResult: Sendable {
 }
 
 extension ClusterRestoreStatus {
+    /// Notes which backup is restored, and from where.
+    package mutating func take(_ choice: ChosenBackup) {
+        (storage, copy, cluster) = (choice.storage, choice.copy, choice.owner)
+        (backup, encryption) = (choice.name, choice.encryption)
+    }
+
     /// Copies the figures that the work has found; `wish` is the raise of the revision that the record asks for.
     package mutating func take(_ result: RestoreResult, bumpedBy wish: Int64?) {
+        if let choice = result.choice { take(choice) }
         if result.backup != nil { (backupRevision, revisionBump) = (nil, nil) }
         if let figures = result.backup ?? result.seed { take(figures) }
         guard let replayed = result.replayed else { return }

@@ -153,8 +153,7 @@ package enum RestoreStep {
         try facts.after(.choose(plansFence: draft.restore.fence.isEmpty))
         draft.restore.startTime = draft.restore.startTime ?? draft.now.wholeSeconds
         if let backup = facts.backup {
-            (draft.restore.storage, draft.restore.cluster) = (backup.storage, backup.owner)
-            (draft.restore.backup, draft.restore.encryption) = (backup.name, backup.encryption)
+            draft.restore.take(backup)
             draft.restore.take(RestoreResult(backup: backup.figures), bumpedBy: nil)
         }
         if let failure = facts.failure { return failure }

@@ -139,7 +139,9 @@ extension RecordRules {
             }
         }
         for (field, storage) in spec.backup?.storages ?? [] {
-            guard let s3 = storage.s3, !s3.pathStyle, s3.bucket.contains("."), s3.endpoint.hasPrefix("https:") else { continue }
+            guard let s3 = storage.s3, !s3.pathStyle, s3.bucket.contains("."), s3.endpoint.hasPrefix("https:") else {
+                continue
+            }
             warnings.append(
                 "\(field).s3.pathStyle: the certificates of most servers, also Amazon's, are not valid for "
                     + "the host name of a bucket with dots (\(s3.bucket)); set pathStyle: true")

@@ -18,12 +18,15 @@ struct BackupCopierTests {
         }
     }
 
-    @Test("A copy that ends after any object counts only if it is whole, and continues without a deletion", arguments: ["owner.json"] + objects)
+    @Test(
+        "A copy that ends after any object counts only if it is whole, and continues without a deletion",
+        arguments: ["owner.json"] + objects)
     func interrupted(after name: String) async throws {
         try await withOriginal { setting, target, copier in
             target.faults.withLock { $0.unanswered = name }
             await #expect(throws: ArchiveError.self) { try await copier.copy("b1") }
-            #expect(try await CopyInventory(of: orders, in: target).manifests.count == (name == "manifest.json" ? 1 : 0))
+            #expect(
+                try await CopyInventory(of: orders, in: target).manifests.count == (name == "manifest.json" ? 1 : 0))
             target.faults.withLock { $0.unanswered = nil }
             try await copier.copy("b1")
             #expect(Array(target.operations.dropFirst()) == Self.objects.map { "publish b1/\($0)" })
@@ -64,7 +67,8 @@ struct BackupCopierTests {
         try await withOriginal { setting, _, copier in
             try await copier.copy("b1")
             try await copier.requireTwoPlaces()
-            let alias = BackupCopier(of: orders, from: setting.storage, to: try DirectoryStorage(path: setting.root + "/."), writer: "test")
+            let alias = BackupCopier(
+                of: orders, from: setting.storage, to: try DirectoryStorage(path: setting.root + "/."), writer: "test")
             let error = await #expect(throws: ArchiveError.self) { try await alias.requireTwoPlaces() }
             #expect(error?.code == .misconfigured)
         }

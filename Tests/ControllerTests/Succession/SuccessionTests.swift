@@ -93,6 +93,21 @@ struct SuccessionTests {
         #expect(CopySource(manifest, record: record).settings == stored)
     }
 
+    @Test("Copies of backups are taken from a record, and never from a manifest alone")
+    func backupCopies() {
+        var (original, manifest, restored, far) = (EtcdCluster(), BackupManifest(), EtcdCluster(), BackupCopy())
+        (far.name, far.storage.path) = ("far", "/far")
+        original.spec.backup = BackupPolicy()
+        original.spec.backup?.interval = .seconds(3600)
+        original.spec.backup?.copies = [far]
+        manifest.settings = SourceSettings(of: original).document
+        #expect(CopySource(manifest, record: original).trustedSettings.spec.backup?.copies == [far])
+        let source = CopySource(manifest, record: nil)
+        restored.succeed(source.trustedSettings, without: source.untrustedFields(for: restored))
+        #expect(restored.spec.backup?.copies == [])
+        #expect(SourceProtection(source.settings, named: "a").shortfalls(of: restored).map(\.field) == ["backup"])
+    }
+
     @Test("A file or a directory in a manifest is taken only if a record names it, and is missed otherwise")
     func untrusted() {
         var (original, manifest, copy) = (EtcdCluster(), BackupManifest(), EtcdCluster())

@@ -85,7 +85,7 @@ final class BackupPromises {
 
     /// Whether neither a listing just before a time nor a verification had shown anything wrong.
     private func seemsRestorable(_ file: ModelStorage.File, at time: Timestamp) -> Bool {
-        file.loss.map { $0.time + Self.reaction >= time } ?? true && damageTimes[file.name] ?? time >= time
+        file.wasWhole(at: time - Self.reaction) && damageTimes[file.name] ?? time >= time
     }
 
     // MARK: What a status says

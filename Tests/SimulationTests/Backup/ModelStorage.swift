@@ -22,15 +22,25 @@ final class ModelStorage {
         let lockedUntil: Timestamp
         var loss: (kind: Loss, time: Timestamp)?
         /// Whether its bytes are wrong, which only a complete verification shows.
-        var isDamaged = false
+        var isDamaged: Bool {
+            get { damageTime != nil }
+            set { damageTime = newValue ? life.now : nil }
+        }
+        private var damageTime: Timestamp?
+        private let life: Life
 
-        init(_ figures: StoredBackup, _ keys: Keyspace, of owner: BackedUpCluster, lockedUntil: Timestamp) {
+        init(
+            _ figures: StoredBackup, _ keys: Keyspace, of owner: BackedUpCluster, lockedUntil: Timestamp, in life: Life
+        ) {
+            self.life = life
             (self.figures, self.keys, self.owner, self.lockedUntil) = (figures, keys, owner, lockedUntil)
         }
 
         var name: String { figures.name }
         var hasManifest: Bool { loss == nil || loss?.kind == .truncated }
         var isRestorable: Bool { loss == nil && !isDamaged }
+
+        func wasWhole(at time: Timestamp) -> Bool { min(loss?.time ?? time, damageTime ?? time) >= time }
     }
 
     /// The path of backups whose settings name none.
@@ -76,7 +86,7 @@ final class ModelStorage {
     func write(_ figures: StoredBackup, _ keys: Keyspace, of owner: BackedUpCluster) throws -> File {
         try requireAnswer()
         if trouble == .full { throw BackupFailure(.other, "the storage is full", isRetryable: true) }
-        let file = File(figures, keys, of: owner, lockedUntil: life.now + lock)
+        let file = File(figures, keys, of: owner, lockedUntil: life.now + lock, in: life)
         files.append(file)
         return file
     }

@@ -26,9 +26,9 @@ final class RetentionModel {
         case .dropFailure(let record):
             life.require(record.status.phase == .failed, .backupKept, "the record of \(record.name) is dropped")
             backups.delete(record.name)
-        case .list(let present, let former, let names, _):
+        case .list(let present, let former, let names, let policy):
             listings[cluster].start(Self.job) { [unowned self] in
-                var listing = try list(names, in: present, and: former)
+                var listing = try list(names, in: present, and: former, by: policy, of: cluster)
                 listing.time = life.now
                 return listing
             }
@@ -46,8 +46,8 @@ final class RetentionModel {
         life.count("a prune is requested", "USER the backups are pruned")
         let schedule = ScheduleFacts(of: cluster, in: controller.store, at: life.now)
         let question = RequestedRetention(retention, of: cluster, schedule, at: life.now)
-        guard controller.isRunning, case .list(let present, let former, let names, _) = question.listing,
-            let listing = try? list(names, in: present, and: former)
+        guard controller.isRunning, case .list(let present, let former, let names, let policy) = question.listing,
+            let listing = try? list(names, in: present, and: former, by: policy, of: cluster)
         else { return }
         for name in question.verdict(listing, clusters: controller.store.clusters.all, at: life.now).removed {
             guard var record = backups[name] else { continue }
@@ -63,7 +63,10 @@ final class RetentionModel {
         backups.delete(record.name)
     }
 
-    private func list(_ names: Set<String>, in present: BackupStorageSpec, and former: [BackupStorageSpec]) throws
+    private func list(
+        _ names: Set<String>, in present: BackupStorageSpec, and former: [BackupStorageSpec],
+        by policy: BackupRetention, of cluster: EtcdCluster
+    ) throws
         -> RetentionListing
     {
         let others = former.map { try? controller.world.storage($0).list() }
@@ -75,6 +78,12 @@ final class RetentionModel {
             listing.kept[file.name] = file.lockedUntil
         }
         life.note("the storages list \(listing.stored.count) backups")
+        let inUse = BackupsInUse(of: cluster, by: controller.store.clusters.all)
+        while let name = listing.survivor(by: RetentionPolicy(policy), besides: inUse, at: life.now) {
+            if files.contains(where: { $0.name == name && $0.isRestorable }) { return listing }
+            listing.reject(name)
+        }
+        listing.isUnproven = true
         return listing
     }
 }

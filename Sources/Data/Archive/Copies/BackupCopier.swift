@@ -11,7 +11,9 @@ package struct BackupCopier: Sendable {
     private let writer: String
 
     /// Creates the copier; `writer` is the program with its version.
-    package init(of cluster: ClusterIncarnation, from source: any BackupStorage, to target: any BackupStorage, writer: String) {
+    package init(
+        of cluster: ClusterIncarnation, from source: any BackupStorage, to target: any BackupStorage, writer: String
+    ) {
         // The claim of a copy always differs from that of its first storage, which `requireTwoPlaces` relies on.
         (self.cluster, self.writer) = (cluster, "\(writer), as a copy of \(source.location)")
         objects = ObjectCopier(source: source, target: target)

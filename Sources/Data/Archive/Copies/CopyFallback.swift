@@ -60,7 +60,8 @@ package struct CopyFallback: Sendable {
     ///
     /// - Throws: `ArchiveError` if a copy has a later one, which the first storage has lost then.
     package func requireLatest(_ revision: Int64, of cluster: ClusterIncarnation) throws(ArchiveError) {
-        guard let copy = copies.first, copy.incarnation == cluster.incarnation, let later = copy.revision, later > revision
+        guard let copy = copies.first, copy.incarnation == cluster.incarnation, let later = copy.revision,
+            later > revision
         else { return }
         throw ArchiveError(
             .notFound, "the first storage", "it ends at revision \(revision), but the copy \(copy.name) at \(later)",

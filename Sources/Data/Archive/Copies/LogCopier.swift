@@ -20,7 +20,10 @@ package struct LogCopier: Sendable {
     private let objects: ObjectCopier
 
     /// Creates the copier; without `keys`, encrypted segments are only compared with their originals.
-    package init(of cluster: ClusterIncarnation, from source: any BackupStorage, to target: any BackupStorage, keys: BackupKeyring?) {
+    package init(
+        of cluster: ClusterIncarnation, from source: any BackupStorage, to target: any BackupStorage,
+        keys: BackupKeyring?
+    ) {
         log = ChangeLog(of: cluster, in: source, keys: keys)
         objects = ObjectCopier(source: source, target: target)
     }
@@ -83,7 +86,8 @@ package struct LogCopier: Sendable {
                 batch.copied.append(name)
             } catch let error as ArchiveError where error.code == .contradiction {
                 let address: String = objects.source.address(of: key)
-                batch.damaged.append((name, ArchiveError(.contradiction, address, error.detail, remedy: "make a new backup")))
+                batch.damaged.append(
+                    (name, ArchiveError(.contradiction, address, error.detail, remedy: "make a new backup")))
             } catch let error as ArchiveError where error.code == .notFound {
                 // The retention of the first storage has removed it.
             }

@@ -33,7 +33,8 @@ struct ObjectCopier: Sendable {
         throw unreliable(key, "other bytes were read than were written")
     }
 
-    private func readOriginal(_ key: ObjectKey, _ sha256: String?, into file: StagingFile? = nil) async throws -> String {
+    private func readOriginal(_ key: ObjectKey, _ sha256: String?, into file: StagingFile? = nil) async throws -> String
+    {
         try await Self.digest(of: key, in: source, expecting: sha256, into: file)
     }
 

@@ -38,7 +38,8 @@ package struct StoredStates: Sendable {
     package func verify(_ plan: StatePlan) async throws {
         try await BackupArchive(storage: storage).verifyStoredBytes(of: plan.backup.id, withNodeFiles: sendsNodeFiles)
         let log = log(of: plan.backup)
-        for (name, key) in try await log.objects() where name.through > plan.backup.content.revision && name.after < plan.revision {
+        for (name, key) in try await log.objects()
+        where name.through > plan.backup.content.revision && name.after < plan.revision {
             _ = try await log.read(name, at: key, selecting: .times)
         }
     }

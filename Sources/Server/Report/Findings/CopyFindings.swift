@@ -5,7 +5,8 @@ enum CopyFindings {
     static func findings(about copies: [BackupCopyStatus], of cluster: ObjectMeta, at now: Timestamp) -> [Finding] {
         guard !copies.isEmpty else { return [] }
         var findings: [Finding] = []
-        func add(_ code: FindingCode, _ severity: Severity, _ remedy: Remedy, _ problem: (BackupCopyStatus) -> String?) {
+        func add(_ code: FindingCode, _ severity: Severity, _ remedy: Remedy, _ problem: (BackupCopyStatus) -> String?)
+        {
             let problems: [String] = copies.compactMap { copy in problem(copy).map { "the copy \(copy.name) \($0)" } }
             guard !problems.isEmpty else { return }
             findings.append(Finding(code, severity, problems.joined(separator: "; "), remedy: remedy))

@@ -96,12 +96,14 @@ public final class PastKeys: Sendable {
     ) async throws(KeyReadingError) -> StoredKey {
         var failure: KeyReadingError?
         do {
-            if let place = try await findPlace(of: query.cluster, in: query.namespace, at: PastPoint()) {
+            let cluster = try await store.find(EtcdCluster.self, named: query.cluster, in: query.namespace)
+            if try await hasPast(query, cluster) {
                 // The cluster now uses the revisions of the log for other changes.
-                let cluster = try await store.find(EtcdCluster.self, named: query.cluster, in: query.namespace)
                 let apart = cluster?.history?.wentBack ?? false ? "the cluster went back to an older state" : nil
                 if let apart, case .success = live { throw KeyReadingError(.compacted, apart) }
-                var answer = try await reader.history(query, continuing: try? live.get(), in: place)
+                var answer = try await reading(query.cluster, in: query.namespace, at: PastPoint()) {
+                    try await reader.history(query, continuing: try? live.get(), in: $0)
+                }
                 if let apart { answer.source?.warning = "\(apart) after these versions" }
                 if case .failure(let error) = live, error.reason == .unavailable {
                     answer.source?.warning = "the latest changes may be missing: \(error.message)"
@@ -125,8 +127,32 @@ public final class PastKeys: Sendable {
 
     // MARK: Records
 
-    /// Reads in the present storage; if that lacks the point, in the storage of the last backup before the point.
+    private func hasPast(_ query: KeyQuery, _ cluster: EtcdCluster?) async throws -> Bool {
+        if cluster?.backupCopies.isEmpty == false { return true }
+        return try await findPlace(of: query.cluster, in: query.namespace, at: PastPoint()) != nil
+    }
+
+    /// Reads in the first storage; if that fails or lacks the point, in the copies.
     private func reading<Answer>(
+        _ name: String, in namespace: String, at point: PastPoint, _ read: (PastPlace) async throws -> Answer
+    ) async throws -> Answer {
+        let copies = CopyFallback(of: try await store.find(EtcdCluster.self, named: name, in: namespace)) {
+            try await self.place(of: name, in: namespace, at: point, copy: $0).storage
+        }
+        return try await copies.read(isFinal: Self.isFinal) { copy in
+            guard let copy else { return try await readingOriginals(name, in: namespace, at: point, read) }
+            return try await read(try await place(of: name, in: namespace, at: point, copy: copy))
+        }
+    }
+
+    /// Whether every storage would give this error.
+    private static func isFinal(_ error: any Error) -> Bool {
+        guard let error = error as? KeyReadingError else { return false }
+        return error.isKeyAbsent || [.invalid, .busy].contains(error.reason)
+    }
+
+    /// Reads in the present storage; if that lacks the point, in the storage of the last backup before the point.
+    private func readingOriginals<Answer>(
         _ cluster: String, in namespace: String, at point: PastPoint, _ read: (PastPlace) async throws -> Answer
     ) async throws -> Answer {
         let present = try await place(of: cluster, in: namespace, at: point)
@@ -164,17 +190,22 @@ public final class PastKeys: Sendable {
     /// The storage, the incarnation and the keys in which a point of a cluster is looked for.
     ///
     /// - Throws: `KeyReadingError`, and the errors of the store and of the access.
-    package func place(of cluster: String, in namespace: String, at point: PastPoint) async throws -> PastPlace {
-        if let place = try await findPlace(of: cluster, in: namespace, at: point) { return place }
+    package func place(of cluster: String, in namespace: String, at point: PastPoint, copy: BackupCopyStatus? = nil)
+        async throws -> PastPlace
+    {
+        if let place = try await findPlace(of: cluster, in: namespace, at: point, copy: copy) { return place }
         throw KeyReadingError(
             .notFound, "EtcdCluster \"\(cluster)\" has no backups, so its past is not stored; set spec.backup")
     }
 
-    private func findPlace(of name: String, in namespace: String, at point: PastPoint) async throws -> PastPlace? {
+    private func findPlace(of name: String, in namespace: String, at point: PastPoint, copy: BackupCopyStatus? = nil)
+        async throws -> PastPlace?
+    {
         // The right to read this cluster must not give the backups of another one.
         let backups = try await store.list(EtcdBackup.self, in: namespace).filter { $0.spec.clusterRef.name == name }
         let named = backups.first { $0.metadata.name == point.backup }
-        if let named, named.status.phase != .succeeded {
+        let readable: [BackupPhase] = copy == nil ? [.succeeded] : [.succeeded, .lost]
+        if let named, !readable.contains(named.status.phase) {
             let reason = named.status.message.isEmpty ? "" : ": \(named.status.message)"
             throw KeyReadingError(
                 .notFound, "EtcdBackup \"\(named.metadata.name)\" is \(named.status.phase.rawValue)\(reason)")
@@ -184,11 +215,13 @@ public final class PastKeys: Sendable {
         guard let cluster = record ?? named.map({ _ in EtcdCluster() }) else {
             throw KeyReadingError(.notFound, "\(EtcdCluster.kind.qualifiedPlural) \"\(name)\" not found")
         }
-        let good = backups.filter { $0.status.phase == .succeeded }.sorted { $0.storedName > $1.storedName }
+        let good = backups.filter { readable.contains($0.status.phase) }.sorted { $0.storedName > $1.storedName }
         let policy = cluster.spec.backup
-        let owner = named ?? (policy == nil ? good.first : nil)
+        let owner = copy != nil ? nil : named ?? (policy == nil ? good.first : nil)
         let incarnation = named?.status.incarnation ?? point.incarnation ?? cluster.acceptedIncarnation
-        guard let spec = owner?.status.storage ?? policy?.storage, !incarnation.isEmpty else { return nil }
+        guard let spec = copy?.storage ?? owner?.status.storage ?? policy?.storage, !incarnation.isEmpty else {
+            return nil
+        }
         let encryption =
             policy?.encryption ?? named?.status.encryption ?? good.lazy.compactMap(\.status.encryption).first
         // A backup that names other keys, or none, is readable without these.
@@ -199,6 +232,7 @@ public final class PastKeys: Sendable {
         var place = PastPlace(
             ClusterIncarnation(namespace: namespace, name: name, incarnation: incarnation),
             in: try await access.storage(spec, cluster, owner), keys: keys)
+        (place.copy, place.hasAlternative) = (copy?.name, policy?.copies.isEmpty == false)
         for backup in good { place.recordNames[backup.storedName] = backup.metadata.name }
         place.keysOfBackup = { [access] stored in
             try await access.keyring(good.first { $0.storedName == stored }?.status.encryption, namespace)
@@ -211,7 +245,7 @@ public final class PastKeys: Sendable {
         }
         guard incarnation == cluster.backupIncarnation else { return place }
         place.presentRevision = { [revision] in await revision(cluster) }
-        if let interval = policy?.log?.interval, policy?.suspend == false {
+        if copy == nil, let interval = policy?.log?.interval, policy?.suspend == false {
             place.patience = min(interval + .seconds(5), .seconds(15))
         }
         return place
@@ -231,6 +265,9 @@ public final class PastKeys: Sendable {
     private static func failure(_ error: any Error, of cluster: String) -> KeyReadingError {
         let name = "EtcdCluster \"\(cluster)\""
         switch error {
+        case let all as CopyFallback.Failure:
+            let first = failure(all.first, of: cluster)
+            return KeyReadingError(first.reason, first.message + all.notes)
         case let error as KeyReadingError:
             let isNamed = error.message.contains("\"\(cluster)\"")
             return isNamed ? error : KeyReadingError(error.reason, "\(name): \(error.message)")

@@ -1,0 +1,120 @@
+import Admission
+import Archive
+import ControllerRuntime
+import Model
+import Plans
+import Store
+import System
+
+/// Opens the storages at both ends of a copy, with the present Secrets.
+struct CopyEnds: Sendable {
+    let route: CopyRoute
+    let cluster: EtcdCluster
+    let store: RecordStore
+    let access: ClusterAccess
+    let archives: BackupArchives
+
+    var id: ClusterIncarnation {
+        ClusterIncarnation(
+            namespace: cluster.metadata.namespace, name: cluster.metadata.name, incarnation: route.incarnation)
+    }
+
+    func open(_ storage: BackupStorageSpec) async throws -> any BackupStorage {
+        try await access.reach.require(cluster)
+        return try await archives.storage(storage, with: access.secrets(of: cluster))
+    }
+
+    /// The keys of the change log; a missing key must not stop the copy.
+    func keys() async -> BackupKeyring? {
+        try? await BackupKeys(store: store).keyring(cluster.spec.backup?.encryption, in: cluster.metadata.namespace)
+    }
+
+    func backups() async throws -> BackupCopier {
+        try await BackupCopier(of: id, from: open(route.source), to: open(route.target), writer: archives.writer)
+    }
+
+    func log() async throws -> LogCopier {
+        try await LogCopier(of: id, from: open(route.source), to: open(route.target), keys: keys())
+    }
+}
+
+/// Performs the actions of a `CopyRound`.
+struct BackupCopying: Job {
+    let order: CopyOrder
+    let ends: CopyEnds
+    let turns: Limiter
+
+    var name: String { CopyJob.round(copy: order.route.name).name }
+
+    @concurrent func run(_ handle: JobHandle<Never>) async throws -> CopyResult {
+        // Two rounds run at a time between two storages. A limit for all would let one that hangs delay the others.
+        let lane: UInt8 = ends.cluster.metadata.uid.utf8.reduce(0, ^) % 2
+        return try await turns.run("\(lane) \(order.route.source.place) \(order.route.target.place)") {
+            var round: CopyRound = CopyRound(order)
+            while let action = round.next {
+                try Task.checkCancellation()
+                do {
+                    let answer: CopyRound.Answer = try await perform(action)
+                    round.take(.success(answer), of: action)
+                } catch  where !Task.isCancelled {
+                    round.take(.failure(BackupArchives.classify(error)), of: action)
+                }
+            }
+            return .round(round)
+        }
+    }
+
+    private func perform(_ action: CopyRound.Action) async throws -> CopyRound.Answer {
+        let target: any BackupStorage = try await ends.open(order.route.target)
+        let archive: BackupArchive = BackupArchive(storage: target)
+        func id(_ name: String) -> BackupID { BackupID(cluster: ends.id, name: name) }
+        switch action {
+        case .list:
+            let inventory: CopyInventory = try await CopyInventory(of: ends.id, in: target)
+            return .listed(inventory.manifests.map(\.figures), damaged: inventory.damaged)
+        case .compare(let names):
+            let copier: BackupCopier = try await ends.backups()
+            try await copier.requireTwoPlaces()
+            var omissions: [String: String] = [:]
+            for name in names { omissions[name] = try await copier.omission(in: name) }
+            return .incomplete(omissions)
+        case .transfer(let name): try await ends.backups().copy(name)
+        case .verify(let name): try await archive.verifyStoredBytes(of: id(name))
+        case .copyLog(let after, let newest, let comparesBytes):
+            let batch: LogCopier.Batch = try await ends.log().complete(
+                after: after, newest: newest, comparesBytes: comparesBytes)
+            if let damage = batch.damaged.first(where: { $0.name.through > newest }) { throw damage.error }
+            return .copiedLog(isComplete: batch.isComplete)
+        case .readReach(let name): return .reach(try await archive.lastRevision(of: id(name)))
+        case .readLock(let name):
+            let protection: ObjectProtection = try await archive.protection(of: id(name))
+            return .lock(protection.lockedUntil, isHidden: protection.isHidden)
+        case .readRestores:
+            return .inUse(BackupsInUse(of: ends.cluster, by: try await ends.store.list(EtcdCluster.self)))
+        case .remove(let name): try await archive.delete(id(name), of: ends.cluster.status.clusterID)
+        case .pruneLog(let revision):
+            try await archive.requireOwnership(of: ends.id, by: ends.cluster.status.clusterID)
+            _ = try await archive.removeLeftovers(of: ends.id)
+            try await ChangeLog(of: ends.id, in: target).remove(through: revision)
+        }
+        return .done
+    }
+}
+
+/// Copies the newest segments of a change log.
+struct LogCopying: Job {
+    let order: LogCopyOrder
+    let ends: CopyEnds
+    /// The revisions at which the last recorded segments have ended.
+    let recent: [Int64]
+
+    var name: String { CopyJob.log(copy: order.route.name).name }
+
+    @concurrent func run(_ handle: JobHandle<Never>) async throws -> CopyResult {
+        let form: StoredForm = StoredForm(
+            compression: ends.cluster.spec.backup?.compression ?? .zstd, key: try? await ends.keys()?.current())
+        let batch: LogCopier.Batch = try await ends.log().copy(
+            after: order.after, recent: recent.last ?? 0 >= order.through ? recent : [], form: form)
+        return .log(order, segments: batch.copied.map { ($0.after + 1)...$0.through }, isComplete: batch.isComplete)
+    }
+}

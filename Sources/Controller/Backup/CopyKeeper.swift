@@ -1,0 +1,58 @@
+import ControllerRuntime
+import Model
+import Plans
+import Store
+import System
+
+/// Reads and performs for the copies of a cluster's backups.
+struct CopyKeeper: Sendable {
+    let store: RecordStore
+    let access: ClusterAccess
+    let archives: BackupArchives
+    let jobs: JobBoard<Never, CopyResult>
+    let logs: JobBoard<ChangeLogPlan.Progress, Int64>
+    let turns: Limiter
+
+    func facts(of cluster: EtcdCluster) async throws -> BackupCopyFacts? {
+        let wanted: [CopyJob] = BackupCopyStage.jobs(of: cluster)
+        guard !wanted.isEmpty else { return nil }
+        let backups: [EtcdBackup] = try await store.list(
+            EtcdBackup.self, in: cluster.metadata.namespace, labels: [EtcdCluster.label: cluster.metadata.name])
+        var facts: BackupCopyFacts = BackupCopyFacts(backups, defaultDirectory: archives.defaultDirectory)
+        for job in wanted { facts.jobs[job] = await jobs.peek(job.name, for: cluster) }
+        return facts
+    }
+
+    func perform(_ effect: BackupCopyEffect, for cluster: EtcdCluster) async {
+        func ends(_ route: CopyRoute) -> CopyEnds {
+            CopyEnds(route: route, cluster: cluster, store: store, access: access, archives: archives)
+        }
+        switch effect {
+        case .copy(let order):
+            await jobs.start(BackupCopying(order: order, ends: ends(order.route), turns: turns), for: cluster)
+        case .copyLog(let order):
+            var recent: [Int64] = []
+            if case .running(let progress?) = await logs.peek(ChangeLogRecording.name, for: cluster) {
+                recent = progress.segmentEnds
+            }
+            await jobs.start(LogCopying(order: order, ends: ends(order.route), recent: recent), for: cluster)
+        case .end(let job):
+            await jobs.cancel(job.name, for: cluster)
+            _ = await jobs.collect(job.name, for: cluster)
+        // If the record has changed meanwhile, the next round asks again.
+        case .verify(let backup): _ = try? await store.update(backup)
+        }
+    }
+}
+
+extension BackupCopyStage: WorkedStage {
+    static func facts(of cluster: EtcdCluster, in _: ClusterPass, from parts: ClusterParts) async throws -> Facts {
+        try await parts.copies.facts(of: cluster)
+    }
+}
+
+extension BackupCopyEffect: SharedEffect {
+    func perform(for cluster: EtcdCluster, with parts: ClusterParts) async {
+        await parts.copies.perform(self, for: cluster)
+    }
+}

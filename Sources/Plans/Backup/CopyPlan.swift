@@ -1,0 +1,205 @@
+import Model
+
+/// Decides when the jobs of one copy run, and takes their results into its status.
+struct CopyPlan {
+    typealias Draft = Step<EtcdCluster, BackupCopyEffect>
+
+    /// The longest time between two jobs that copy the change log.
+    private static let logInterval: Duration = .seconds(20)
+    /// The longest time between two verifications of the newest backup.
+    private static let verificationInterval: Duration = .seconds(86_400)
+    private static let retries: Backoff = Backoff(first: .seconds(5), cap: .seconds(600))
+
+    private(set) var status: BackupCopyStatus
+    private let cluster: EtcdCluster
+    private let route: CopyRoute
+    private let retention: BackupRetention
+    private let facts: BackupCopyFacts
+    /// The good backups in the first storage, newest first.
+    private let offered: [EtcdBackup]
+    private let now: Timestamp
+
+    init(
+        _ copy: BackupCopy, of cluster: EtcdCluster, _ policy: BackupPolicy, _ facts: BackupCopyFacts, at now: Timestamp
+    ) {
+        let source: BackupStorageSpec = policy.storage.resolved(in: facts.defaultDirectory)
+        (self.cluster, self.facts, self.now) = (cluster, facts, now)
+        route = CopyRoute(
+            name: copy.name, source: source, target: copy.storage.resolved(in: facts.defaultDirectory),
+            incarnation: cluster.acceptedIncarnation)
+        retention = copy.retention ?? policy.retention
+        offered = BackupSchedulePlan(facts.backups, incarnation: cluster.acceptedIncarnation, at: now).good.filter {
+            $0.status.storage?.isSamePlace(as: source) ?? false
+        }
+        status = cluster.status.backup?.copies.first { $0.name == copy.name } ?? BackupCopyStatus()
+    }
+
+    /// The end of the change log in the first storage; nil if none continues its backups.
+    private var logged: (revision: Int64, time: Timestamp)? {
+        guard let log = cluster.status.backup?.log, log.incarnation == route.incarnation, log.storage == route.source,
+            log.gapTime == nil, let revision = log.revision, let time = log.time
+        else { return nil }
+        return (revision, time)
+    }
+
+    /// Takes the next step, and returns when the following one is due.
+    mutating func advance(_ step: inout Draft) -> Timestamp {
+        let (round, log): (CopyJob, CopyJob) = (.round(copy: route.name), .log(copy: route.name))
+        if status.storage != route.target || status.incarnation != route.incarnation {
+            step.effects += [round, log].filter(isUnderway).map(BackupCopyEffect.end)
+            followSettings()
+        }
+        status.keySecrets = Set(status.keySecrets + offered.compactMap { $0.status.encryption?.secretRef.name })
+            .sorted()
+        for job in [log, round] { collect(job, &step) }
+        if !isUnderway(round), isRoundDue { step.effects.append(.copy(order)) }
+        if let logged, let copied = status.logRevision, copied < logged.revision {
+            let order: LogCopyOrder = LogCopyOrder(
+                route: route, after: copied, through: logged.revision, time: logged.time)
+            if !isUnderway(log) { step.effects.append(.copyLog(order)) }
+        } else {
+            status.logMessage = ""
+        }
+        if let logged { noteRecoverable(to: logged.time, with: logged.revision) }
+        // Nothing waited before the copy was added, or while it was complete.
+        status.behindTime = waitingTime.map { min(now.wholeSeconds, max($0, status.behindTime ?? now)) }
+        // The end of a job wakes the cluster.
+        let next: Timestamp = status.nextTime.flatMap { $0 > now ? $0 : nil } ?? now + BackupPresence.retryDelay
+        return logged == nil || cluster.spec.hibernated ? next : min(next, now + Self.logInterval)
+    }
+
+    private func isUnderway(_ job: CopyJob) -> Bool { facts.jobs[job]?.isUnderway ?? false }
+
+    /// Forgets what was known about another place or incarnation; other credentials only need a new check.
+    private mutating func followSettings() {
+        let former: BackupCopyStatus = status
+        let isSamePlace: Bool = former.storage.isSamePlace(as: route.target)
+        if !isSamePlace || former.incarnation != route.incarnation { status = BackupCopyStatus() }
+        (status.name, status.storage, status.incarnation) = (route.name, route.target, route.incarnation)
+        (status.nextTime, status.keySecrets) = (nil, isSamePlace ? former.keySecrets : [])
+    }
+
+    // MARK: Orders
+
+    private var isRoundDue: Bool {
+        // A time that is too far ahead was stored before the clock was set back.
+        guard let next = status.nextTime, next > now, next <= now + BackupPresence.interval else { return true }
+        if status.checkedBackup != offered.first?.storedName ?? "" { return true }
+        return status.failures == 0 && !status.lastBackup.isEmpty && (isAccused || isRetentionNew)
+    }
+
+    private var isRetentionNew: Bool { status.retention != retention && !cluster.spec.paused }
+
+    /// Whether a trial restore from this copy has failed since its last verification.
+    private var isAccused: Bool {
+        guard let proof = cluster.status.drill?.proof, proof.verdict == .failed, proof.copy == route.name,
+            let time = proof.completionTime, time <= now
+        else { return false }
+        return status.verifiedTime.map { $0 < time } ?? true
+    }
+
+    private var order: CopyOrder {
+        var order: CopyOrder = CopyOrder(route: route, time: now, retention: retention)
+        order.offered = offered.map { record in
+            var backup: StoredBackup = StoredBackup()
+            (backup.name, backup.heldRevision) = (record.storedName, record.heldRevision)
+            (backup.startTime, backup.finishTime) = (record.status.startTime ?? record.finishTime, record.finishTime)
+            if record.isInDoubt { backup.doubt = "the members differed" }
+            return backup
+        }
+        // A former first storage can become a copy, and the backups there still belong to their records.
+        let exempt: [EtcdBackup] = facts.backups.filter {
+            $0.metadata.labels[EtcdBackup.scheduledLabel] != "true"
+                || $0.status.storage?.isSamePlace(as: route.target) ?? false
+        }
+        order.exempt = Set(exempt.map(\.storedName))
+        let isRecent: Bool = status.verifiedTime.map { $0 <= now && now - $0 < Self.verificationInterval } ?? false
+        order.trusted = isRecent && !isAccused && !isRetentionNew ? status.lastBackup : nil
+        (order.damaged, order.removes) = (status.damaged, !cluster.spec.paused)
+        return order
+    }
+
+    // MARK: Results
+
+    private mutating func collect(_ job: CopyJob, _ step: inout Draft) {
+        guard let state = facts.jobs[job], state.hasEnded else { return }
+        step.effects.append(.end(job))
+        switch state {
+        case .succeeded(.round(let round)) where round.order.route == route:
+            report(round, &step)
+            take(round)
+        // A round may have found meanwhile that earlier segments are missing.
+        case .succeeded(.log(let order, let segments, let isComplete))
+        where order.route == route && order.after == status.logRevision:
+            for segment in segments.sorted(by: { $0.lowerBound < $1.lowerBound }) {
+                status.revision = status.revision.map { segment.contains($0 + 1) ? segment.upperBound : $0 }
+            }
+            status.logRevision = segments.map(\.upperBound).reduce(isComplete ? order.through : order.after, max)
+            status.logMessage = ""
+            noteRecoverable(to: order.time, with: order.through)
+        // A round has its errors in its result.
+        case .failed(let error): status.logMessage = "\(error)"
+        default: break
+        }
+    }
+
+    private mutating func take(_ round: CopyRound) {
+        let time: Timestamp = round.order.time.wholeSeconds
+        status.checkedBackup = round.order.offered.first?.name ?? ""
+        status.message = round.failure ?? ""
+        status.failures = round.failure == nil ? 0 : status.failures + 1
+        let pause: Duration = round.hasMore ? .zero : BackupPresence.interval
+        status.nextTime =
+            now.wholeSeconds + (round.failure == nil ? pause : Self.retries.delay(afterFailures: status.failures))
+        guard round.isListed else { return }
+        let good: [StoredBackup] = round.good
+        (status.checkedTime, status.kept, status.damaged) = (time, good.count, round.damaged)
+        (status.lastBackup, status.lastBackupTime) = (good.first?.name ?? "", good.first?.finishTime)
+        (status.recoverableFrom, status.lockedUntil) = (good.last?.finishTime, round.lockedUntil)
+        if round.isNewestVerified { status.verifiedTime = time }
+        if round.hasAppliedRetention {
+            (status.retention, status.retentionMessage) = (round.order.retention, round.refusal ?? "")
+        }
+        let reach: Int64? = round.reach ?? good.first?.heldRevision
+        // The time was true for the revisions that the copy had then.
+        if reach ?? 0 < status.revision ?? 0 { status.recoverableTo = nil }
+        status.revision = reach
+        status.logRevision = reach.map { min($0, status.logRevision ?? $0) }
+        if let newest = good.first { noteRecoverable(to: newest.startTime.wholeSeconds, with: newest.heldRevision) }
+    }
+
+    private func report(_ round: CopyRound, _ step: inout Draft) {
+        let copy: String = "the copy \(route.name)"
+        for name in round.copied { step.normal("BackupCopied", "\(name) is stored and verified in \(copy)") }
+        for name in round.repaired {
+            step.warning("BackupCopyRepaired", "\(name) was damaged in \(copy), and is replaced by its original")
+        }
+        if !round.removed.isEmpty {
+            let which: String = round.removed.count == 1 ? round.removed[0] : "\(round.removed.count) backups"
+            step.normal("BackupCopyPruned", "removed \(which) beyond the retention of \(copy)")
+        }
+        if let failure = round.failure, status.message.isEmpty {
+            step.warning("BackupCopyFailed", "\(copy): \(failure)")
+        }
+        for record in offered where round.badOriginals.contains(record.storedName) {
+            if let asking = BackupPresence.requestingVerification(of: record, at: now) {
+                step.effects.append(.verify(asking))
+            }
+        }
+    }
+
+    /// Notes that the copy restores a time, if it has the revision that the cluster had then.
+    private mutating func noteRecoverable(to time: Timestamp, with revision: Int64) {
+        guard let reach = status.revision, reach >= revision else { return }
+        status.recoverableTo = status.recoverableTo.flatMap { $0.isAhead(of: now) ? nil : max($0, time) } ?? time
+    }
+
+    /// Since when the first storage has something newer than the copy; nil if it has not.
+    private var waitingTime: Timestamp? {
+        let newer: ArraySlice<EtcdBackup> = offered.prefix {
+            $0.storedName != status.lastBackup && $0.finishTime >= status.lastBackupTime ?? $0.finishTime
+        }
+        let lacksChanges: Bool = logged.map { $0.revision > status.revision ?? 0 } ?? false
+        return [newer.last?.finishTime, lacksChanges ? status.recoverableTo : nil].compactMap(\.self).min()
+    }
+}

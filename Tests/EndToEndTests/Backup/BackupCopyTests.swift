@@ -1,0 +1,91 @@
+import Etcd
+import Glibc
+import Model
+import TestSupport
+import Testing
+import Transport
+
+@Suite(.timeLimit(.minutes(10)))
+struct BackupCopyTests {
+    @Test("A copy serves trial restores, and restores and reads when the first storage is damaged or gone")
+    func fallback() async throws {
+        try await ControllerFixture.run { fixture, _ in
+            try await fixture.apply(try await fixture.succeed("backup", "key", "new"))
+            func manifest(copyIn path: String) -> String {
+                let policy = """
+                      backup:
+                        interval: 24h
+                        log: {interval: 1s}
+                        encryption: {secretRef: {name: backup-keys}}
+                        storage: {path: \(fixture.file("first"))}
+                        copies:
+                        - {name: far, storage: {path: \(path)}}
+                        - {name: broken, storage: {path: \(fixture.file("file"))/below}}
+                    """
+                return ControllerFixture.manifest("orders", size: 1, more: policy)
+            }
+            try writeTextFile(fixture.file("file"), "no directory")
+            for (path, problem) in [("far", "must be an absolute path"), (fixture.file("first/"), "is the same place")]
+            {
+                #expect(try await fixture.apply(manifest(copyIn: path)).errors.contains(problem))
+            }
+            try await fixture.apply(manifest(copyIn: fixture.file("far")))
+            let member = try #require(try await fixture.waitForCluster("orders").status.members.first)
+            try await fixture.succeed("wait", "ec/orders", "--for", "condition=Logged", "--timeout", "120s")
+            let client = EtcdClient(engine: HTTPEngine(), endpoint: try Endpoint(url: member.endpoint))
+            defer { client.close() }
+            let revision = try await client.put("/k", "logged").header.revision
+            #expect(try await !fixture.succeed("backup", "drill", "orders").contains("copy"))
+            try await eventually("the change is copied", timeout: .seconds(120)) {
+                try await fixture.record(EtcdCluster.self, "orders")?.backupCopies.first?.revision == revision
+            }
+            #expect(try await fixture.succeed("backup", "drill", "orders").contains("copy far"))
+            let report = try await fixture.lodestone("report", "orders").output
+            #expect(
+                report.contains("lag 0s; revision \(revision); 1 kept") && report.contains("the copy broken fails"),
+                "\(report)")
+
+            let original = try #require(try await fixture.records(EtcdBackup.self).first).status.location
+            try damage("\(original)/snapshot.db.zst.sealed")
+            try await fixture.succeed("restore", "again", "--source-cluster", "orders", "--latest", "--size", "1")
+            let restored = try #require(try await fixture.record(EtcdCluster.self, "again"))
+            #expect(restored.status.restore?.copy == "far" && restored.status.restore?.revision == revision)
+            #expect(restored.spec.backup?.copies.map(\.name) == ["far", "broken"])
+
+            try #require(rename(fixture.file("first"), fixture.file("gone")) == 0)
+            let value = try await fixture.lodestone("value", "orders", "/k", "--at-revision", "\(revision)")
+            #expect(value.output.contains("logged") && value.errors.contains("the copy far"), "\(value)")
+        }
+    }
+
+    @Test("Retention does not remove the last good backup because of a newer one with wrong bytes")
+    func lastGoodBackup() async throws {
+        try await ControllerFixture.run { fixture, _ in
+            func apply(_ policy: String) async throws {
+                try await fixture.apply(ControllerFixture.manifest("orders", size: 1, more: "  backup: {\(policy)}"))
+            }
+            try await apply("interval: 10s")
+            try await eventually("two backups are begun", timeout: .seconds(120)) {
+                try await fixture.records(EtcdBackup.self).count >= 2
+            }
+            try await apply("interval: 24h")
+            let backups: [EtcdBackup] = try await eventually("all are made", timeout: .seconds(120)) {
+                let all = try await fixture.records(EtcdBackup.self).sorted { $1.isOlder(than: $0) }
+                return all.allSatisfy { $0.status.phase == .succeeded } ? all : nil
+            }
+            try damage("\(backups[0].status.location)/snapshot.db.zst")
+            #expect(try await fixture.succeed("backup", "prune", "orders", "--keep-last", "1").contains("damaged"))
+            try await apply("interval: 24h, retention: {keepLast: 1}")
+            try await eventually("the damage is reported", timeout: .seconds(120)) {
+                try await fixture.record(EtcdBackup.self, backups[0].name)?.status.phase == .lost
+            }
+            try await fixture.succeed("backup", "verify", backups[1].name)
+        }
+    }
+
+    private func damage(_ path: String) throws {
+        var bytes = try readFile(path)
+        bytes[bytes.count - 1] ^= 1
+        try writeFile(bytes, to: path)
+    }
+}
