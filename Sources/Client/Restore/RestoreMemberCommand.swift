@@ -136,7 +136,7 @@ struct RestoreMemberCommand: Command {
     private mutating func run(_ engine: HTTPEngine, _ session: Session) async throws {
         let layout: NodeLayout? = nodeFiles.mode == .skip ? nil : distribution.layout(in: session)
         let reading: Result<DistributionEtcd?, any Error> = Result { try installedEtcd(in: session) }
-        if layout == nil || distribution.manifest != nil { _ = try reading.get() }
+        if layout == nil && dataDirectory == nil || distribution.manifest != nil { _ = try reading.get() }
         let installed: DistributionEtcd? = try? reading.get()
         let state: OpenState = try await open(engine, session, withNodeFiles: layout != nil)
         if let layout, let feed = state.nodeFiles {
@@ -144,9 +144,10 @@ struct RestoreMemberCommand: Command {
         }
         (member, peerURLs) = (member ?? installed?.name, installed?.peerURLs ?? [])
         guard !nodeFiles.isOnly else { return try restoreNodeFiles(session) }
-        if files == nil, case .failure(let error) = reading {
+        if files == nil, layout != nil, case .failure(let error) = reading {
             throw CommandFailure(
-                "\(error)\nthe backup gives no node files; to restore only the data, use --data-dir alone")
+                "\(error)\nthe backup gives no node files; to restore only the data, add --data-dir and --node-files none"
+            )
         }
         dataDirectory = try dataDirectory ?? installed?.dataDirectory ?? files?.dataDirectory(of: member)
         guard dataDirectory != nil else {
@@ -195,10 +196,11 @@ struct RestoreMemberCommand: Command {
         let listed = try MemberChoice.members(listed: peers)
         let recorded = record.map(MemberChoice.names(of:)) ?? []
         // A wrong name is reported before the transfer, if the members are known.
+        var member: String? = member
         if let known = [listed.map(\.name), recorded].first(where: { !$0.isEmpty }) {
-            _ = try MemberChoice.own(member, among: known, host: NodeFiles.hostName)
+            member = try MemberChoice.own(member, among: known, host: NodeFiles.hostName)
         }
-        guard !isDryRun else { return try await preview(feed, listed, session) }
+        guard !isDryRun else { return try await preview(feed, listed, as: member, session) }
         let directory = try DataDirectory(session.path(dataDirectory ?? ""), owner: owner, server: server(in: session))
         let (plan, summary) = try await fetch(feed, to: "\(directory.draft)/snap/db", session)
         let members =
@@ -312,7 +314,9 @@ struct RestoreMemberCommand: Command {
         return (plain, plan, summary)
     }
 
-    private func preview(_ feed: StatePart.Feed?, _ members: [EtcdMember], _ session: Session) async throws {
+    private func preview(_ feed: StatePart.Feed?, _ members: [EtcdMember], as member: String?, _ session: Session)
+        async throws
+    {
         let plan = if let feed { try await StateFile.plan(of: feed) } else { try await readFile(session).1 }
         let from = plan.location.isEmpty ? location ?? "" : plan.location
         let report: NodeFileReport? = try files.map {

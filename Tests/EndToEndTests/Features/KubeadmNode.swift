@@ -17,7 +17,9 @@ final class KubeadmNode: Sendable {
 
     let clientURL: String
     let peerURL: String
-    private let apiPort: Int
+    let apiPort: Int
+    private let metricsPort: Int
+    private let encryptsSecrets: Bool
     private let directory: TemporaryDirectory
     private let etcd = Mutex<ChildProcess?>(nil)
 
@@ -39,21 +41,37 @@ final class KubeadmNode: Sendable {
     }
 
     /// Runs kubeadm and starts etcd.
-    init() async throws {
+    init(encryptsSecrets: Bool = false) async throws {
         let ports = try FreePort.next(4)
         (clientURL, peerURL, apiPort) = ("https://127.0.0.1:\(ports[0])", "https://127.0.0.1:\(ports[1])", ports[2])
         directory = try TemporaryDirectory("kubeadm")
-        try writeTextFile(directory.file("kubeadm.yaml"), configuration(metricsPort: ports[3]))
+        (metricsPort, self.encryptsSecrets) = (ports[3], encryptsSecrets)
         for phase in ["certs all", "etcd local", "control-plane apiserver", "kubeconfig super-admin"] {
-            // kubeadm changes its root directory, and gets no network.
-            let result = try await ChildProcess.run(
-                "/usr/bin/unshare",
-                ["--map-root-user", "--net", Companions.kubeadm ?? "", "init", "phase"]
-                    + phase.split(separator: " ").map(String.init) + ["--rootfs", root, "--config", "/kubeadm.yaml"],
-                timeout: .seconds(60))
-            guard result.status == 0 else { throw TestSupportError("kubeadm init phase \(phase): \(result.errors)") }
+            try await runPhase(phase)
+        }
+        if encryptsSecrets {
+            let key = Base64.encode(Array(repeating: 7, count: 32))
+            mkdir("\(root)/etc/kubernetes/enc", 0o700)
+            try writeTextFile(
+                "\(root)/etc/kubernetes/enc/enc.yaml",
+                """
+                apiVersion: apiserver.config.k8s.io/v1
+                kind: EncryptionConfiguration
+                resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: key1, secret: "\(key)"}]}}]}]
+                """, mode: 0o600)
         }
         try await startEtcd()
+    }
+
+    /// Runs a phase of `kubeadm init`, which changes its root directory and gets no network.
+    func runPhase(_ phase: String) async throws {
+        try writeTextFile(directory.file("kubeadm.yaml"), configuration)
+        let result = try await ChildProcess.run(
+            "/usr/bin/unshare",
+            ["--map-root-user", "--net", Companions.kubeadm ?? "", "init", "phase"]
+                + phase.split(separator: " ").map(String.init) + ["--rootfs", root, "--config", "/kubeadm.yaml"],
+            timeout: .seconds(60))
+        guard result.status == 0 else { throw TestSupportError("kubeadm init phase \(phase): \(result.errors)") }
     }
 
     deinit {
@@ -102,7 +120,7 @@ final class KubeadmNode: Sendable {
             .filter { $0.hasPrefix("    - --") }.map { String($0.dropFirst(6)).replacing("=/", with: "=\(root)/") }
     }
 
-    private func configuration(metricsPort: Int) -> String {
+    private var configuration: String {
         """
         apiVersion: kubeadm.k8s.io/v1beta4
         kind: InitConfiguration
@@ -119,6 +137,7 @@ final class KubeadmNode: Sendable {
           extraArgs:
           - {name: bind-address, value: 127.0.0.1}
           - {name: etcd-servers, value: "\(clientURL)"}
+          \(encryptsSecrets ? "- {name: encryption-provider-config, value: /etc/kubernetes/enc/enc.yaml}" : "")
         etcd:
           local:
             imageTag: 3.5.30-0

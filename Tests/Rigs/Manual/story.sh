@@ -82,6 +82,8 @@ before_import_check_first() { put_object namespaces/default Namespace '"name":"d
 
 after_import_import_a_kubeadm_cluster() { shows Succeeded lodestone get eb; }
 
+after_import_keep_the_files_of_the_nodes() { compgen -G '/var/backups/etcd/default/prod/*/*/node-files.json.zst.sealed'; }
+
 after_backups_set_up_backups() { compgen -G '/var/backups/etcd/default/prod/*/*-before-upgrade-*/snapshot.db.zst.sealed'; }
 
 # A namespace is created and deleted, and a key is overwritten. The time of the examples lies in between.

@@ -44,3 +44,23 @@ extension BackupManifest {
         return document
     }
 }
+
+extension BackupManifest {
+    /// The note about node files; nil if the cluster did not ask for them.
+    ///
+    /// It is a member of `settings`, the only place in which earlier releases accept unknown members.
+    package var nodeFileNote: NodeFileNote? {
+        get {
+            var decoding: Decoding = Decoding.ignoringUnknownFields
+            return settings?["nodeFiles"].flatMap { NodeFileNote.decode($0, &decoding) }
+        }
+        set {
+            var document: Value = settings ?? [:]
+            document["nodeFiles"] = newValue?.encoded
+            settings = document
+        }
+    }
+
+    /// The object with the node files; nil if the backup has none.
+    package var nodeFiles: NodeFileNote? { nodeFileNote.flatMap { $0.name.isEmpty ? nil : $0 } }
+}

@@ -49,6 +49,6 @@ package struct NodeFileObject: Sendable {
     private func damage(_ detail: String) -> ArchiveError {
         ArchiveError(
             .contradiction, manifest.id.description, "its node files (\(Self.name)) \(detail)",
-            remedy: "use another backup or a copy, or restore only the data with --node-files none")
+            remedy: "use another backup or a copy, or restore only the data with --data-dir and --node-files none")
     }
 }
