@@ -157,6 +157,11 @@ extension Connection {
         for name in ClusterTarget.secretNames(of: record) {
             let query = RecordQuery(Secret.kind, namespace: namespace, name: name)
             secrets[name] = try await client.find(query).map { try Secret(answer: $0) }
+            guard secrets[name]?.isMasked != true else {
+                throw CommandFailure(
+                    "EtcdCluster \"\(cluster)\": the values of its Secret \"\(name)\" are hidden from you; ask an "
+                        + "administrator for the right \"reveal\" on secrets in namespace \(namespace)")
+            }
         }
         do throws(AccessProblem) {
             return try ClusterTarget(of: record, secrets: secrets)
