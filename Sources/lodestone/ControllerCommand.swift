@@ -15,6 +15,7 @@ struct ControllerCommand: Command {
     var secretsKeyFile: String?
     var access = AccessOptions()
     var records = StoreChoice()
+    var selfBackup: SelfBackupOptions = SelfBackupOptions()
     var backupsAtOnce = 2
     var quarantineAge = Duration.seconds(7 * 86400)
     var upgradeWatch = Duration.seconds(30)
@@ -30,6 +31,9 @@ struct ControllerCommand: Command {
         authority, an admin token and a kubeconfig in the data directory.
 
         The etcd members keep running when the controller stops. The next start of the controller adopts them.
+
+        With --self-backup, the controller backs up its records and keys for "lodestone controller restore". The options
+        --s3-endpoint, --s3-region, --s3-cacert and --s3-host-style apply only to that location.
         """
     /// An empty value means the default: an installed service must start with the options of its settings file.
     static let options: [CommandOption<ControllerCommand>] = declarations.map(\.orEmpty)
@@ -65,6 +69,7 @@ struct ControllerCommand: Command {
         ] + AccessOptions.options.map { $0.within(\ControllerCommand.access) }
         + StorageGrantOptions.options.map { $0.within(\ControllerCommand.storages) }
         + StoreChoice.options.map { $0.within(\ControllerCommand.records) }
+        + SelfBackupOptions.options.map { $0.within(\ControllerCommand.selfBackup) }
     static let examples = [
         CommandExample("lodestone controller", "Run the controller with its data in .lodestone."),
         CommandExample(
@@ -77,7 +82,7 @@ struct ControllerCommand: Command {
 
     func complaint() -> String? {
         guard (1...64).contains(backupsAtOnce) else { return "\"--backups-at-once\" must be between 1 and 64" }
-        return records.complaint() ?? access.complaint() ?? storages.complaint()
+        return records.complaint() ?? access.complaint() ?? storages.complaint() ?? selfBackup.complaint()
     }
 
     func run(in session: Session) async throws -> ExitCode {

@@ -31,7 +31,12 @@ extension ControllerService {
         options.audit = audit
         options.programVersion = Version.current
         options.programCommit = Version.commit
-        options.findings = { (watch?.findings ?? []) + current.findings + (audit?.findings ?? []) }
+        options.findings = {
+            let all: [[Finding]?] = [
+                watch?.findings, current.findings, audit?.findings, basis.held.findings, basis.selfBackup?.findings,
+            ]
+            return all.flatMap { $0 ?? [] }
+        }
         options.recordsAge = { store.standing.map(\.age) ?? .zero }
         options.eventsWritten = { await current.services.events.waitUntilWritten() }
         options.controllers = ControllerList(

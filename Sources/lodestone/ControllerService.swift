@@ -34,6 +34,9 @@ struct ControllerService {
         let election: LeaderElection?
         let formerLeaders: FormerLeaders?
         let releases: ReleaseShelf
+        let held: HeldRecords
+        /// Nil without `--self-backup`.
+        var selfBackup: SelfBackupKeeper?
         let directories: SharedDirectories = SharedDirectories()
         let ownURL: OwnURL = OwnURL()
         let authors: AuthorLink = AuthorLink()
@@ -60,6 +63,8 @@ struct ControllerService {
         if Version.isQuickBuild {
             logger.info("This quick build needs more CPU for each cluster; for a fleet, use that of \"make release\"")
         }
+        try RestoredDirectory.requireComplete(data)
+        try SuccessorWatch.requireNone(in: data)
         let engine = HTTPEngine(name: "store")
         defer { engine.shutdown() }
         let log = try command.records.log(in: session, command: ControllerCommand.name, engine: engine)
@@ -113,13 +118,19 @@ struct ControllerService {
         let names = Set([command.listen.host, "127.0.0.1", "::1", "localhost"] + command.access.serverNames).sorted()
         let credentials = try APICredentials(in: data, hosts: names)
         let others = election.map { FormerLeaders(election: $0, credentials: credentials, engine: engine) }
-        let basis = Basis(
+        var basis = Basis(
             store: store, data: data, metrics: metrics, engine: engine, host: host,
             hosts: RemoteHosts(engine: engine) { [election] in election?.term ?? formerTerm }, election: election,
             formerLeaders: others,
             releases: ReleaseShelf(in: data + "/releases", store: store, logger: logger) {
                 await others?.shelves() ?? []
-            })
+            }, held: HeldRecords(in: store))
+        basis.selfBackup = try await SelfBackupKeeper(self, basis, credentials) {
+            guard let election else { return formerTerm }
+            return election.term > 0 ? election.term : nil
+        }
+        if let keeper = basis.selfBackup { metrics.addCollector { keeper.metrics } }
+        if election == nil { await basis.selfBackup?.successors.checkFirst() }
         try await BackupPipeline.clearScratch(data + "/scratch")
         let services = try services(basis, store)
         let current = CurrentServices(services, keptFor: command.quarantineAge)
@@ -131,7 +142,7 @@ struct ControllerService {
         let watch = election.map { ControllerWatch($0, basis) }
         let server = try api(basis, current, watch, audit, machines, credentials)
         metrics.addCollector(FleetMetrics.collector(of: store, findings: server.findings))
-        let parts: [any Component] =
+        var parts: [any Component] =
             watch.map {
                 [
                     LeaderPart(
@@ -140,7 +151,8 @@ struct ControllerService {
                     services.spoolSweeper(quarantineAge: command.quarantineAge, logger: logger),
                 ]
             }
-            ?? loops(services, metrics, machines, server.findings)
+            ?? loops(services, basis, machines, server.findings)
+        if let keeper = basis.selfBackup { parts.append(keeper.successors) }
         try await Manager(
             parts + [
                 services.profileSweeper(logger: logger), TrendSweeper(services.trends, store: store, logger: logger),
@@ -209,7 +221,7 @@ struct ControllerService {
 
     /// The loops of all kinds; `findings` are those of the report that belong to no record.
     func loops(
-        _ services: ControllerAssembly, _ metrics: MetricsRegistry, _ machines: HostAccess,
+        _ services: ControllerAssembly, _ basis: Basis, _ machines: HostAccess,
         _ findings: @escaping @Sendable () async -> [Finding]
     ) -> [any Component] {
         var services = services
@@ -218,8 +230,9 @@ struct ControllerService {
         options.quarantineAge = command.quarantineAge
         options.environment = session.environment
         services.hostCredentials = { try await machines.credentials(for: $0) }
-        let loops = ControllerLoops.components(services, options: options, logger: logger, metrics: metrics)
-        return [services.endingCutOvers(loops + [machines], logger: logger)]
+        let loops = ControllerLoops.components(services, options: options, logger: logger, metrics: basis.metrics)
+        let parts: [any Component] = [services.endingCutOvers(loops + [machines], logger: logger), basis.held]
+        return basis.selfBackup.map { parts + [$0] } ?? parts
     }
 
     /// Creates the authority for machines, and gives its credentials to the connections.

@@ -104,7 +104,7 @@ public struct Session: Sendable {
     }
 
     /// Returns an absolute path; a relative one begins at the working directory.
-    func path(_ path: String) -> String {
+    package func path(_ path: String) -> String {
         path.hasPrefix("/") ? path : "\(workingDirectory)/\(path)"
     }
 

@@ -9,7 +9,9 @@ package struct LocationOptions: Sendable {
     var authority: String?
     var isHostStyle: Bool = false
     var versionTime: String?
-    var rcloneConfiguration: String?
+    package var rcloneConfiguration: String?
+    /// The server-side encryption of new objects, by bucket.
+    package var encryptions: [String: S3Encryption] = [:]
 
     package init() {}
 
@@ -95,7 +97,7 @@ package struct LocationOptions: Sendable {
                 url: endpoint, certificateAuthority: trusted, bucket: bucket, prefix: names.joined(separator: "/"),
                 region: region, usesPathStyle: !isHostStyle, credentials: RenewedCredentials.placeholder,
                 proxy: .ofEnvironment)
-            (place.renewal, place.versionTime) = (renewal, time)
+            (place.renewal, place.versionTime, place.encryption) = (renewal, time, encryptions[bucket])
             return .s3(place)
         }
         return (Array(names.dropFirst()), place)

@@ -1,4 +1,4 @@
-import Archive
+package import Archive
 import Etcd
 import Glibc
 import Manifests
@@ -6,7 +6,7 @@ import Model
 import System
 
 /// Options for reading compressed and encrypted database files.
-struct SnapshotOptions: Sendable {
+package struct SnapshotOptions: Sendable {
     var keyFile: String?
     var scratch = "/var/tmp"
 
@@ -41,7 +41,11 @@ struct SnapshotOptions: Sendable {
 
     /// The keys in the file of `--key-file`; nil without that option.
     func keys(in session: Session) throws -> BackupKeyring? {
-        guard let keyFile else { return nil }
+        try keyFile.map { try Self.keys(inFile: $0, in: session) }
+    }
+
+    /// The keys in the manifest of a Secret.
+    package static func keys(inFile keyFile: String, in session: Session) throws -> BackupKeyring {
         let manifests = try ManifestReader.read(try ManifestFiles.read([keyFile], recursive: false, in: session))
         guard let manifest = manifests.first, manifests.count == 1, manifest.kind.kind == Secret.kind else {
             throw CommandFailure("\(keyFile) must contain one Secret, as printed by \"lodestone backup key new\"")

@@ -11,7 +11,14 @@ public enum RecordRules {
     ///   - kind: The kind.
     /// - Returns: The problems; none if the record may be written.
     public static func problems(_ new: Value, replacing old: Value?, of kind: Kind) -> [FieldProblem] {
-        switch kind {
+        // A user who could hold a record could keep it from drains and rollouts.
+        if let held = new[path: "metadata", "annotations", ObjectMeta.heldKey],
+            held != old?[path: "metadata", "annotations", ObjectMeta.heldKey]
+        {
+            let path: FieldPath = FieldPath("metadata.annotations").appending(ObjectMeta.heldKey)
+            return [FieldProblem(path, .forbidden, "is set only by the restore of a controller; remove it")]
+        }
+        return switch kind {
         case EtcdCluster.kind: judge(new, old, problems(ofCluster:replacing:))
         case EtcdInspection.kind: judge(new, old, problems(ofInspection:replacing:))
         case EtcdBackup.kind: judge(new, old, problems(ofBackup:replacing:))

@@ -7,7 +7,7 @@ internal import Threads
 /// revision for the whole store, optimistic locking by `metadata.resourceVersion`, a `generation` that only changes of
 /// the spec increase, a separate write for status, finalizers, owners. When a write returns, its data is on disk.
 public final class RecordStore: Sendable {
-    private let options: StoreOptions
+    let options: StoreOptions
     private let writer: RecordWriter
     private let reader: RecordReader
     private let cache: RecordCache

@@ -98,7 +98,7 @@ struct StoreFile {
         }
     }
 
-    private func create() throws(StoreError) {
+    func create() throws(StoreError) {
         let draft = path + ".new"
         // Files of an interrupted earlier attempt never were the store.
         for leftover in [draft, draft + "-journal", draft + "-wal", draft + "-shm"] { unlink(leftover) }

@@ -81,12 +81,13 @@ struct LeaderPart: Component {
     private func lead(since revision: Int64) async throws {
         service.logger.info(
             "This controller leads", ["name": .text(election.name), "term": .integer(election.term)])
+        await basis.selfBackup?.successors.checkFirst()
         let store = basis.store.acting(in: revision)
         let services = try service.services(basis, store)
         try await service.prepare(services, store)
         current.replace(by: services)
         services.beginTerm(in: basis.directories)
-        try await Manager(service.loops(services, basis.metrics, machines, findings), logger: service.logger).run()
+        try await Manager(service.loops(services, basis, machines, findings), logger: service.logger).run()
     }
 
     /// Keeps up with the leader: with the state that it shows, and with machines that were added, so that a follower can

@@ -27,7 +27,7 @@ struct HelpTests {
 
     @Test(
         "The commands that change a data directory follow the common grammar",
-        arguments: ["host join", "secrets-key rotate", "secrets-key prune", "store move"])
+        arguments: ["host join", "secrets-key rotate", "secrets-key prune", "store move", "controller restore"])
     func grammar(command: String) async throws {
         let text = try await help(command.split(separator: " ").map(String.init) + ["--help"])
         for option in ["--dry-run", "--yes", "--output"] { #expect(text.contains(option), "\(option)") }

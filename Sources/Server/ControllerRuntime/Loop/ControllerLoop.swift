@@ -152,6 +152,7 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
         do throws(StoreError) {
             record = try await store.get(id)
             base = try record.decoded(as: Object.self)
+            if base.metadata.annotations[ObjectMeta.heldKey] != nil { return try await verdict(onHeld: base) }
         } catch {
             return Self.verdict(of: error)
         }
@@ -172,6 +173,15 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
         case .failure(let error as TerminalError): return .terminal(error)
         case .failure(let error): return .failed(error)
         }
+    }
+
+    /// A held record may be older than what it describes, so not even its deletion has an effect.
+    private func verdict(onHeld base: Object) async throws(StoreError) -> Verdict {
+        guard base.metadata.deletionTimestamp != nil else { return .settled }
+        var object: Object = base
+        object.metadata.finalizers.removeAll { $0.hasPrefix("lodestone.dev/") }
+        _ = try await store.writeBack(object, since: base)
+        return .settled
     }
 
     /// Shows a status without news to clients without writing it, unless the last write is too long ago.

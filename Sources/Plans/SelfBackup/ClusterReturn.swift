@@ -1,0 +1,59 @@
+package import Model
+
+/// What a person has to do for a cluster after the controller was restored.
+package struct ClusterReturn: Equatable, Sendable {
+    package enum State: String, Sendable {
+        /// The controller manages the cluster again, if its members still exist.
+        case takenOver = "TakenOver"
+        /// The quorum was on the machine of the former controller.
+        case lost = "Lost"
+        /// See ``UnfinishedWork``.
+        case held = "Held"
+    }
+
+    package let state: State
+    package let message: String
+    /// The commands that bring the cluster back if it is lost.
+    package let commands: [ShellCommand]
+
+    /// Judges a restored record.
+    ///
+    /// - Parameters:
+    ///   - cluster: The record.
+    ///   - present: The names of its members that have data on this machine.
+    ///   - newest: The record of its newest good backup.
+    ///   - taken: The names of all clusters in its namespace; it gets the name that is proposed for a new one.
+    package init(of cluster: EtcdCluster, present: Set<String>, newest: EtcdBackup?, taken: inout Set<String>) {
+        let (metadata, name): (ObjectMeta, String) = (cluster.metadata, cluster.metadata.name)
+        let members: [MemberStatus] = cluster.plannedMembers
+        func isLeft(_ member: MemberStatus) -> Bool {
+            !HostName.isController(member.hostName) || present.contains(member.name)
+        }
+        let recover: ShellCommand = metadata.command("recover \(name)")
+        if let reason = metadata.annotations[ObjectMeta.heldKey] {
+            (state, message, commands) = (.held, reason, [])
+        } else if cluster.spec.provider == .imported {
+            (state, message, commands) = (.takenOver, "it is Imported; if its members are lost, run", [recover])
+        } else if members.count(where: isLeft) * 2 > members.count {
+            let hosts: String = members.filter(isLeft).byHost.map(\.name).joined(separator: ", ")
+            (state, message, commands) = (.takenOver, "its members are on \(hosts)", [])
+        } else if cluster.hostedMembers.contains(where: isLeft) {
+            (state, message, commands) = (.lost, "too few members are left for a quorum; run", [recover])
+        } else if let source = Self.source(of: cluster, newest) {
+            let start: String = "\(name.prefix(28))-restored"
+            var (new, number): (String, Int) = (start, 2)
+            while !taken.insert(new).inserted { (new, number) = ("\(start)\(number)", number + 1) }
+            (state, message) = (.lost, "all members were on the lost machine; run")
+            commands = [metadata.command("restore \(new) \(source)"), metadata.command("delete ec \(name) --unprotect")]
+        } else {
+            (state, message, commands) = (.lost, "all members were on the lost machine, and no backup is known", [])
+        }
+    }
+
+    /// The options of `restore`. Unlike `recover`, `--latest` also finds the backups that are newer than the records.
+    private static func source(of cluster: EtcdCluster, _ newest: EtcdBackup?) -> [String]? {
+        let size: [String] = cluster.spec.size == 1 ? ["--size", "1"] : []
+        if cluster.spec.backup != nil { return ["--source-cluster", cluster.metadata.name, "--latest"] + size }
+        return newest.map { ["--from-backup", $0.metadata.name] + size }
+    }
+}

@@ -1,0 +1,54 @@
+package import Model
+
+/// The work in a backup of the controller that is harmful to continue if it has ended since.
+///
+/// A cluster that was being created would start empty, although it got data. A migration would lift the freeze of its
+/// source, and fill a destination again that serves clients. The records cannot show what happened, so a restore holds
+/// them (`ObjectMeta.heldKey`), and a person decides. Each function returns the reason, or nil if the work can continue.
+package enum UnfinishedWork {
+    package static func of(_ cluster: EtcdCluster) -> String? {
+        guard cluster.spec.provider == .local, !cluster.isDrill else { return nil }
+        return switch ClusterMode(of: cluster) {
+        case .deleting, .imported: nil
+        case .recovering: "it was being recovered"
+        case .following: "it was following another cluster"
+        case .restoring: cluster.status.restore?.phase == .failed ? nil : "it was being restored"
+        case .creating, .serving, .hibernated: cluster.status.clusterID.isEmpty ? "it was being created" : nil
+        }
+    }
+
+    package static func of(_ migration: EtcdMigration) -> String? {
+        guard migration.metadata.deletionTimestamp == nil else { return nil }
+        guard migration.status.phase.isOver else { return "it was not cut over yet" }
+        let removes: Bool = migration.status.phase == .completed && migration.spec.cutover.source == .removed
+        return removes && migration.status.removedKeys == nil ? "it had yet to remove the keys of its source" : nil
+    }
+
+    package static func of(_ gateway: EtcdGateway, among migrations: [EtcdMigration]) -> String? {
+        guard gateway.metadata.deletionTimestamp == nil else { return nil }
+        return migrations.first {
+            of($0) != nil && $0.metadata.namespace == gateway.metadata.namespace
+                && $0.spec.sourceRef.name == gateway.clusterName
+        }.map { "it served the source of the migration \($0.metadata.name)" }
+    }
+
+    package static func of(_ rollout: EtcdRollout) -> String? {
+        rollout.status.phase.isFinal || rollout.metadata.deletionTimestamp != nil ? nil : "it was changing clusters"
+    }
+
+    /// The command that lets the work of a held record continue.
+    package static func release(_ kind: Kind, _ metadata: ObjectMeta) -> ShellCommand {
+        metadata.command("annotate \(kind.name.lowercased()) \(metadata.name) \(ObjectMeta.heldKey)-")
+    }
+
+    /// The finding for a record; nil if it is not held.
+    package static func finding(_ kind: Kind, _ metadata: ObjectMeta) -> Finding? {
+        guard let reason = metadata.annotations[ObjectMeta.heldKey] else { return nil }
+        let name: String = [metadata.namespace, metadata.name].filter { !$0.isEmpty }.joined(separator: "/")
+        return Finding(
+            .recordHeld, .warning,
+            "the controller leaves \(kind.name) \(name) alone, because \(reason) when the controller was backed up",
+            remedy: "If that was still so when the controller was lost, run \(release(kind, metadata)). "
+                + "Otherwise delete the record, which changes no member and no data.")
+    }
+}

@@ -1,0 +1,95 @@
+import Archive
+import Client
+import Hosts
+import Model
+import Plans
+import Store
+import System
+
+/// What a person has to do after the restore of a controller, as text and as a document.
+struct RestoredFleet {
+    private let start: ShellCommand
+    private var clusters: [(metadata: ObjectMeta, way: ClusterReturn)] = []
+    private let held: [(reason: String, release: ShellCommand)]
+    private var notes: [String] = []
+
+    /// Reads the restored records; `data` is the directory in which the controller will run.
+    init(_ store: RecordStore, _ header: SelfBackupHeader, in data: String) async throws {
+        start = "lodestone controller --data-dir \(data) \(Self.portable(header.arguments))"
+        held = try await HeldRecords(in: store).all().map {
+            ($0.metadata.annotations[ObjectMeta.heldKey] ?? "", UnfinishedWork.release($0.kind, $0.metadata))
+        }
+        let all: [EtcdCluster] = try await store.readable(EtcdCluster.self).objects
+        let good: [EtcdBackup] = try await store.readable(EtcdBackup.self).objects.filter {
+            $0.status.phase == .succeeded
+        }
+        let backups: [[String]: [EtcdBackup]] = Dictionary(grouping: good) {
+            [$0.metadata.namespace, $0.spec.clusterRef.name, $0.status.incarnation]
+        }
+        var names: [String: Set<String>] = [:]
+        for cluster in all { names[cluster.metadata.namespace, default: []].insert(cluster.metadata.name) }
+        for cluster in all where !cluster.isDrill && cluster.metadata.deletionTimestamp == nil {
+            let (namespace, name): (String, String) = (cluster.metadata.namespace, cluster.metadata.name)
+            let homes: String = "\(data)/members/\(namespace)/\(name)/\(cluster.status.incarnation)"
+            let present: [String] = cluster.hostedMembers.map(\.name).filter {
+                (try? MemberDirectory("\(homes)/\($0)"))?.holdsData ?? false
+            }
+            let way: ClusterReturn = ClusterReturn(
+                of: cluster, present: Set(present),
+                newest: backups[[namespace, name, cluster.acceptedIncarnation]]?.max { $0.isOlder(than: $1) },
+                taken: &names[namespace, default: []])
+            clusters.append((cluster.metadata, way))
+        }
+        for path in Set(good.compactMap(\.status.storage?.path)).sorted() where !File.isDirectory(path) {
+            notes.append("Backups were in \(path), which this machine lacks. Mount or copy it before you restore.")
+        }
+        let releases: [String] = try await store.readable(EtcdRelease.self).objects.map(\.metadata.name)
+        if !releases.isEmpty, !File.isDirectory("\(data)/releases") {
+            notes.append(
+                "The backup has no archives of etcd. Add them again with \"lodestone etcd add\": "
+                    + releases.joined(separator: ", "))
+        }
+        if header.isShared {
+            notes.append(
+                "The records were in etcd, and are in a file now. For several controllers, run \"lodestone store move "
+                    + "--to etcd\" with an empty etcd or another --store-prefix.")
+        }
+    }
+
+    /// The options of a controller without those for the place of its records and keys, each of which has a value.
+    private static func portable(_ arguments: [String]) -> [String] {
+        let names: [String] = (["data-dir", "secrets-key-file"] + StoreChoice.options.map(\.name)).map { "--\($0)" }
+        return zip([""] + arguments, arguments).filter { former, word in
+            !names.contains(former) && !names.contains(String(word.prefix { $0 != "=" }))
+        }.map(\.1)
+    }
+
+    var lines: [String] {
+        var lines: [String] = ["", "Start the controller. With the options of the former one:", "  \(start.line)"]
+        for (state, title) in [(ClusterReturn.State.takenOver, "It takes over"), (.lost, "Bring back")] {
+            if clusters.contains(where: { $0.way.state == state }) { lines += ["", "\(title) these clusters:"] }
+            for (metadata, way) in clusters where way.state == state {
+                lines.append("  \(metadata.namespace)/\(metadata.name): \(way.message)")
+                lines += way.commands.map { "    \($0.line)\($0 == way.commands.last ? "" : " &&")" }
+            }
+        }
+        if !held.isEmpty {
+            lines += ["", "These records are held. Release each one only if its work did not end after the backup:"]
+            lines += held.map { "  \($0.release.line)   # \($0.reason)" }
+        }
+        return lines + (notes.isEmpty ? [] : [""] + notes)
+    }
+
+    var document: Value {
+        let items: [Value] = clusters.map { metadata, way in
+            [
+                "namespace": .string(metadata.namespace), "name": .string(metadata.name),
+                "state": .string(way.state.rawValue), "commands": way.commands.map(\.line).encoded,
+            ]
+        }
+        return [
+            "start": .string(start.line), "clusters": items.encoded, "held": held.map(\.release.line).encoded,
+            "notes": notes.encoded,
+        ]
+    }
+}

@@ -1,0 +1,37 @@
+import API
+import Archive
+import Crypto
+import Model
+import Store
+import Synchronization
+
+/// The storage of the controller's own backups. It is opened at its first use, and again after each error.
+final class SelfBackupStorage: Sendable {
+    private let open: @Sendable () throws -> any BackupStorage
+    private let secret: [UInt8]
+    private let opened: Mutex<(any BackupStorage)?> = Mutex(nil)
+
+    init(secret: [UInt8], open: @escaping @Sendable () throws -> any BackupStorage) {
+        (self.secret, self.open) = (secret, open)
+    }
+
+    /// The secret of ``ControllerSignals``, which all controllers of a fleet and their successors have.
+    ///
+    /// The namespace is created with the store, so a controller that has lost only its records gets another secret.
+    static func secret(of store: RecordStore, _ credentials: APICredentials) async throws -> [UInt8] {
+        let record: Record = try await store.get(RecordID(Namespace.kind, namespace: "", name: "default"))
+        let key: String = credentials.authority.privateKeyPEM.filter { !$0.isWhitespace }
+        return HMACSHA256.code(of: try record.decoded(as: Namespace.self).metadata.uid, key: Array(key.utf8))
+    }
+
+    func use(_ body: (SelfBackupArchive, ControllerSignals) async throws -> Void) async throws {
+        let storage: any BackupStorage = try opened.withLock({ $0 }) ?? open()
+        opened.withLock { $0 = storage }
+        do {
+            try await body(SelfBackupArchive(in: storage), ControllerSignals(in: storage, secret: secret))
+        } catch {
+            opened.withLock { $0 = nil }
+            throw error
+        }
+    }
+}

@@ -1,0 +1,76 @@
+import Model
+import Plans
+import Testing
+
+struct SelfBackupPlanTests {
+    private let start = Timestamp(secondsSinceEpoch: 1_800_000_000)
+
+    private func cluster(on hosts: [String]) -> EtcdCluster {
+        var cluster = EtcdCluster()
+        cluster.metadata = ObjectMeta(name: "orders", namespace: "shop")
+        cluster.metadata.finalizers = [EtcdCluster.finalizer]
+        cluster.spec.backup = BackupPolicy()
+        (cluster.status.incarnation, cluster.status.clusterID) = ("one", "c1")
+        cluster.status.members = hosts.enumerated().map { number, host in
+            var member = MemberStatus()
+            (member.name, member.host, member.peerURL) = ("orders-\(number)", host, "http://127.0.0.1:1")
+            return member
+        }
+        return cluster
+    }
+
+    @Test("A backup is due at the start, after its interval, after a change, and after a failure")
+    func due() {
+        var plan = SelfBackupSchedule(interval: .seconds(900), location: "/b", start: start)
+        #expect(plan.isDue([], at: start))
+        plan.succeed(["a"], at: start)
+        #expect([-1, 0, 899, 900].map { plan.isDue(["a"], at: start + .seconds($0)) } == [true, false, false, true])
+        #expect(plan.isDue(["b"], at: start))
+        plan.fail("full", at: start)
+        #expect(plan.isDue(["a"], at: start))
+    }
+
+    @Test("A backup that fails or never ends has a finding")
+    func findings() {
+        var plan = SelfBackupSchedule(interval: .seconds(900), location: "/b", start: start)
+        func code(after seconds: Int) -> FindingCode? { plan.finding(at: start + .seconds(seconds))?.code }
+        #expect(code(after: 300) == nil && code(after: 301) == .selfBackupOverdue)
+        plan.fail("full", at: start)
+        #expect(code(after: 0) == .selfBackupFailing)
+        plan.succeed([], at: start)
+        #expect(code(after: 1200) == nil && code(after: 1201) == .selfBackupOverdue)
+    }
+
+    @Test(
+        "The members that are left decide how a cluster returns",
+        arguments: [
+            ("local a b", false, ""), ("local", true, ""), ("local local a", false, "lodestone recover orders -n shop"),
+            ("local", false, "lodestone restore orders-restored2 --source-cluster orders --latest -n shop"),
+        ])
+    func way(hosts: String, hasData: Bool, command: String) {
+        var taken: Set = ["orders", "orders-restored"]
+        let way = ClusterReturn(
+            of: cluster(on: hosts.split(separator: " ").map(String.init)), present: hasData ? ["orders-0"] : [],
+            newest: nil, taken: &taken)
+        #expect((way.commands.first?.line ?? "") == command)
+        #expect(way.state == (command.isEmpty ? .takenOver : .lost))
+    }
+
+    @Test("Work that may have ended after the backup is held")
+    func held() {
+        var record = cluster(on: ["a"])
+        #expect(UnfinishedWork.of(record) == nil)
+        record.status.clusterID = ""
+        #expect(UnfinishedWork.of(record) == "it was being created")
+        record.spec.restore = ClusterRestore()
+        #expect(UnfinishedWork.of(record) == "it was being restored")
+
+        var (migration, gateway) = (EtcdMigration(), EtcdGateway())
+        (migration.spec.sourceRef.name, gateway.spec.clusterRef.name) = ("orders", "orders")
+        #expect(UnfinishedWork.of(migration) != nil && UnfinishedWork.of(gateway, among: [migration]) != nil)
+        migration.status.phase = .completed
+        #expect(UnfinishedWork.of(migration) == nil && UnfinishedWork.of(gateway, among: [migration]) == nil)
+        migration.spec.cutover.source = .removed
+        #expect(UnfinishedWork.of(migration) != nil)
+    }
+}
