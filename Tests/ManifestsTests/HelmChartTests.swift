@@ -88,6 +88,21 @@ struct HelmChartTests {
         #expect(alone["ServiceAccount"]?["automountServiceAccountToken"] == false)
     }
 
+    @Test("The controller and its restore get the same storage and key", arguments: programs)
+    func selfBackup(helm: String) async throws {
+        let pod = try pod(
+            in: try await objects(
+                helm, "selfBackup.location=s3://b/p,selfBackup.keySecretName=key,selfBackup.restore=true",
+                "selfBackup.storageArgs={--s3-endpoint=https://s3.example}"))
+        let (controller, restore) = (pod["containers"]?.array?.first, pod["initContainers"]?.array?.first)
+        let (key, endpoint) = ("key-file=/run/self-backup/keys.yaml", "--s3-endpoint=https://s3.example")
+        #expect(texts(controller?["args"]).suffix(3) == ["--self-backup=s3://b/p", "--self-backup-\(key)", endpoint])
+        #expect(texts(restore?["command"]).suffix(3) == ["--from=s3://b/p", "--\(key)", endpoint])
+        for list in [pod["volumes"], controller?["volumeMounts"], restore?["volumeMounts"]] {
+            #expect(list?.array?.contains { $0["name"] == "self-backup" } == true)
+        }
+    }
+
     @Test("Several controllers share keys and records, in restricted containers", arguments: programs)
     func controllers(helm: String) async throws {
         let release = try await objects(

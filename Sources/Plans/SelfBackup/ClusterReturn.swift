@@ -44,7 +44,9 @@ package struct ClusterReturn: Equatable, Sendable {
             var (new, number): (String, Int) = (start, 2)
             while !taken.insert(new).inserted { (new, number) = ("\(start)\(number)", number + 1) }
             (state, message) = (.lost, "all members were on the lost machine; run")
-            commands = [metadata.command("restore \(new) \(source)"), metadata.command("delete ec \(name) --unprotect")]
+            commands = [
+                metadata.command("restore \(new) \(source)"), metadata.command("delete ec \(name) --unprotect"),
+            ]
         } else {
             (state, message, commands) = (.lost, "all members were on the lost machine, and no backup is known", [])
         }

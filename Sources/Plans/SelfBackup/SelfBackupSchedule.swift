@@ -26,7 +26,8 @@ package struct SelfBackupSchedule: Sendable {
             "\($0.metadata.uid) \($0.metadata.generation ?? 0) \($0.status.clusterID) \($0.acceptedIncarnation) "
                 + (UnfinishedWork.of($0) ?? "")
         }
-        return ofClusters + migrations.map { "\($0.metadata.uid) \($0.metadata.generation ?? 0) \($0.status.phase.isOver)" }
+        return ofClusters
+            + migrations.map { "\($0.metadata.uid) \($0.metadata.generation ?? 0) \($0.status.phase.isOver)" }
     }
 
     package func isDue(_ outline: [String], at now: Timestamp) -> Bool {
@@ -52,7 +53,8 @@ package struct SelfBackupSchedule: Sendable {
         if let failure {
             finding = Finding(
                 .selfBackupFailing, .warning, "the controller cannot back itself up, and \(last): \(failure.message)",
-                remedy: "Correct the storage or the options --self-backup and --self-backup-key-file of the controller. "
+                remedy:
+                    "Correct the storage or the options --self-backup and --self-backup-key-file of the controller. "
                     + "The controller retries every \(pause.goText).")
         } else if now > limit {
             finding = Finding(

@@ -37,7 +37,8 @@ final class SelfBackupKeeper: Component {
         let secret: [UInt8] = try await SelfBackupStorage.secret(of: basis.store, credentials)
         let storage: SelfBackupStorage = SelfBackupStorage(secret: secret) {
             var access: LocationOptions = options.access
-            let grants: StorageGrants = service.command.storages.grants(environment: service.session.environment, engine: basis.engine)
+            let grants: StorageGrants = service.command.storages.grants(
+                environment: service.session.environment, engine: basis.engine)
             (access.rcloneConfiguration, access.encryptions) = (grants.rcloneConfiguration, grants.encryptions)
             return try access.storage(
                 at: options.location, scratch: basis.data + "/scratch/self-staging", basis.engine, in: service.session)

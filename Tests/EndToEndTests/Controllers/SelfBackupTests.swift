@@ -79,7 +79,9 @@ struct SelfBackupTests {
             try await waitForFinding("RecordHeld", fixture, isPresent: false)
             #expect(try await fixture.call(["annotate", "ec", "far", "lodestone.dev/held=x"]).status == 1)
 
-            let former = ["controller", "--data-dir", site.file("former"), "--listen", "127.0.0.1:\(try FreePort.next())"]
+            let former = [
+                "controller", "--data-dir", site.file("former"), "--listen", "127.0.0.1:\(try FreePort.next())",
+            ]
             for arguments in [former + options, former] {
                 let returned = try await fixture.lodestone(all: arguments)
                 #expect(returned.status == 1 && returned.errors.contains("runs the fleet now"), "\(returned.errors)")
@@ -91,7 +93,8 @@ struct SelfBackupTests {
     func sharedRecords() async throws {
         try await withRealEtcd { etcd in
             let endpoints = ["--store-endpoints", etcd.endpoints.joined(separator: ",")]
-            try await ControllerFixture.run(extraArguments: options + endpoints + ["--store", "etcd", "--name", "one"]) {
+            try await ControllerFixture.run(extraArguments: options + endpoints + ["--store", "etcd", "--name", "one"])
+            {
                 fixture, controller in
                 try await fixture.apply("{apiVersion: v1, kind: Secret, metadata: {name: lock}, data: {key: c2VjcmV0}}")
                 try await backUp(fixture)

@@ -18,11 +18,11 @@ mv() {
 }
 
 # Stands for systemd, with the controller as its only service.
-systemctl() { # start|stop|restart lodestone
+systemctl() { # start|stop|restart lodestone [OPTION...]
     [ "$2" = lodestone ]
     [ "$1" = start ] || stop controller TERM
     if [ "$1" != stop ]; then
-        "$program" controller --data-dir /var/lib/lodestone --etcd-dir "$scratch/etcd" --upgrade-watch 1s \
+        "$program" controller --data-dir /var/lib/lodestone --etcd-dir "$scratch/etcd" --upgrade-watch 1s "${@:3}" \
             >>"$scratch/controller.log" 2>&1 &
         echo "$!" >"$scratch/controller.pid"
     fi
@@ -179,7 +179,10 @@ before_slow_read_etcd_s_logs() { install -D "$scratch/etcd.log" /var/log/pods/ku
 
 after_slow_write_an_archive_for_a_ticket() { shows index.txt tar -tf orders-*.tar.gz; }
 
-after_running_back_up_the_controller() { shows ok sqlite3 /var/backups/lodestone/store.db 'PRAGMA integrity_check'; }
+before_running_check_the_backup() {
+    systemctl restart lodestone --self-backup /var/backups/lodestone --self-backup-key-file "$HOME/keys.yaml"
+    eventually compgen -G '/var/backups/lodestone/_controller/backups/*.sealed'
+}
 
 after_running_change_the_key_of_secrets() {
     lodestone wait --for ready --timeout 2m

@@ -53,6 +53,13 @@ backups:
   s3Buckets: []                 # buckets that all clusters may use with the credentials below
   s3SecretName: ""              # a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY
 
+# Encrypted backups of the controller's own records and keys. S3 uses backups.s3SecretName or extraEnv.
+selfBackup:
+  location: ""                  # such as s3://BUCKET/PREFIX, or /var/backups/lodestone with backups.claimName
+  keySecretName: ""             # a Secret with the output of `lodestone backup key new` under the key "keys.yaml"
+  storageArgs: []               # such as [--s3-endpoint=https://s3.example]; interval and retention go into extraArgs
+  restore: false                # whether a controller with an empty claim is restored from the newest backup
+
 service:
   type: ClusterIP
   port: 7420

@@ -12,6 +12,40 @@ resources: {{ toJson .Values.setupResources }}
 terminationMessagePolicy: FallbackToLogsOnError
 {{- end }}
 
+{{- define "lodestone.restoreContainer" -}}
+{{- if .Values.store.endpoints }}
+{{- fail "selfBackup.restore: the restored records are a file on the claim; remove store.endpoints" }}
+{{- end -}}
+- name: restore
+  image: {{ include "lodestone.image" . | quote }}
+  command:
+  - /bin/sh
+  - -euc
+  - '[ -e "$0/store.db" ] && [ ! -e "$0/restore.incomplete" ] || exec lodestone controller restore --data-dir "$0" "$@"'
+  - /var/lib/lodestone/data
+  - {{ print "--from=" (required "selfBackup.restore needs selfBackup.location" .Values.selfBackup.location) | quote }}
+  - --key-file=/run/self-backup/keys.yaml
+  {{- range .Values.selfBackup.storageArgs }}
+  - {{ quote . }}
+  {{- end }}
+  env: {{ toJson .Values.extraEnv }}
+  {{- with .Values.backups.s3SecretName }}
+  envFrom:
+  - secretRef: {name: {{ quote . }}}
+  {{- end }}
+  volumeMounts:
+  - {name: data, mountPath: /var/lib/lodestone}
+  - {name: tmp, mountPath: /tmp}
+  - {name: self-backup, mountPath: /run/self-backup, readOnly: true}
+  {{- if .Values.backups.claimName }}
+  - {name: backups, mountPath: /var/backups/lodestone}
+  {{- end }}
+  {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 2 }}{{ end }}
+  resources: {{ toJson .Values.resources }}
+  terminationMessagePolicy: FallbackToLogsOnError
+  {{- include "lodestone.restricted" . | nindent 2 }}
+{{- end }}
+
 {{- define "lodestone.initContainers" -}}
 - name: prepare
   image: {{ include "lodestone.image" . | quote }}
@@ -83,6 +117,13 @@ terminationMessagePolicy: FallbackToLogsOnError
 {{- range .Values.backups.s3Buckets }}
 - {{ print "--s3-bucket=" . | quote }}
 {{- end }}
+{{- if (.Values.selfBackup).location }}
+- {{ print "--self-backup=" .Values.selfBackup.location | quote }}
+- --self-backup-key-file=/run/self-backup/keys.yaml
+{{- range .Values.selfBackup.storageArgs }}
+- {{ quote . }}
+{{- end }}
+{{- end }}
 {{- with .Values.store }}
 {{- if .endpoints }}
 - --store=etcd
@@ -145,6 +186,9 @@ terminationMessagePolicy: FallbackToLogsOnError
   {{- end }}
   {{- if .Values.backups.claimName }}
   - {name: backups, mountPath: /var/backups/lodestone}
+  {{- end }}
+  {{- if (.Values.selfBackup).location }}
+  - {name: self-backup, mountPath: /run/self-backup, readOnly: true}
   {{- end }}
   {{- if .Values.store.tlsSecretName }}
   - {name: store-tls, mountPath: /run/store-tls, readOnly: true}

@@ -42,7 +42,9 @@ spec:
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
-      initContainers: {{- include "lodestone.initContainers" . | nindent 6 }}
+      initContainers:
+      {{- if (.Values.selfBackup).restore }}{{ include "lodestone.restoreContainer" . | nindent 6 }}{{ end }}
+      {{- include "lodestone.initContainers" . | nindent 6 }}
       containers:
       {{- include "lodestone.controller" . | nindent 6 }}
       {{- if .Values.pool.create }}{{ include "lodestone.poolContainer" . | nindent 6 }}{{ end }}
@@ -59,6 +61,10 @@ spec:
       {{- end }}
       {{- with .Values.backups.claimName }}
       - {name: backups, persistentVolumeClaim: {claimName: {{ quote . }}}}
+      {{- end }}
+      {{- if (.Values.selfBackup).location }}
+      {{- $secret := required "selfBackup.location needs selfBackup.keySecretName" .Values.selfBackup.keySecretName }}
+      - {name: self-backup, secret: {secretName: {{ quote $secret }}, defaultMode: 288}}
       {{- end }}
       {{- with .Values.store.tlsSecretName }}
       - {name: store-tls, secret: {secretName: {{ quote . }}, defaultMode: 288}}
