@@ -52,7 +52,9 @@ package struct ClusterReturn: Equatable, Sendable {
         }
     }
 
-    /// The options of `restore`. Unlike `recover`, `--latest` also finds the backups that are newer than the records.
+    /// The options of `restore`.
+    ///
+    /// Unlike `recover`, `--latest` also finds the backups that are newer than the records.
     private static func source(of cluster: EtcdCluster, _ newest: EtcdBackup?) -> [String]? {
         let size: [String] = cluster.spec.size == 1 ? ["--size", "1"] : []
         if cluster.spec.backup != nil { return ["--source-cluster", cluster.metadata.name, "--latest"] + size }

@@ -14,7 +14,9 @@ import Telemetry
 import Threads
 import Transport
 
-/// Backs up the records, their keys and the credentials of the API. Of several controllers, the leader runs it.
+/// Backs up the records, their keys and the credentials of the API.
+///
+/// Of several controllers, the leader runs it.
 final class SelfBackupKeeper: Component {
     let name: String = "self-backup"
     let successors: SuccessorWatch

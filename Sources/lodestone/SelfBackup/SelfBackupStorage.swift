@@ -5,7 +5,9 @@ import Model
 import Store
 import Synchronization
 
-/// The storage of the controller's own backups. It is opened at its first use, and again after each error.
+/// The storage of the controller's own backups.
+///
+/// It is opened at its first use, and again after each error.
 final class SelfBackupStorage: Sendable {
     private let open: @Sendable () throws -> any BackupStorage
     private let secret: [UInt8]

@@ -2,7 +2,9 @@ import Crypto
 package import Model
 import Threads
 
-/// The backups of a controller in a storage. All functions throw `ArchiveError`.
+/// The backups of a controller in a storage.
+///
+/// All functions throw `ArchiveError`.
 ///
 /// A backup is one compressed and encrypted object, so it is whole or missing: a ``SelfBackupHeader`` on one line, and
 /// then the database with the records. See docs/backup-format.md.
