@@ -13,7 +13,7 @@ package struct ClusterReturn: Equatable, Sendable {
 
     package let state: State
     package let message: String
-    /// The commands that bring the cluster back if it is lost.
+    /// The commands that restore the cluster if it is lost.
     package let commands: [ShellCommand]
 
     /// Judges a restored record.

@@ -25,7 +25,7 @@ struct ControllerRestoreCommand: Command {
     static let discussion: String = """
         The command needs only the location and the keys that the controller had in --self-backup and
         --self-backup-key-file. It writes the records, the keys of Secrets, the certificate authority and the admin
-        token into the data directory. It then prints how to start the controller and how to bring back lost clusters.
+        token into the data directory. It then prints how to start the controller and how to restore lost clusters.
         If it is interrupted, run it again.
 
         The command fails if the former controller still runs. It asks at its address and through the storage, which

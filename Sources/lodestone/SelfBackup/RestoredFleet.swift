@@ -66,7 +66,7 @@ struct RestoredFleet {
 
     var lines: [String] {
         var lines: [String] = ["", "Start the controller. With the options of the former one:", "  \(start.line)"]
-        for (state, title) in [(ClusterReturn.State.takenOver, "It takes over"), (.lost, "Bring back")] {
+        for (state, title) in [(ClusterReturn.State.takenOver, "It takes over"), (.lost, "Restore")] {
             if clusters.contains(where: { $0.way.state == state }) { lines += ["", "\(title) these clusters:"] }
             for (metadata, way) in clusters where way.state == state {
                 lines.append("  \(metadata.namespace)/\(metadata.name): \(way.message)")

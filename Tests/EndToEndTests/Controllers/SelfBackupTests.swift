@@ -30,7 +30,7 @@ struct SelfBackupTests {
         }
     }
 
-    @Test("A restored controller takes over running members, brings back lost ones, and stops its predecessor")
+    @Test("A restored controller takes over running members, restores lost ones, and stops its predecessor")
     func lostMachine() async throws {
         try await ControllerFixture.run(extraArguments: options) { fixture, controller in
             let policy = "  backup: {interval: 24h, storage: {path: \(site.path)}}"
