@@ -26,6 +26,25 @@ public struct Decoding: Sendable {
         problem(.invalid, "must be \(expected), not \(found.typeName)")
     }
 
+    /// Inserts a problem for each name of the present object that is no field, before the problems of its fields.
+    mutating func reject(unknown names: [String], known: [String], at place: Int) {
+        guard !ignoresUnknownFields else { return }
+        var found: [FieldProblem] = []
+        for name in names where !known.contains(name) {
+            // Suggestions take time, and a user does not read more of them than this.
+            let message: String = place + found.count < 100 ? Self.unknown(name, among: known) : "unknown field"
+            found.append(within(name) { FieldProblem($0.path, .unknown, message) })
+        }
+        problems.insert(contentsOf: found, at: place)
+    }
+
+    private static func unknown(_ name: String, among known: [String]) -> String {
+        if let closest = closestWord(to: name, among: known) {
+            return "unknown field \"\(name)\"; did you mean \"\(closest)\"?"
+        }
+        return "unknown field \"\(name)\"; use one of \(known.joined(separator: ", "))"
+    }
+
     /// Decodes a member of the present object.
     public mutating func within<Result>(_ member: String, _ body: (inout Decoding) -> Result) -> Result {
         path.steps.append(.member(member))

@@ -90,6 +90,7 @@ extension Array: FieldValue where Element: FieldValue {
             return nil
         }
         var result: [Element] = []
+        result.reserveCapacity(elements.count)
         for (index, element) in elements.enumerated() {
             if let decoded = decoding.within(index, { Element.decode(element, &$0) }) { result.append(decoded) }
         }

@@ -32,19 +32,20 @@ extension Structure {
             return nil
         }
         let before = decoding.problems.count
-        let fields = Self.fields
-        for key in members.keys where !decoding.ignoresUnknownFields && !fields.contains(where: { $0.name == key }) {
-            // Suggestions take time, and a user does not read more of them than this.
-            let isHelped = decoding.problems.count < 100
-            decoding.within(key) {
-                $0.problem(
-                    .unknown, isHelped ? Self.unknownMessage(key, among: fields.map(\.name)) : "unknown field")
+        var result: Self = Self()
+        var unread: Int = members.count
+        // Documents that Lodestone wrote have the order of the fields.
+        var next: Int = 0
+        for field in Self.fields {
+            let isNext: Bool = next < members.count && members.keys[next] == field.name
+            guard let place = isNext ? next : unread > 0 ? members.keys.firstIndex(of: field.name) : nil else {
+                if field.isRequired { field.decode(nil, &result, &decoding) }
+                continue
             }
+            (next, unread) = (place + 1, unread - 1)
+            field.decode(members.values[place], &result, &decoding)
         }
-        var result = Self()
-        for field in fields {
-            field.decode(members[field.name], &result, &decoding)
-        }
+        if unread > 0 { decoding.reject(unknown: members.keys, known: Self.fields.map(\.name), at: before) }
         return decoding.problems.count == before ? result : nil
     }
 
@@ -52,19 +53,15 @@ extension Structure {
     @_semantics("optimize.sil.specialize.generic.never")
     public var encoded: Value {
         let fields = Self.fields
-        var members: [(key: String, value: Value)] = []
-        members.reserveCapacity(fields.count)
+        var (keys, values): ([String], [Value]) = ([], [])
+        keys.reserveCapacity(fields.count)
+        values.reserveCapacity(fields.count)
         for field in fields {
-            if let value = field.encode(self) { members.append((field.name, value)) }
+            guard let value = field.encode(self) else { continue }
+            keys.append(field.name)
+            values.append(value)
         }
-        return .object(Value.Members(exactly: members))
-    }
-
-    private static func unknownMessage(_ name: String, among known: [String]) -> String {
-        if let closest = closestWord(to: name, among: known) {
-            return "unknown field \"\(name)\"; did you mean \"\(closest)\"?"
-        }
-        return "unknown field \"\(name)\"; use one of \(known.joined(separator: ", "))"
+        return .object(Value.Members(keys: keys, values: values))
     }
 }
 
@@ -124,7 +121,7 @@ extension Rule where Content: RangeReplaceableCollection, Content.Element: Field
 }
 
 /// One field of a structure: its name, description and schema, and how it is decoded and encoded.
-public struct Field<Root: Sendable>: Sendable {
+public final class Field<Root: Sendable>: Sendable {
     public let name: String
     public let description: String
     public let schema: Schema
@@ -134,23 +131,25 @@ public struct Field<Root: Sendable>: Sendable {
 
     /// Creates a field that always has a value: the structure's default if it is not given.
     @_semantics("optimize.sil.specialize.generic.never")
-    public init<Content: FieldValue>(
+    public convenience init<Content: FieldValue>(
         _ name: String, _ keyPath: any WritableKeyPath<Root, Content> & Sendable, _ description: String,
         required: Bool = false, _ rules: Rule<Content>...
     ) {
-        self.init(name, description, required, rules, { $0[keyPath: keyPath].encoded }) { $0[keyPath: keyPath] = $1 }
+        let place: FieldPlace<Root, Content> = FieldPlace(keyPath)
+        self.init(name, description, required, rules, { place.read(in: $0) { $0.encoded } }) { place.write($1, in: &$0) }
     }
 
     /// Creates a field that may have no value.
     ///
     /// With `keepsEmpty`, an empty value is stored, because it does not mean the same as no value.
     @_semantics("optimize.sil.specialize.generic.never")
-    public init<Content: FieldValue>(
+    public convenience init<Content: FieldValue>(
         _ name: String, _ keyPath: any WritableKeyPath<Root, Content?> & Sendable, _ description: String,
         required: Bool = false, keepsEmpty: Bool = false, _ rules: Rule<Content>...
     ) {
-        self.init(name, description, required, keepsEmpty: keepsEmpty, rules, { $0[keyPath: keyPath]?.encoded }) {
-            $0[keyPath: keyPath] = $1
+        let place: FieldPlace<Root, Content?> = FieldPlace(keyPath)
+        self.init(name, description, required, keepsEmpty: keepsEmpty, rules, { place.read(in: $0) { $0?.encoded } }) {
+            place.write($1, in: &$0)
         }
     }
 
@@ -174,7 +173,7 @@ public struct Field<Root: Sendable>: Sendable {
             return value
         }
         decode = { value, root, decoding in
-            guard let value, value != .null else {
+            guard let value, !value.isNull else {
                 if required { decoding.within(name) { $0.problem(.required, "must be given: \(description)") } }
                 return
             }

@@ -105,6 +105,8 @@ public struct FindingCode: OpenName {
 
     /// The controller has not updated the status of a cluster for too long.
     public static let statusStale: FindingCode = "StatusStale"
+    /// The controller has more work than it can do in time.
+    public static let controllerBehind: FindingCode = "ControllerBehind"
     /// An inspection is overdue.
     public static let inspectionStale: FindingCode = "InspectionStale"
     /// The cluster could not be created or restored.

@@ -45,8 +45,10 @@ public struct HealthObservation: Sendable, Equatable {
     /// It is the ID that the record expects if a member belongs to that cluster, or may belong to it because it does
     /// not answer. It is another ID only if every voting member belongs to that other cluster.
     public var clusterID: ClusterID? {
-        let found = clusterIDs
-        if let expectedClusterID, found.contains(expectedClusterID) { return expectedClusterID }
+        if let expectedClusterID, members.contains(where: { $0.status.answer?.answer.clusterID == expectedClusterID }) {
+            return expectedClusterID
+        }
+        let found: Set<ClusterID> = clusterIDs
         let allAnswer = members.allSatisfy { $0.isLearner || $0.status.answer != nil }
         if let only = found.first, found.count == 1, expectedClusterID == nil || allAnswer { return only }
         return expectedClusterID
@@ -68,7 +70,7 @@ public struct HealthObservation: Sendable, Equatable {
     ///
     /// Such a member serves other data, and its answers do not prove a quorum of this cluster.
     public func isForeign(_ member: MemberHealth) -> Bool {
-        guard let clusterID, let own = member.status.answer?.answer.clusterID else { return false }
+        guard let own = member.status.answer?.answer.clusterID, let clusterID else { return false }
         return own != clusterID
     }
 }

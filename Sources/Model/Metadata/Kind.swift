@@ -1,5 +1,7 @@
 /// A kind of record: its API group, version and names.
-public struct Kind: Sendable, Hashable, CustomStringConvertible {
+///
+/// It is a class because each ID of a record has one, and IDs are copied all the time.
+public final class Kind: Sendable, Hashable, CustomStringConvertible {
     /// The API group; empty for the core kinds.
     public let group: String
     /// The API version.
@@ -22,7 +24,7 @@ public struct Kind: Sendable, Hashable, CustomStringConvertible {
     public let reportsReady: Bool
 
     /// Creates a kind of Lodestone's own group.
-    public init(_ name: String, plural: String, shortNames: [String], reportsReady: Bool = false) {
+    public convenience init(_ name: String, plural: String, shortNames: [String], reportsReady: Bool = false) {
         self.init(
             group: Kind.lodestoneGroup, version: "v1alpha1", name: name, plural: plural, shortNames: shortNames,
             categories: ["all", "etcd"], isNamespaced: true, hasStatus: true, reportsReady: reportsReady)
@@ -56,4 +58,10 @@ public struct Kind: Sendable, Hashable, CustomStringConvertible {
     public var qualifiedPlural: String { group.isEmpty ? plural : "\(plural).\(group)" }
 
     public var description: String { name }
+
+    public static func == (left: Kind, right: Kind) -> Bool {
+        left === right || left.name == right.name && left.group == right.group && left.version == right.version
+    }
+
+    public func hash(into hasher: inout Hasher) { hasher.combine(name) }
 }

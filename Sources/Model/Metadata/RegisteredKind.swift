@@ -157,12 +157,17 @@ extension ObjectMeta {
     /// Whether a name is a DNS subdomain (RFC 1123).
     package static func isSubdomain(_ name: String) -> Bool {
         guard (1...253).contains(name.utf8.count) else { return false }
-        return name.split(separator: ".", omittingEmptySubsequences: false).allSatisfy { part in
-            let isPlain = part.utf8.allSatisfy { byte in
-                (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte)
-                    || (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte) || byte == UInt8(ascii: "-")
+        var last: UInt8 = UInt8(ascii: ".")
+        var endsLabel: Bool { last != UInt8(ascii: ".") && last != UInt8(ascii: "-") }
+        for byte in name.utf8 {
+            switch byte {
+            case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "0")...UInt8(ascii: "9"): break
+            case UInt8(ascii: "-") where last != UInt8(ascii: "."): break
+            case UInt8(ascii: ".") where endsLabel: break
+            default: return false
             }
-            return isPlain && !part.isEmpty && !part.hasPrefix("-") && !part.hasSuffix("-")
+            last = byte
         }
+        return endsLabel
     }
 }

@@ -14,6 +14,14 @@ extension Duration {
             self = .zero
             return
         }
+        // Most durations in records are whole seconds or minutes.
+        if let unit = text.utf8.last, unit == UInt8(ascii: "s") || unit == UInt8(ascii: "m"), (2...5).contains(text.utf8.count),
+            text.utf8.dropLast().allSatisfy((UInt8(ascii: "0")...UInt8(ascii: "9")).contains)
+        {
+            let count: Int = text.utf8.dropLast().reduce(0) { $0 * 10 + Int($1 - UInt8(ascii: "0")) }
+            self = .seconds(unit == UInt8(ascii: "m") ? count * 60 : count)
+            return
+        }
         while !rest.isEmpty {
             let digits = rest.prefix { $0.isASCII && ($0.isNumber || $0 == ".") }
             rest = rest.dropFirst(digits.count)

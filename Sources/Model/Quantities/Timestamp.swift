@@ -55,17 +55,27 @@ public struct Timestamp: Sendable, Hashable, Comparable, CustomStringConvertible
     /// The time with 0 to 9 fractional digits.
     public func text(fractionDigits: Int) -> String {
         let date = CivilDate(secondsSinceEpoch: secondsSinceEpoch)
-        func padded(_ number: Int64, _ width: Int = 2) -> String {
-            let digits = String(number)
-            return String(repeating: "0", count: max(0, width - digits.count)) + digits
+        var text: [UInt8] = []
+        text.reserveCapacity(32)
+        func add(_ number: Int64, _ width: Int, then sign: Unicode.Scalar) {
+            text.append(contentsOf: repeatElement(UInt8(ascii: sign), count: width + 1))
+            var rest: Int64 = number
+            for place in 2...width + 1 {
+                text[text.count - place] = UInt8(ascii: "0") + UInt8(rest % 10)
+                rest /= 10
+            }
         }
-        var text = "\(padded(date.year, 4))-\(padded(date.month))-\(padded(date.day))T"
-        text += "\(padded(date.hour)):\(padded(date.minute)):\(padded(date.second))"
+        add(date.year, 4, then: "-")
+        add(date.month, 2, then: "-")
+        add(date.day, 2, then: "T")
+        add(date.hour, 2, then: ":")
+        add(date.minute, 2, then: ":")
+        add(date.second, 2, then: fractionDigits > 0 ? "." : "Z")
         if fractionDigits > 0 {
-            let nanoseconds = nanosecondsSinceEpoch - secondsSinceEpoch * 1_000_000_000
-            text += "." + padded(nanoseconds, 9).prefix(fractionDigits)
+            add(nanosecondsSinceEpoch - secondsSinceEpoch * 1_000_000_000, 9, then: "Z")
+            text.removeSubrange(20 + min(fractionDigits, 9)..<29)
         }
-        return text + "Z"
+        return String(decoding: text, as: UTF8.self)
     }
 
     /// Parses RFC 3339 with any time zone; nil if the text is invalid, or the time is before 1685 or after 2255.

@@ -96,36 +96,39 @@ struct JSONParser {
     private mutating func object() throws(JSONError) -> Value {
         try descend()
         position += 1
-        var members = Value.Members()
+        var (keys, values): ([String], [Value]) = ([], [])
         var seen: Set<String> = []
         skipSpace()
         if current == UInt8(ascii: "}") {
             position += 1
             depth -= 1
-            return .object(members)
+            return .object(Value.Members())
         }
+        keys.reserveCapacity(6)
+        values.reserveCapacity(6)
         while true {
             skipSpace()
             guard current == UInt8(ascii: "\"") else { throw error("a member name in quotes is expected here") }
             let key = try string()
             // Large objects use a hash set, so that a malicious document does not take quadratic time.
-            if members.count < 16 ? members.keys.contains(key) : seen.contains(key) {
+            if keys.count < 32 ? keys.contains(key) : seen.contains(key) {
                 throw error("the name \"\(key)\" is given twice")
             }
-            if members.count == 15 { seen = Set(members.keys) }
-            if members.count >= 15 { seen.insert(key) }
+            if keys.count == 31 { seen = Set(keys) }
+            if keys.count >= 31 { seen.insert(key) }
             skipSpace()
             guard current == UInt8(ascii: ":") else { throw error("':' is expected here") }
             position += 1
             skipSpace()
-            members.append(key, try value())
+            keys.append(key)
+            values.append(try value())
             skipSpace()
             switch current {
             case UInt8(ascii: ","): position += 1
             case UInt8(ascii: "}"):
                 position += 1
                 depth -= 1
-                return .object(members)
+                return .object(Value.Members(keys: keys, values: values))
             default: throw error("',' or '}' is expected here")
             }
         }
@@ -221,6 +224,8 @@ struct JSONParser {
     }
 
     private func decodeText(_ slice: Slice<UnsafeBufferPointer<UInt8>>) throws(JSONError) -> String {
+        // ASCII is valid, and this form is much faster for short texts.
+        if slice.allSatisfy({ $0 < 0x80 }) { return String(decoding: UnsafeBufferPointer(rebasing: slice), as: UTF8.self) }
         guard let text = String(validating: UnsafeBufferPointer(rebasing: slice), as: UTF8.self) else {
             throw error("a string is not valid UTF-8")
         }

@@ -20,7 +20,8 @@ struct JSONWriter {
         case .object(let members):
             list(members.count, open: "{", close: "}") { writer, index in
                 writer.write(members.keys[index])
-                writer.append(writer.isPretty ? ": " : ":")
+                writer.append(sign: ":")
+                if writer.isPretty { writer.append(sign: " ") }
                 writer.write(members.values[index])
             }
         }
@@ -32,19 +33,19 @@ struct JSONWriter {
     }
 
     private mutating func list(
-        _ count: Int, open: String, close: String, each: (inout JSONWriter, Int) -> Void
+        _ count: Int, open: Unicode.Scalar, close: Unicode.Scalar, each: (inout JSONWriter, Int) -> Void
     ) {
-        append(open)
-        guard count > 0 else { return append(close) }
+        append(sign: open)
+        guard count > 0 else { return append(sign: close) }
         indentation += 1
         for index in 0..<count {
-            if index > 0 { append(",") }
+            if index > 0 { append(sign: ",") }
             newline()
             each(&self, index)
         }
         indentation -= 1
         newline()
-        append(close)
+        append(sign: close)
     }
 
     private mutating func newline() {
@@ -54,8 +55,11 @@ struct JSONWriter {
     }
 
     private mutating func append(_ text: String) {
-        bytes.append(contentsOf: text.utf8)
+        var text: String = text
+        text.withUTF8 { bytes.append(contentsOf: $0) }
     }
+
+    private mutating func append(sign: Unicode.Scalar) { bytes.append(UInt8(ascii: sign)) }
 
     private mutating func write(_ text: String) {
         bytes.append(UInt8(ascii: "\""))

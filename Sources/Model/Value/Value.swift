@@ -38,11 +38,8 @@ extension Value {
             }
         }
 
-        /// Creates an object from members whose names differ, without spare capacity: the store keeps many in memory.
-        init(exactly members: [(key: String, value: Value)]) {
-            keys = members.map(\.key)
-            values = members.map(\.value)
-        }
+        /// Creates an object from names that differ, and as many values.
+        init(keys: [String], values: [Value]) { (self.keys, self.values) = (keys, values) }
 
         public var count: Int { keys.count }
 
@@ -152,7 +149,7 @@ extension Value {
         }
         set {
             var members = Members()
-            if case .object(let old) = self { members = old }
+            if case .object(let old) = exchange(&self, with: .null) { members = old }
             members[key] = newValue
             self = .object(members)
         }
@@ -166,6 +163,10 @@ extension Value {
             value = next
         }
         return value
+    }
+
+    var isNull: Bool {
+        if case .null = self { true } else { false }
     }
 
     /// The text, if this is a string.
