@@ -47,6 +47,29 @@ struct FreshStateTests {
         #expect(try await later.next()?.summary == "added c")
     }
 
+    @Test("A lazy update replaces one that nobody has read, needs its revision, and is stored by the next pass")
+    func lazily() async throws {
+        var store = try await scratch.open()
+        let id = try await store.create(Widget("a")).id
+        let revision = try await store.get(id).revision
+        func add(_ count: Int64, at revision: Int64) -> Bool {
+            store.refresh(id, at: revision, limit: .seconds(600)) { (old: Widget) in
+                var widget = old
+                widget.status.seen += count
+                return widget
+            }
+        }
+        #expect(add(1, at: revision) && add(10, at: revision) && !add(100, at: revision + 1))
+        #expect(try Value(json: try await store.get(id).json)[path: "status", "seen"] == 10)
+        #expect(try await seen(store) == 10 && store.revision == revision)
+        let shown = try await store.get(Widget.self, named: "a", in: "default")
+        _ = try await store.writeBack(shown, since: shown)
+        #expect(!add(100, at: revision))
+        await store.close()
+        store = try await scratch.open()
+        #expect(try await seen(store) == 10)
+    }
+
     @Test("A record's JSON is its document, from the file, from memory and when it is fresh")
     func json() async throws {
         var store = try await scratch.open()

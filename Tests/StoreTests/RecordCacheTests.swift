@@ -75,10 +75,40 @@ struct RecordCacheTests {
     func resetVacancy() {
         let cache = RecordCache()
         let selection = RecordCache.Selection(kind: Widget.kind.tableName, namespace: nil, label: nil)
-        cache.noteVacant(selection, ifStillAt: cache.isVacant(selection).moment)
-        #expect(cache.isVacant(selection).0)
+        let moment = cache.lookup(selection).moment
+        cache.keep([], of: selection, ifStillAt: moment)
+        #expect(cache.lookup(selection).records == [])
         cache.reset()
-        #expect(!cache.isVacant(selection).0)
+        cache.keep([], of: selection, ifStillAt: moment)
+        #expect(cache.lookup(selection).records == nil)
+    }
+
+    @Test("A remembered list follows changes, labels and deletions of its records")
+    func lists() async throws {
+        let store = try await scratch.open()
+        func listed() async throws -> [Widget] { try await store.list(Widget.self, labels: ["of": "a"]) }
+        var second = try await store.create(Widget("b", labels: ["of": "a"]))
+        #expect(try await listed() == [second])
+        let first = try await store.create(Widget("a", labels: ["of": "a"]))
+        #expect(try await listed() == [first, second])
+        second.spec.size += 1
+        second = try await store.update(second)
+        #expect(try await listed() == [first, second])
+        second.metadata.labels = [:]
+        try await store.update(second)
+        #expect(try await listed() == [first])
+        try await store.delete(first)
+        #expect(try await listed() == [])
+    }
+
+    @Test("A list that was read before a record joined it is not remembered")
+    func lateList() {
+        let cache = RecordCache()
+        let selection = RecordCache.Selection(kind: Widget.kind.tableName, namespace: nil, label: nil)
+        let moment = cache.lookup(selection).moment
+        cache.apply([Change(kind: .added, record: record("b", 2), previous: nil)])
+        cache.keep([record("a", 1)], of: selection, ifStillAt: moment)
+        #expect(cache.lookup(selection).records == nil)
     }
 
     @Test("A full cache is emptied, and a closed one stores nothing")

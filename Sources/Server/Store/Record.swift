@@ -12,7 +12,7 @@ public struct Record: RecordSource, Equatable {
     /// The document as clients see it, with `apiVersion` and `kind`.
     public var document: Value { content.document }
 
-    /// The document as JSON on one line, encoded once for all clients that list the record.
+    /// The document as JSON on one line.
     public var json: [UInt8] { content.json }
 
     /// Creates a record state; outside the store only tests do this.
@@ -26,6 +26,9 @@ public struct Record: RecordSource, Equatable {
         revision = base.revision
         content = RecordContent(base.content, withStatusOf: object)
     }
+
+    /// Creates the same state with other content.
+    init(_ base: Record, with content: RecordContent) { (revision, self.content) = (base.revision, content) }
 
     /// Whether both are the same state of the same record with the same content.
     public static func == (left: Record, right: Record) -> Bool {
@@ -46,12 +49,12 @@ public struct Record: RecordSource, Equatable {
         }
     }
 
-    /// The document's `metadata` as JSON, encoded once for all clients that list the record.
+    /// The document's `metadata` as JSON.
     public var metadataJSON: [UInt8] { content.metadata }
 
     /// Whether this state is stored on disk under its revision; false for a fresh status that is only in memory.
     public var isCommitted: Bool { content.isCommitted }
 
     /// The labels, read without decoding the rest.
-    var labels: Value.Members { document[path: "metadata", "labels"]?.members ?? [:] }
+    var labels: Value.Members { content.labels }
 }

@@ -7,11 +7,18 @@ public struct RecordID: Sendable, Hashable, CustomStringConvertible {
     public let namespace: String
     /// The name, unique within kind and namespace.
     public let name: String
+    /// IDs are keys on hot paths, so their texts are hashed once.
+    let digest: Int
 
     public init(_ kind: Kind, namespace: String, name: String) {
         self.kind = kind
         self.namespace = kind.isNamespaced ? namespace : ""
         self.name = name
+        var hasher: Hasher = Hasher()
+        hasher.combine(kind.name)
+        hasher.combine(self.namespace)
+        hasher.combine(name)
+        digest = hasher.finalize()
     }
 
     /// The identity of a typed record.
@@ -21,16 +28,11 @@ public struct RecordID: Sendable, Hashable, CustomStringConvertible {
 
     /// Whether both identify the same record; the version of the kind is ignored.
     public static func == (left: RecordID, right: RecordID) -> Bool {
-        left.name == right.name && left.namespace == right.namespace && left.kind.name == right.kind.name
+        left.digest == right.digest && left.name == right.name && left.namespace == right.namespace && left.kind.name == right.kind.name
             && left.kind.group == right.kind.group
     }
 
-    /// Hashes only the kind's name, the namespace and the name: IDs are keys on hot paths, and a kind is large.
-    public func hash(into hasher: inout Hasher) {
-        hasher.combine(kind.name)
-        hasher.combine(namespace)
-        hasher.combine(name)
-    }
+    public func hash(into hasher: inout Hasher) { hasher.combine(digest) }
 
     /// The kind with namespace and name, as in `EtcdCluster default/orders`.
     public var description: String {

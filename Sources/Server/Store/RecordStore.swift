@@ -152,16 +152,16 @@ public final class RecordStore: Sendable {
             query, after: query.continuation, limit: query.limit ?? .max, cache: cache, path: options.path)
     }
 
-    /// Lists all records of a kind with at most one label, without reading the file again while there are none.
+    /// Lists all records of a kind with at most one label, from memory if they were listed before.
     func records(_ query: StoreQuery) async throws(StoreError) -> [Record] {
         let isSimple = query.labels.isEmpty || query.labels.requirements.count == 1 && query.labels.indexed != nil
         guard isSimple, query.fields.isEmpty, query.name == nil else { return try await list(query).records }
         let selection = RecordCache.Selection(
             kind: query.kind.tableName, namespace: query.namespace, label: query.labels.indexed)
-        let (isVacant, moment) = cache.isVacant(selection)
-        guard !isVacant else { return [] }
-        let records = try await list(query).records
-        if records.isEmpty { cache.noteVacant(selection, ifStillAt: moment) }
+        let (known, moment): ([Record]?, RecordCache.Moment) = cache.lookup(selection)
+        if let known { return known }
+        let records: [Record] = try await list(query).records
+        cache.keep(records, of: selection, ifStillAt: moment)
         return records
     }
 
@@ -307,6 +307,23 @@ public final class RecordStore: Sendable {
     ///   write is older than `limit`.
     package func refresh(_ object: some SpecifiedResource, since base: Record, limit: Duration) -> Bool {
         cache.refresh(Record(base, withStatusOf: object), limit: limit)
+    }
+
+    /// Shows newer times and figures in the same way, but computes them only when a reader needs them.
+    ///
+    /// A later update replaces one that no reader has needed, so each must be complete. None makes the record be
+    /// written: the next pass does that once the last write is `limit` ago.
+    ///
+    /// - Returns: false if the record is not in memory, or has another revision than a given one.
+    package func refresh<Object: SpecifiedResource>(
+        _ id: RecordID, at revision: Int64?, limit: Duration, lazily update: @escaping @Sendable (Object) -> Object
+    ) -> Bool {
+        let untyped: RecordContent.Update = { record in (record as? Object).map(update) ?? record }
+        if cache.update(id, at: revision, with: untyped) { return true }
+        guard case .present(let record) = cache.lookup(id).entry, record.revision == revision ?? record.revision,
+            let object = try? record.decoded(as: Object.self)
+        else { return false }
+        return refresh(object, since: record, limit: limit) && cache.update(id, at: revision, with: untyped)
     }
 
     /// Stores the result of a reconcile pass; see ``RecordTransaction/writeBack(_:since:)``.

@@ -51,7 +51,7 @@ public struct ListedRecord: Sendable {
     public var metadataJSON: [UInt8] {
         switch source {
         case .memory(let record): record.metadataJSON
-        case .file(let bytes): JSONOutline.member("metadata", of: bytes).map { Array(bytes[$0]) } ?? Array("{}".utf8)
+        case .file(let bytes): RecordContent.metadata(in: bytes)
         }
     }
 

@@ -29,27 +29,48 @@ final class RecordCache: Sendable {
         let label: String?
     }
 
-    private struct Fresh {
-        var record: Record
-        /// The time of the last write, or a later one; the fresh state's age is measured from here.
-        let since: ContinuousClock.Instant
+    private struct Slot {
+        /// Nil if no record has this name.
+        var record: Record?
+        /// The time of the last write, or a later one, from which the age of a fresh state is measured; nil without one.
+        var freshSince: ContinuousClock.Instant?
     }
 
     private struct State {
-        var entries: [RecordID: Entry] = [:]
-        /// The selections without any record.
-        var vacant: Set<Selection> = []
-        /// Fresh states are separate from `entries`, which may be dropped at any time.
-        var fresh: [RecordID: Fresh] = [:]
+        var slots: [RecordID: Slot] = [:]
+        /// The records of selections, in the order of a list.
+        var members: [Selection: [RecordID]] = [:]
         /// Fresh states that were replaced by a write while a reader may still hold the row before that write.
-        var former = FormerStates()
-        var moment = Moment()
-        var isClosed = false
+        var former: FormerStates = FormerStates()
+        var moment: Moment = Moment()
+        /// The last commit that concerned a name or a selection, by its hash.
+        ///
+        /// A busy store commits all the time, so only these commits make a reading from the file too old to keep.
+        var lastCommits: [UInt64] = Array(repeating: 0, count: 4096)
+        /// The number of fresh states that stayed when the cache was last emptied.
+        var pinned: Int = 0
+        var isClosed: Bool = false
+
+        mutating func touch(_ hash: Int) { lastCommits[hash & (lastCommits.count - 1)] = moment.commits }
+
+        func isUntouched(_ hash: Int, since moment: Moment) -> Bool {
+            !isClosed && lastCommits[hash & (lastCommits.count - 1)] <= moment.commits
+        }
+
+        mutating func keep(_ record: Record?, of id: RecordID, since moment: Moment, capacity: Int) {
+            // There are more events than other records, and no pass reads them.
+            guard id.kind != Event.kind, isUntouched(id.digest, since: moment), slots[id] == nil else { return }
+            if slots.count >= capacity + pinned {
+                slots = slots.filter { $0.value.freshSince != nil }
+                pinned = slots.count
+            }
+            slots[id] = Slot(record: record)
+        }
     }
 
     /// The largest number of names.
     ///
-    /// A full cache is emptied, and each record is then read from the file once.
+    /// A full cache keeps only the fresh states, and each other record is then read from the file once.
     private let capacity: Int
     private let state = Mutex(State())
 
@@ -60,15 +81,14 @@ final class RecordCache: Sendable {
     /// Returns the entry of a name, and the position in the order of commits at which it was valid.
     func lookup(_ id: RecordID) -> (entry: Entry?, moment: Moment) {
         state.withLock { state in
-            (state.fresh[id].map { .present($0.record) } ?? state.entries[id], state.moment)
+            (state.slots[id].map { $0.record.map(Entry.present) ?? .absent }, state.moment)
         }
     }
 
     /// Returns the record if the cache has it at this revision, which saves parsing it.
     func record(_ id: RecordID, at revision: Int64) -> Record? {
         state.withLock { state in
-            if let fresh = state.fresh[id]?.record, fresh.revision == revision { return fresh }
-            if case .present(let record) = state.entries[id], record.revision == revision { return record }
+            if let record = state.slots[id]?.record, record.revision == revision { return record }
             return state.former.record(id, at: revision)
         }
     }
@@ -111,59 +131,75 @@ final class RecordCache: Sendable {
     /// written together are not written together again.
     func refresh(_ record: Record, limit: Duration, now: ContinuousClock.Instant = .now) -> Bool {
         state.withLock { state in
-            if let fresh = state.fresh[record.id] {
-                guard fresh.record.revision == record.revision, now - fresh.since < limit else { return false }
-                state.fresh[record.id]?.record = record
-            } else {
-                guard case .present(let known) = state.entries[record.id], known.revision == record.revision,
-                    !state.isClosed
-                else { return false }
-                state.fresh[record.id] = Fresh(record: record, since: now - limit * Double.random(in: 0..<0.5))
-            }
-            // No reader gets the committed state any more, so its memory is freed.
-            state.entries[record.id] = .present(record)
+            guard let index = state.slots.index(forKey: record.id), case let slot = state.slots.values[index],
+                slot.record?.revision == record.revision, slot.freshSince.map({ now - $0 < limit }) ?? true
+            else { return false }
+            state.slots.values[index] = Slot(
+                record: record, freshSince: slot.freshSince ?? now - limit * Double.random(in: 0..<0.5))
             return true
         }
     }
 
-    /// Stores an entry that was read from the file, unless there was a commit since `moment`: the entry could be older
-    /// than that commit.
-    func keep(_ entry: Entry, of id: RecordID, ifStillAt moment: Moment) {
+    /// Gives a fresh state a further update, which runs when a reader needs it.
+    ///
+    /// - Returns: false if the record has no fresh state, or has another revision than a given one.
+    func update(_ id: RecordID, at revision: Int64?, with update: @escaping RecordContent.Update) -> Bool {
         state.withLock { state in
-            guard state.moment == moment, !state.isClosed else { return }
-            if state.entries.count >= capacity { state.entries = [:] }
-            state.entries[id] = entry
+            guard let index = state.slots.index(forKey: id), let record = state.slots.values[index].record,
+                !record.isCommitted, record.revision == revision ?? record.revision
+            else { return false }
+            state.slots.values[index].record = Record(record, with: RecordContent(record.content, updatedBy: update))
+            return true
         }
     }
 
-    /// Returns whether a selection is known to have no record, and the position in the order of commits.
-    ///
-    /// Each pass over a cluster lists its backups and the like, and most clusters have none.
-    func isVacant(_ selection: Selection) -> (Bool, moment: Moment) {
-        state.withLock { ($0.vacant.contains(selection), $0.moment) }
+    /// Stores an entry that was read from the file, unless a commit since `moment` may have changed the record.
+    func keep(_ entry: Entry, of id: RecordID, ifStillAt moment: Moment) {
+        let record: Record? = if case .present(let record) = entry { record } else { nil }
+        state.withLock { $0.keep(record, of: id, since: moment, capacity: capacity) }
     }
 
-    /// Notes that a list found no record, unless there was a commit since `moment`.
-    func noteVacant(_ selection: Selection, ifStillAt moment: Moment) {
+    /// Returns the records of a selection if all are known, and the position in the order of commits.
+    ///
+    /// Each pass over a cluster lists its backups and the like, and each report lists the whole fleet.
+    func lookup(_ selection: Selection) -> (records: [Record]?, moment: Moment) {
         state.withLock { state in
-            guard state.moment == moment, !state.isClosed else { return }
-            if state.vacant.count >= capacity { state.vacant = [] }
-            state.vacant.insert(selection)
+            guard let ids = state.members[selection] else { return (nil, state.moment) }
+            let records: [Record] = ids.compactMap { state.slots[$0]?.record }
+            return (records.count == ids.count ? records : nil, state.moment)
+        }
+    }
+
+    /// Stores a list that was read from the file, as far as no commit since `moment` may have changed it.
+    func keep(_ records: [Record], of selection: Selection, ifStillAt moment: Moment) {
+        state.withLock { state in
+            // A long list must not push out the records of the passes.
+            for record in records where record.isCommitted && state.slots.count < capacity {
+                state.keep(record, of: record.id, since: moment, capacity: capacity)
+            }
+            guard state.isUntouched(selection.hashValue, since: moment) else { return }
+            if state.members.count >= capacity { state.members = [:] }
+            state.members[selection] = records.map(\.id)
         }
     }
 
     /// Updates the cache with committed changes, before any watch gets them.
     func apply(_ changes: [Change]) {
+        let changed: [Selection] = changes.filter { $0.kind != .modified || $0.record.labels != $0.previous?.labels }
+            .flatMap { Self.selections(with: $0.record) + ($0.previous.map(Self.selections) ?? []) }
         state.withLock { state in
             state.moment.commits += 1
+            for selection in changed {
+                state.touch(selection.hashValue)
+                state.members[selection] = nil
+            }
             for change in changes {
-                let id = change.record.id
-                if !state.vacant.isEmpty {
-                    for selection in Self.selections(with: change.record) { state.vacant.remove(selection) }
-                }
-                if let fresh = state.fresh.removeValue(forKey: id) { state.former.add(fresh.record) }
-                guard state.entries[id] != nil else { continue }
-                state.entries[id] = change.kind == .deleted ? .absent : .present(change.record)
+                let record: Record = change.record
+                state.touch(record.id.digest)
+                guard let slot = state.slots[record.id] else { continue }
+                if slot.freshSince != nil, let fresh = slot.record { state.former.add(fresh) }
+                state.slots[record.id] = Slot(
+                    record: change.kind == .deleted ? nil : Record(record, with: RecordContent(copying: record.content)))
             }
         }
     }
@@ -172,20 +208,15 @@ final class RecordCache: Sendable {
     func reset() {
         state.withLock { state in
             state.moment.commits += 1
-            state.entries = [:]
-            state.vacant = []
-            state.fresh = [:]
+            state.lastCommits = Array(repeating: state.moment.commits, count: state.lastCommits.count)
+            (state.slots, state.members, state.pinned) = ([:], [:], 0)
         }
     }
 
     /// Removes all entries; later entries are not stored.
     func close() {
-        state.withLock { state in
-            state.isClosed = true
-            state.entries = [:]
-            state.vacant = []
-            state.fresh = [:]
-        }
+        state.withLock { $0.isClosed = true }
+        reset()
     }
 
     private static func selections(with record: Record) -> [Selection] {

@@ -39,7 +39,7 @@ public struct StoreQuery: Sendable {
     func matches(_ record: Record) -> Bool {
         if let namespace, namespace != record.id.namespace { return false }
         if let name, name != record.id.name { return false }
-        return labels.matches(record.labels) && fields.matches(record.document)
+        return (labels.isEmpty || labels.matches(record.labels)) && (fields.isEmpty || fields.matches(record.document))
     }
 }
 

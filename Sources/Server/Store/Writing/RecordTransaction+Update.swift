@@ -64,6 +64,8 @@ extension RecordTransaction {
         where !old.finalizers.contains(name) && !draft.metadata.finalizers.contains(name) {
             draft.metadata.finalizers.append(name)
         }
+        // The pass may have found the status that only the memory has.
+        if row.isFresh, draft.says(the: row.draft) { return try replace(row, with: draft) }
         return try save(draft, over: row)
     }
 

@@ -10,6 +10,10 @@ final class RecordTransaction {
         let rowID: Int64
         let revision: Int64
         var draft: RecordDraft
+        /// The document that readers see.
+        let document: Value
+        /// Whether its status is newer than that in the file.
+        let isFresh: Bool
     }
 
     let path: String
@@ -151,8 +155,12 @@ final class RecordTransaction {
         }
         var rows: [Row] = []
         for (rowID, stored) in found {
-            let draft = try RecordDraft(try stored.record(from: cache, path: path).document, kind: stored.id.kind)
-            rows.append(Row(rowID: rowID, revision: stored.revision, draft: draft))
+            let record: Record = try stored.record(from: cache, path: path)
+            let document: Value = record.document
+            rows.append(
+                Row(
+                    rowID: rowID, revision: stored.revision, draft: try RecordDraft(document, kind: stored.id.kind),
+                    document: document, isFresh: !record.isCommitted))
         }
         return rows
     }
@@ -275,7 +283,7 @@ final class RecordTransaction {
         changes.append(
             Change(
                 kind: type, record: record,
-                previous: previous.map { Record(id: record.id, revision: $0.revision, document: $0.draft.document) }))
+                previous: previous.map { Record(id: record.id, revision: $0.revision, document: $0.document) }))
     }
 
     // MARK: SQL

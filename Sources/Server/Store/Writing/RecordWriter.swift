@@ -168,6 +168,8 @@ actor RecordWriter {
             return .failure(.unavailable(path: options.path, reason: "it is closed"))
         }
         if let failure = current.failure { return .failure(failure) }
+        // Otherwise each write would copy the changes of all before it.
+        batch = nil
         let transaction = RecordTransaction(
             connection: connection, path: options.path, kinds: kinds, vault: vault, cache: cache,
             revision: current.revision, now: now())
