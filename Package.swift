@@ -91,7 +91,7 @@ let package = Package(
         library("Base/Threads", [], bytes),
         library("Base/Crypto", ["COpenSSL"], bytes),
         library("Base/HTTP2", ["CNGHTTP2", "CLibSSL"], bytes),
-        library("Base/Transport", ["HTTP2", "CCurl", "CMicroHTTPD", "CZlib", "CPlatform"], bytes),
+        library("Base/Transport", ["HTTP2", "Threads", "CCurl", "CMicroHTTPD", "CZlib", "CPlatform"], bytes),
 
         // Layer 2: one foreign format or system each.
         library("Base/Telemetry", ["Model", "System"]),

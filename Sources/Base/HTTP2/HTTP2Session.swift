@@ -1,4 +1,5 @@
 import CNGHTTP2
+import Glibc
 
 /// One HTTP/2 connection as client or server: bytes in, bytes out, and calls of a delegate.
 ///
@@ -56,8 +57,11 @@ public final class HTTP2Session {
         nghttp2_option_set_max_send_header_block_length(option, 2 * max(settings.maximumHeaderBytes, 64 << 10))
         // A client needs this too: a member still sends frames for the calls that were given up.
         lodestone_http2_allow_resets(option, UInt64(settings.resetBurst), UInt64(settings.resetsPerSecond))
-        _ = (role == .server ? nghttp2_session_server_new2 : nghttp2_session_client_new2)(
-            &session, callbacks, state, option)
+        var memory: nghttp2_mem = Self.sparingMemory
+        _ =
+            role == .server
+            ? nghttp2_session_server_new2(&session, callbacks, state, option)
+            : nghttp2_session_client_new3(&session, callbacks, state, option, &memory)
         guard let session else { fatalError("out of memory") }
         self.session = session
         let entries = [
@@ -75,6 +79,23 @@ public final class HTTP2Session {
         nghttp2_session_del(session)
         state.deinitialize(count: 1)
         state.deallocate()
+    }
+
+    /// An allocator that returns the pages of a new buffer to the system until they are written.
+    ///
+    /// Each session has a buffer of 16 KiB for its frames, of which the headers of a request use only the start.
+    private static var sparingMemory: nghttp2_mem {
+        nghttp2_mem(
+            mem_user_data: nil, malloc: { size, _ in malloc(size) }, free: { block, _ in free(block) },
+            calloc: { count, size, _ in calloc(count, size) },
+            realloc: { old, size, _ in
+                let block: UnsafeMutableRawPointer? = realloc(old, size)
+                guard old == nil, block != nil, size >= 16 << 10 else { return block }
+                let (address, page): (Int, Int) = (Int(bitPattern: block), Int(getpagesize()))
+                let (start, end): (Int, Int) = ((address + page - 1) / page * page, (address + size) / page * page)
+                if start < end { madvise(UnsafeMutableRawPointer(bitPattern: start), end - start, MADV_DONTNEED) }
+                return block
+            })
     }
 
     /// Processes bytes from the peer.

@@ -32,16 +32,8 @@ public struct CheckupObserver: Sendable {
         // Writes do not wait for learners, which may be far away. etcd also keeps the series of removed members.
         let voters = membership.members.filter { !$0.isLearner }.map(\.id)
         let peers = voters.contains(nil) ? nil : voters.compactMap(\.self)
-        let members = await withTaskGroup(of: (Int, CheckupMember).self) { group in
-            for (index, member) in membership.members.enumerated() {
-                let peers = member.isLearner ? [] : peers
-                group.addTask {
-                    (index, await observe(member, of: target, in: membership.clusterID, with: peers, until: deadline))
-                }
-            }
-            var found: [(Int, CheckupMember)] = []
-            for await result in group { found.append(result) }
-            return found.sorted { $0.0 < $1.0 }.map(\.1)
+        let members: [CheckupMember] = await membership.members.atOnce { member in
+            await observe(member, of: target, in: membership.clusterID, with: member.isLearner ? [] : peers, until: deadline)
         }
         return CheckupObservation(takenAt: .now, members: members, membershipProblem: membership.problem)
     }
@@ -79,7 +71,7 @@ public struct CheckupObserver: Sendable {
                     isLearner: listed.isLearner)
             }
         }
-        if case .answered(let bytes) = await finder.page("/debug/vars", at: client.endpoint, timeout: limit()) {
+        if case .answered(let bytes) = await finder.page("/debug/vars", at: client.endpoint, timeout: limit(), isLast: true) {
             member.process = Self.process(String(decoding: bytes, as: UTF8.self))
         }
         member.clientCertificate = await certificates.read(client.endpoint, timeout: limit(), on: finder.engine)

@@ -64,25 +64,17 @@ public struct HealthObserver: Sendable {
     private static let suspicious = Duration.milliseconds(200)
 
     private static func mayBeElecting(_ members: [MemberHealth]) -> Bool {
+        guard !members.contains(where: { !$0.isLearner && $0.isServing }) else { return false }
         let voters = members.filter { !$0.isLearner }
-        return !voters.contains { $0.linearizableRead.answer != nil }
-            && voters.count { $0.status.answer != nil } * 2 > voters.count
+        return voters.count { $0.status.answer != nil } * 2 > voters.count
     }
 
     private func climbAll(
         _ membership: MemberFinder.Membership, until deadline: ContinuousClock.Instant
     ) async -> [MemberHealth] {
         let rung = max(.milliseconds(50), (deadline - ContinuousClock.now) / 3)
-        return await withTaskGroup(of: (Int, MemberHealth).self) { group in
-            for (index, member) in membership.members.enumerated() {
-                group.addTask { (index, await climb(member, in: membership.clusterID, rung: rung)) }
-            }
-            var found: [(Int, MemberHealth)] = []
-            for await result in group {
-                found.append(result)
-            }
-            return found.sorted { $0.0 < $1.0 }.map(\.1)
-        }
+        let clusterID: ClusterID? = membership.clusterID
+        return await membership.members.atOnce { await climb($0, in: clusterID, rung: rung) }
     }
 
     /// Probes the members of `spec.learners`, and gives them a moment to apply what the others had committed.

@@ -9,7 +9,7 @@ extension MemberFinder {
     /// Reads `/metrics` of a member, from one of the target's metrics URLs or from its client port.
     ///
     /// A page counts only if it does not have the ID of another member.
-    func metrics(of member: DialledMember, _ target: ClusterTarget, timeout: Duration) async -> Evidence<[UInt8]> {
+    func metrics(of member: DialledMember, _ target: ClusterTarget, timeout: Duration, isLast: Bool = false) async -> Evidence<[UInt8]> {
         guard let own = member.client?.endpoint else { return .notAsked }
         let deadline = ContinuousClock.now + timeout
         let given = target.metricsEndpoints
@@ -18,7 +18,7 @@ extension MemberFinder {
             guard let page = await page("/metrics", at: endpoint, timeout: limit).answer else { continue }
             if Self.isPage(page, of: member) ?? false { return .answered(page) }
         }
-        let answer = await page("/metrics", at: own, timeout: max(.milliseconds(50), deadline - ContinuousClock.now))
+        let answer = await page("/metrics", at: own, timeout: max(.milliseconds(50), deadline - ContinuousClock.now), isLast: isLast)
         guard let page = answer.answer, Self.isPage(page, of: member) == false else { return answer }
         return .failed(EvidenceFailure(.otherMember, "another member answers at \(own.url)/metrics"))
     }
@@ -33,8 +33,11 @@ extension MemberFinder {
     }
 
     /// Reads a page that a member serves over HTTP, such as `/debug/vars`.
-    func page(_ path: String, at endpoint: Endpoint, timeout: Duration) async -> Evidence<[UInt8]> {
+    ///
+    /// The connection ends after the last page, because it would hold memory and a file on both sides for minutes.
+    func page(_ path: String, at endpoint: Endpoint, timeout: Duration, isLast: Bool = false) async -> Evidence<[UInt8]> {
         var request = HTTPClientRequest(path: path, timeout: timeout)
+        if isLast { request.headers = [("Connection", "close")] }
         request.maximumAnswerByteCount = Self.largestPage
         do {
             let answer = try await HTTPClient(engine: engine, endpoint: endpoint).send(request)

@@ -45,6 +45,8 @@ public final class MemberFinder: Sendable {
         var foundAt: ContinuousClock.Instant
         /// Whether an endpoint gave the list, and not only one of the last members.
         let isFromEndpoint: Bool
+        /// The members with their clients, once they were needed again.
+        var dialled: Membership?
 
         /// The list, marked as old, so that it is read again next time.
         func outdated(by age: Duration) -> KnownList {
@@ -114,7 +116,10 @@ public final class MemberFinder: Sendable {
         let now = ContinuousClock.now
         let known = state.withLock { $0.lists[name] }
         if let known, known.target == target, now - known.foundAt < listLifetime {
-            return membership(known)
+            if let dialled = known.dialled { return dialled }
+            let dialled: Membership = membership(known)
+            state.withLock { if $0.lists[name]?.foundAt == known.foundAt { $0.lists[name]?.dialled = dialled } }
+            return dialled
         }
         let (given, failure) = await askForLists(at: target.urls, target, timeout: timeout)
         let lists = given.clusterID == nil ? await askLastMembers(after: given, target, timeout: timeout / 2) : given
@@ -212,18 +217,11 @@ public final class MemberFinder: Sendable {
     private func askForLists(
         at urls: [String], _ target: ClusterTarget, timeout: Duration
     ) async -> (MemberLists, EvidenceFailure?) {
-        let results = await withTaskGroup(of: (Int, Result<EtcdMemberList, EvidenceFailure>).self) { group in
-            for (index, url) in urls.enumerated() {
-                group.addTask { (index, await self.askForList(url, target, timeout: timeout)) }
-            }
-            var results: [(Int, Result<EtcdMemberList, EvidenceFailure>)] = []
-            for await result in group {
-                results.append(result)
-            }
-            return results.sorted { $0.0 < $1.0 }
+        let results: [Result<EtcdMemberList, EvidenceFailure>] = await urls.atOnce {
+            await self.askForList($0, target, timeout: timeout)
         }
         var (answers, silent, failure): ([MemberLists.Answer], [String], EvidenceFailure?) = ([], [], nil)
-        for (index, result) in results {
+        for (index, result) in results.enumerated() {
             switch result {
             case .success(let list):
                 answers.append(
@@ -267,12 +265,13 @@ public final class MemberFinder: Sendable {
     private func locate(_ lists: MemberLists, of target: ClusterTarget, timeout: Duration) async -> [EtcdMember] {
         let known = Set(target.knownMembers.map(\.name))
         let ambiguous = lists.ambiguous.filter { !known.contains($0.name) }
+        // The members that Lodestone runs have the names of their record.
+        var list = known.isEmpty ? lists.distinctMembers : lists.members
+        guard !ambiguous.isEmpty else { return list }
         return await withTaskGroup(of: (MemberID, String?).self) { group in
             for member in ambiguous {
                 group.addTask { (member.id, await self.address(of: member, lists, target, timeout: timeout)) }
             }
-            // The members that Lodestone runs have the names of their record.
-            var list = known.isEmpty ? lists.distinctMembers : lists.members
             for await (id, url) in group {
                 guard let url, let index = list.firstIndex(where: { $0.id == id }) else { continue }
                 list[index].clientURLs.removeAll { $0 == url }

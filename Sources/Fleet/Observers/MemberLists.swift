@@ -24,14 +24,15 @@ struct MemberLists {
     /// It is the record's own cluster if any endpoint belongs to it. Another cluster is accepted only if every endpoint
     /// belongs to that one: an endpoint that does not answer may belong to the record's own cluster.
     var clusterID: ClusterID? {
+        if let expected, answers.contains(where: { $0.clusterID == expected }) { return expected }
         let found = Set(answers.map(\.clusterID))
-        if let expected, found.contains(expected) { return expected }
         guard let only = found.first, found.count == 1, expected == nil || silent.isEmpty else { return nil }
         return only
     }
 
     /// Every member that any endpoint of the cluster lists, with the description that most of them give.
     var members: [EtcdMember] {
+        if let agreed { return agreed.sorted { $0.id < $1.id } }
         let entries = own.flatMap(\.members)
         let descriptions = Dictionary(grouping: entries, by: \.id).values
         return descriptions.compactMap { same -> EtcdMember? in
@@ -93,6 +94,7 @@ struct MemberLists {
 
     /// The problem that the endpoints of the cluster list different members; nil if they agree.
     var problem: EvidenceFailure? {
+        guard agreed == nil else { return nil }
         let groups = Dictionary(grouping: own) { Set($0.members.map(\.id)) }
         guard groups.count > 1 else { return nil }
         let said = groups.values.map { group in
@@ -104,6 +106,12 @@ struct MemberLists {
 
     /// Whether the lists agree, so that they need not be read again soon.
     var isSettled: Bool { clusterID != nil && strangers.isEmpty && problem == nil }
+
+    /// The list if all endpoints belong to the cluster and give the same one, as they nearly always do.
+    private var agreed: [EtcdMember]? {
+        guard let id = clusterID, let list = answers.first?.members else { return nil }
+        return answers.allSatisfy { $0.clusterID == id && $0.members == list } ? list : nil
+    }
 
     private var own: [Answer] {
         guard let id = clusterID else { return [] }

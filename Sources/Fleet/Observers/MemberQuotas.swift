@@ -42,27 +42,30 @@ final class MemberQuotas: Sendable {
     func smallest(
         of members: [(DialledMember, MemberHealth)], _ target: ClusterTarget, named name: String, timeout: Duration
     ) async -> ByteCount? {
-        await withTaskGroup(of: Int64?.self) { group in
-            for (member, health) in members {
-                guard let status = health.status.answer?.answer else { continue }
-                let source = Source(lostConnections: health.lostConnections, metricsURLs: target.metricsURLs)
-                group.addTask {
-                    if let quota = status.quota { return quota }
-                    return await self.quota(Key(cluster: name, member: status.memberID), source) {
-                        await self.finder.metrics(of: member, target, timeout: timeout)
-                    }
+        let now: ContinuousClock.Instant = .now
+        var quotas: [Int64?] = []
+        var readings: [@Sendable () async -> Int64?] = []
+        for (member, health) in members {
+            guard let status = health.status.answer?.answer else { continue }
+            let key: Key = Key(cluster: name, member: status.memberID)
+            let source: Source = Source(lostConnections: health.lostConnections, metricsURLs: target.metricsURLs)
+            let known: Entry? = state.withLock { $0.entries[key] }.flatMap { $0.source == source ? $0 : nil }
+            if status.quota != nil || known.map({ now < $0.due }) ?? false {
+                quotas.append(status.quota ?? known?.bytes)
+                continue
+            }
+            readings.append {
+                await self.quota(key, source, after: known) {
+                    await self.finder.metrics(of: member, target, timeout: timeout, isLast: true)
                 }
             }
-            var quotas: [Int64] = []
-            for await case let quota? in group where quota > 0 { quotas.append(quota) }
-            return quotas.min().map { ByteCount($0) }
         }
+        quotas += await readings.atOnce { await $0() }
+        return quotas.compactMap(\.self).filter { $0 > 0 }.min().map { ByteCount($0) }
     }
 
-    private func quota(_ key: Key, _ source: Source, read: () async -> Evidence<[UInt8]>) async -> Int64? {
+    private func quota(_ key: Key, _ source: Source, after known: Entry?, read: () async -> Evidence<[UInt8]>) async -> Int64? {
         let now = ContinuousClock.now
-        let known = state.withLock { $0.entries[key] }.flatMap { $0.source == source ? $0 : nil }
-        if let known, now < known.due { return known.bytes }
         let bytes = await read().answer.flatMap { Self.reader.read($0)[Self.series] }.flatMap(Int64.init(exactly:))
         let entry = Entry(
             source: source, bytes: bytes ?? known?.bytes, due: now + (bytes == nil ? Self.retry : Self.lifetime))

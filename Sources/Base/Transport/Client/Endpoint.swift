@@ -27,14 +27,38 @@ public struct Endpoint: Sendable, Hashable, CustomStringConvertible {
         }
     }
 
-    public let scheme: Scheme
+    /// Each client and each call has endpoints, so their parts are behind one reference.
+    private final class Parts: Sendable, Hashable {
+        let scheme: Scheme
+        let host: String
+        let port: Int
+        let tls: TLSOptions?
+
+        init(_ scheme: Scheme, _ host: String, _ port: Int, _ tls: TLSOptions?) {
+            (self.scheme, self.host, self.port, self.tls) = (scheme, host, port, tls)
+        }
+
+        static func == (left: Parts, right: Parts) -> Bool {
+            left === right
+                || (left.port, left.host, left.scheme, left.tls) == (right.port, right.host, right.scheme, right.tls)
+        }
+
+        func hash(into hasher: inout Hasher) {
+            hasher.combine(host)
+            hasher.combine(port)
+        }
+    }
+
+    private let parts: Parts
+
+    public var scheme: Scheme { parts.scheme }
     /// A host name or an IP address.
     ///
     /// An IPv6 address has no brackets here.
-    public let host: String
-    public let port: Int
+    public var host: String { parts.host }
+    public var port: Int { parts.port }
     /// The TLS options; nil with https uses the certificate authorities of the system.
-    public let tls: TLSOptions?
+    public var tls: TLSOptions? { parts.tls }
     /// Whether HTTP requests go through a proxy; gRPC calls never do.
     public var proxy = Proxy.never
 
@@ -49,18 +73,12 @@ public struct Endpoint: Sendable, Hashable, CustomStringConvertible {
         if tls != nil, parts.scheme == .http {
             throw .tlsWithoutHTTPS(url)
         }
-        scheme = parts.scheme
-        host = parts.host
-        port = parts.port
-        self.tls = tls
+        self.init(scheme: parts.scheme, host: parts.host, port: parts.port, tls: tls)
     }
 
     /// Creates an endpoint without a URL, for a probe.
     init(scheme: Scheme, host: String, port: Int, tls: TLSOptions? = nil) {
-        self.scheme = scheme
-        self.host = host
-        self.port = port
-        self.tls = tls
+        parts = Parts(scheme, host, port, tls)
     }
 
     /// The same endpoint, but any certificate is accepted.

@@ -1,5 +1,6 @@
 import Glibc
 import Synchronization
+import Threads
 
 /// The thread that runs all transfers.
 ///
@@ -8,7 +9,7 @@ import Synchronization
 ///
 /// `@unchecked Sendable` is correct because only the thread of `run()` uses the properties, except `inbox`, `poller`
 /// and `counters`, which every thread can use.
-final class EngineLoop: @unchecked Sendable {
+final class EngineLoop: TaskExecutor, @unchecked Sendable {
     /// The commands of other threads.
     enum Command: Sendable {
         case start(Transfer)
@@ -23,6 +24,8 @@ final class EngineLoop: @unchecked Sendable {
         case closeConnections([Int])
         /// Reports the addresses of a host.
         case resolved(String, NameLookup.Answer)
+        /// Continues a task that runs on this thread.
+        case run(UnownedJob)
         /// Ends all transfers and the thread.
         case stop
     }
@@ -32,6 +35,11 @@ final class EngineLoop: @unchecked Sendable {
         var isAwake = false
         var isClosed = false
     }
+
+    /// A turn that takes this much longer than its wait is a stall.
+    private static let stall: Duration = .milliseconds(300)
+    /// How often commands may cause further ones before the sockets get their turn.
+    private static let rounds: Int = 8
 
     let counters = EngineCounters()
     let poller: Poller
@@ -99,12 +107,33 @@ final class EngineLoop: @unchecked Sendable {
         }
     }
 
+    func enqueue(_ job: consuming ExecutorJob) {
+        let job: UnownedJob = UnownedJob(job)
+        if !post(.run(job)) { runElsewhere(job) }
+    }
+
+    /// Continues a task after the end of the thread.
+    private func runElsewhere(_ job: UnownedJob) {
+        DetachedThread.start { [self] in job.runSynchronously(on: asUnownedTaskExecutor()) }
+    }
+
     /// Runs until `.stop`.
     ///
     /// It is called once, on the thread of the engine.
     func run() {
+        var events: [Poller.Event] = []
+        var end: ContinuousClock.Instant = .now
         while !isStopping {
-            for event in poller.wait(milliseconds: timeUntilNextTimer()) {
+            let isIdle: Bool = inbox.withLock { inbox in
+                inbox.isAwake = !inbox.commands.isEmpty
+                return !inbox.isAwake
+            }
+            let wait: Int32? = isIdle ? timeUntilNextTimer() : 0
+            poller.wait(milliseconds: wait, into: &events)
+            inbox.withLock { $0.isAwake = true }
+            let start: ContinuousClock.Instant = .now
+            if let wait { noteDelay(start - end - .milliseconds(wait)) }
+            for event in events {
                 switch event.tag {
                 case Poller.idle: idleConnectionEnded(event.descriptor)
                 case Poller.grpc: grpc.handle(event)
@@ -113,19 +142,23 @@ final class EngineLoop: @unchecked Sendable {
                     multis[event.tag]?.advance(event)
                 }
             }
-            drainInbox()
+            for _ in 0..<Self.rounds { guard drainInbox() else { break } }
             fireTimers()
             reapFinished()
             grpc.flush()
+            end = .now
+            noteDelay(end - start)
         }
         stop()
     }
 
-    private func drainInbox() {
-        let commands = inbox.withLock { inbox in
-            inbox.isAwake = false
-            return inbox.commands.isEmpty ? [] : exchange(&inbox.commands, with: [])
-        }
+    private func noteDelay(_ delay: Duration) {
+        if delay > Self.stall { counters.stalls.add(1, ordering: .relaxed) }
+    }
+
+    /// Returns whether there was a command.
+    private func drainInbox() -> Bool {
+        let commands: [Command] = inbox.withLock { exchange(&$0.commands, with: []) }
         for command in commands {
             switch command {
             case .start(let transfer): admit(transfer)
@@ -135,9 +168,11 @@ final class EngineLoop: @unchecked Sendable {
             case .closeIdleOf(let pool): grpc.closeIdle(pool.keptConnections)
             case .closeConnections(let numbers): grpc.closeIdle(numbers)
             case .resolved(let host, let answer): grpc.resolved(host, answer)
+            case .run(let job): job.runSynchronously(on: asUnownedTaskExecutor())
             case .stop: isStopping = true
             }
         }
+        return !commands.isEmpty
     }
 
     private func timeUntilNextTimer() -> Int32? {
@@ -190,6 +225,7 @@ final class EngineLoop: @unchecked Sendable {
         for case .start(let transfer) in late {
             transfer.finish(TransferOutcome(failure: .engineStopped, wasStarted: false))
         }
+        for case .run(let job) in late { runElsewhere(job) }
         grpc.stop()
         // The end of one transfer may start another one from the queue.
         while let transfer = running.values.first {

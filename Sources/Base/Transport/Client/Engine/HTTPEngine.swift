@@ -72,6 +72,14 @@ public final class HTTPEngine: Sendable {
             repeats: counters.repeats.load(ordering: .relaxed))
     }
 
+    /// Runs tasks on the engine's thread, where their calls need no other thread and wait for no other task.
+    ///
+    /// This is for short questions whose time is measured. Such a task must never block, or compute for long.
+    public var executor: any TaskExecutor { loop }
+
+    /// How often the thread was held up for so long that calls may have reached their time limits because of it.
+    public var stalls: Int { loop.counters.stalls.load(ordering: .relaxed) }
+
     /// The pool that all channels to this endpoint share.
     func pool(for endpoint: Endpoint, _ family: EndpointPool.Family) -> EndpointPool {
         let key = EndpointPool.Key(endpoint: endpoint, family: family)
