@@ -65,6 +65,28 @@ public struct HealthInspector: Inspector {
             evidence: evidence)
     }
 
+    /// Whether an observation differs only in harmless figures from an earlier one that had no finding.
+    ///
+    /// It then needs no judgement. A rule that judges a figure which this function lets change must be here too.
+    public func findsNothingNew(in observation: HealthObservation, after earlier: HealthObservation) -> Bool {
+        guard observation.members.count == earlier.members.count, observation.learners.isEmpty else { return false }
+        let limit: Int64 = QuotaCheck.percent(for: cluster, thresholds) ?? .max
+        var same: HealthObservation = observation
+        (same.takenAt, same.startedAt) = (earlier.takenAt, earlier.startedAt)
+        for index in same.members.indices {
+            guard var sample = same.members[index].status.answer?.answer, let before = earlier.members[index].status.answer,
+                let read = same.members[index].linearizableRead.answer, read <= thresholds.slowProbe,
+                sample.revision >= before.answer.revision, observation.quota.flatMap(sample.percent) ?? 0 < limit
+            else { return false }
+            let old: StatusSample = before.answer
+            (sample.revision, sample.dbSize, sample.dbSizeInUse) = (old.revision, old.dbSize, old.dbSizeInUse)
+            (sample.raftIndex, sample.raftAppliedIndex) = (old.raftIndex, old.raftAppliedIndex)
+            same.members[index].status = .answered(Timed(sample, before.duration))
+            same.members[index].linearizableRead = earlier.members[index].linearizableRead
+        }
+        return same == earlier
+    }
+
     /// Whether the reads timed out while most voters know a leader, which proves no loss of quorum.
     ///
     /// A leader without a majority steps down within an election timeout (raft's CheckQuorum), and its followers then
@@ -242,8 +264,7 @@ public struct HealthInspector: Inspector {
         else { return findings }
         for member in own {
             guard let sample = member.status.answer?.answer else { continue }
-            let percent = Int64(Double(sample.dbSize) / Double(quota.bytes) * 100)
-            if percent >= limit {
+            if let percent = sample.percent(of: quota), percent >= limit {
                 let wasCritical = earlier.contains {
                     $0.code == .quotaNearlyUsed && $0.severity == .critical && $0.members == [member.name]
                 }
@@ -261,6 +282,11 @@ public struct HealthInspector: Inspector {
 }
 
 extension StatusSample {
+    /// The size of the database as a share of a quota; nil if the quota is switched off.
+    fileprivate func percent(of quota: ByteCount) -> Int64? {
+        quota.bytes > 0 ? Int64(Double(dbSize) / Double(quota.bytes) * 100) : nil
+    }
+
     /// How urgent it is that the database is close to its quota.
     ///
     /// etcd fills the free space in a file first, so a file with much of it does not grow. Each compaction frees some,

@@ -28,6 +28,9 @@ public struct ControllerAssembly: Sendable {
     let checkup: CheckupObserver
     let observations = ObservationBoard()
     let observer: BackgroundObserver
+    let observing: ClusterObserver
+    let probes: QuietProbes
+    let backlog: Backlog = Backlog()
     let local: LocalProvider
     let orphans = OrphanBoard()
     let oldClients = OldClientBoard()
@@ -132,6 +135,14 @@ public struct ControllerAssembly: Sendable {
         }
         leaks = LeakProfiler(store: store, pages: pages, shelf: profiles, events: events)
         trends = TrendRecorder(in: trendDirectory, logger: logger, others: otherTrends)
+        observing = ClusterObserver(
+            board: observations, background: observer, deferrable: BackgroundObserver(wakeups: wakeups, alwaysWaits: true),
+            engine: engine, health: health, consistency: consistency, checkup: checkup,
+            connections: ConnectionCounter(hosts: local.hosts), trends: trends, store: store, wakeups: wakeups,
+            noteFreeze: { [migrationBoard] in migrationBoard.noteFreeze($0) })
+        probes = QuietProbes(observing, ages: .init(areShared: store.standing != nil)) {
+            ClusterReconciler.isRoutine($0, since: $1)
+        }
         self.upgradeWatch = upgradeWatch
         self.events = events
         self.wakeups = wakeups
@@ -140,6 +151,7 @@ public struct ControllerAssembly: Sendable {
     /// Findings that belong to no cluster's record: members without one, and silent machines.
     public var findings: [Finding] {
         orphans.findings + gatewayOrphans.findings + local.hosts.findings() + budget.findings + pools.findings
+            + Overload.findings(backlog.lines, at: .now)
     }
 
     /// Returns the findings of the report that belong to no record, also those of the API; nil for ``findings`` alone.
@@ -168,7 +180,7 @@ public struct ControllerAssembly: Sendable {
     var clusterParts: ClusterParts {
         ClusterParts(
             store: store, events: events, access: access, connections: connections, local: local,
-            installed: installedEtcd, finder: members, membership: membership, observer: observing, budget: budget,
+            installed: installedEtcd, finder: members, membership: membership, observer: observing, probes: probes, budget: budget,
             restores: restores, changes: changes, logs: logs, actuator: { actuator(for: $0, $1) },
             checker: {
                 RolloutChecker(
@@ -314,19 +326,12 @@ public struct ControllerAssembly: Sendable {
 
     // MARK: Inspections
 
-    var observing: ClusterObserver {
-        ClusterObserver(
-            board: observations, background: observer, health: health, consistency: consistency, checkup: checkup,
-            connections: ConnectionCounter(hosts: local.hosts), trends: trends, store: store, wakeups: wakeups,
-            noteFreeze: { [migrationBoard] in migrationBoard.noteFreeze($0) })
-    }
-
     var inspectionReconciler: InspectionReconciler {
         InspectionReconciler(
             observer: InspectionObserver(
                 store: store, access: access, observer: observing, traffic: traffic, etcd: installedEtcd),
             observations: observations, boards: ReadingBoards(snapshots: readings, watches: watches), origins: origins,
-            scratch: archives.scratchDirectory, leaks: leaks, events: events)
+            scratch: archives.scratchDirectory, leaks: leaks, probes: probes, wakeups: wakeups, events: events)
     }
 
     /// The component that deletes the profiles of deleted clusters.

@@ -32,12 +32,15 @@ public enum ControllerLoops {
         var clusters = manyAtOnce
         clusters.timeout = .seconds(120)
         var inspections = manyAtOnce
-        // Controllers that share their records see only what the leader writes.
-        if parts.store.standing == nil {
-            // After a crash, the status of a cluster may be so old until its first observation ends.
-            clusters.routineAge = .seconds(300)
-            inspections.routineAge = .seconds(300)
-        }
+        (clusters.routineAge, inspections.routineAge) = (parts.probes.ages.cluster, parts.probes.ages.cluster)
+        clusters.precedence = Precedence("clusters", new: "new clusters", in: parts.backlog)
+        // A cluster is Unknown without a comparison, but not without a checkup.
+        inspections.precedence = Precedence(
+            "health inspections",
+            deferrable: [deferrable(.consistency, "comparisons", after: 1), deferrable(.checkup, "checkups", after: 2)],
+            in: parts.backlog)
+        parts.backlog.add(rank: 0) { [probes = parts.probes] in probes.line("health probes") }
+        parts.backlog.add(rank: 0) { [observer = parts.observer] in observer.line("observations") }
         var hosts = LoopOptions()
         hosts.workers = 64
         var pools = LoopOptions()
@@ -93,6 +96,7 @@ public enum ControllerLoops {
                 options: notifiers, related: [secrets(parts, of: EtcdNotifier.kind)], clock: ContinuousClock(),
                 logger: logger, metrics: metrics),
             parts.observer, parts.jobs, parts.presence, parts.chores, parts.logs, parts.copies, parts.restores,
+            parts.observing.deferrable, parts.probes,
             parts.migrations, parts.changes, parts.readings, parts.watches,
             parts.events, parts.leaks, parts.trends, parts.budget, parts.pools,
             parts.memberWatch, parts.gatewayOrphans,
@@ -101,6 +105,12 @@ public enum ControllerLoops {
             QuarantineKeeper(
                 store: parts.store, hosts: parts.local.hosts, age: options.quarantineAge, logger: logger),
         ]
+    }
+
+    /// The inspections of a type that clusters own, some ranks after new clusters.
+    private static func deferrable(_ type: InspectionType, _ work: String, after ranks: Int) -> Precedence.Deferrable {
+        let ending: String = EtcdCluster.inspectionName(type, of: "")
+        return Precedence.Deferrable(work, rank: Precedence.rankOfNew + ranks) { $0.name.hasSuffix(ending) }
     }
 
     /// Changes of an inspection that concern its cluster: a new run or a new spec.

@@ -17,6 +17,7 @@ struct ClusterParts: Sendable {
     let finder: MemberFinder
     let membership: MembershipReader
     let observer: ClusterObserver
+    let probes: QuietProbes
     let budget: DisruptionKeeper
 
     let restores: JobBoard<RestoreProgress, RestoreResult>

@@ -20,21 +20,24 @@ extension EvidenceStage: WorkedStage {
     {
         switch effect {
         case .observe(let now):
-            let evidence: ClusterEvidence = await evidence(of: cluster, at: now, from: parts)
+            var isQuiet: Bool = false
+            let evidence: ClusterEvidence
+            do {
+                let target: ClusterTarget = try await parts.access.target(for: cluster)
+                isQuiet = parts.probes.confirm(target, of: RecordID(of: cluster))
+                evidence = await Self.evidence(of: cluster, target, at: now, from: parts)
+            } catch {
+                evidence = .none(error as? AccessProblem ?? AccessProblem(reason: "StoreUnavailable", description: "\(error)"))
+            }
             let hasProcesses: Bool = evidence != .running && cluster.spec.provider == .local
             seen = Seen(evidence, processes: hasProcesses ? try await parts.local.processes.views(of: cluster) : [:])
+            seen?.isQuiet = isQuiet
         }
     }
 
-    private static func evidence(of cluster: EtcdCluster, at now: Timestamp, from parts: ClusterParts) async
+    private static func evidence(of cluster: EtcdCluster, _ target: ClusterTarget, at now: Timestamp, from parts: ClusterParts) async
         -> ClusterEvidence
     {
-        let target: ClusterTarget
-        do {
-            target = try await parts.access.target(for: cluster)
-        } catch {
-            return .none(error as? AccessProblem ?? AccessProblem(reason: "StoreUnavailable", description: "\(error)"))
-        }
         let (key, reader, board) = (cluster.displayName, cluster.metadata.uid, parts.observer.board)
         board.expect(cluster.metadata.generation, of: key)
         // An observation that this record has not received yet is used even if the pass started late.

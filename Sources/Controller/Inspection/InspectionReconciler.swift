@@ -4,6 +4,7 @@ import Inspectors
 import Model
 import Observers
 import Plans
+import Store
 
 /// Runs one inspection whenever it is due, as ``InspectionStep`` decides.
 struct InspectionReconciler: StageReconciler {
@@ -17,7 +18,22 @@ struct InspectionReconciler: StageReconciler {
     /// The directory for snapshots while they are read.
     let scratch: String
     let leaks: LeakProfiler
+    let probes: QuietProbes
+    let wakeups: Wakeups
     let events: EventRecorder
+
+    func reconcile(_ inspection: inout EtcdInspection) async throws -> Outcome {
+        let probed: RecordID? = probes.end(for: inspection)
+        let outcome: Outcome = try await runStage(&inspection)
+        if case .again(let wait, _) = outcome, await probes.begin(after: inspection, in: wait, access: observer.access) {
+            return .again(after: probes.ages.health / 3, because: "probes that find nothing new need no pass")
+        }
+        // The cluster may have planned its next pass for later, because the probes kept its status current.
+        if let probed { wakeups.wake(probed) }
+        return outcome
+    }
+
+    func routineAge(of inspection: EtcdInspection) -> Duration? { inspection.spec.type == .health ? probes.ages.health : nil }
 
     func facts(of inspection: EtcdInspection, in _: Timestamp) async -> InspectionStep.Facts {
         var jobs: [DataReading.Kind: JobState<Never, DataReading>] = [:]

@@ -30,7 +30,10 @@ enum ReportedProblems {
             let work = DeclaredWork(on: record, records.migrations, at: now)
             // After a restart, the last known phase explains findings until the members are observed again.
             let former = own.isStale ? Self.cause(in: record.status.phase) : []
-            add(own.findings.map(\.finding), id, former, to: &fleet) { problem in
+            for late in own.findings where late.cause == .controllerBehind {
+                fleet.explained.insert(Problem.ID(namespace: own.namespace, cluster: own.name, code: late.finding.code))
+            }
+            add(own.findings.filter { $0.cause != .controllerBehind }.map(\.finding), id, former, to: &fleet) { problem in
                 problem.labels = record.metadata.labels
                 problem.inspection = own.findings.first { $0.finding.code == problem.id.code }?.inspection ?? ""
                 problem.runTime = own.inspections.first { !$0.name.isEmpty && $0.name == problem.inspection }?.time

@@ -13,6 +13,8 @@ final class BackgroundObserver: Component {
     private let waitLimit: Duration
     /// How many observations may run at once; more of them would make members seem slow.
     private let limit: Int
+    /// Whether passes wait also for a slow subject, so that their number limits how many observations begin.
+    private let alwaysWaits: Bool
     private let wakeups: Wakeups
 
     private struct Observation {
@@ -28,7 +30,9 @@ final class BackgroundObserver: Component {
 
     private struct State {
         var observations: [String: Observation] = [:]
-        var line: [Work] = []
+        var line: ArraySlice<Work> = []
+        /// Since when the line has not been empty.
+        var waitingSince: ContinuousClock.Instant?
         var runningCount = 0
         var slow: Set<String> = []
         var lastWaiter: UInt64 = 0
@@ -39,7 +43,8 @@ final class BackgroundObserver: Component {
     private let inbox: AsyncStream<Work>
     private let outbox: AsyncStream<Work>.Continuation
 
-    init(wakeups: Wakeups, waitLimit: Duration = .milliseconds(500), limit: Int = 1024) {
+    init(wakeups: Wakeups, waitLimit: Duration = .milliseconds(500), limit: Int = 1024, alwaysWaits: Bool = false) {
+        self.alwaysWaits = alwaysWaits
         self.wakeups = wakeups
         self.waitLimit = waitLimit
         self.limit = limit
@@ -81,7 +86,7 @@ final class BackgroundObserver: Component {
             state.observations[subject]?.waiters.updateValue(nil, forKey: state.lastWaiter)
             return (state.lastWaiter, state.slow.contains(subject))
         }
-        if !isSlow { await wait(number, for: subject) }
+        if !isSlow || alwaysWaits { await wait(number, for: subject) }
         return state.withLock { state in
             guard state.observations[subject]?.waiters.removeValue(forKey: number) != nil else { return true }
             state.observations[subject]?.woken.insert(record)
@@ -95,6 +100,11 @@ final class BackgroundObserver: Component {
     }
 
     var counts: (waiting: Int, running: Int) { state.withLock { ($0.line.count, $0.runningCount) } }
+
+    /// The observations that wait for their start.
+    func line(_ work: String) -> Backlog.Line {
+        state.withLock { Backlog.Line(work, count: $0.line.count, age: $0.waitingSince?.duration(to: .now) ?? .zero) }
+    }
 
     /// Waits until the observation or the time limit ends, or the task is cancelled.
     private func wait(_ number: UInt64, for subject: String) async {
@@ -127,6 +137,8 @@ final class BackgroundObserver: Component {
             state.runningCount += 1
             outbox.yield(state.line.removeFirst())
         }
+        if state.line.isEmpty { state.line = [] }
+        state.waitingSince = state.line.isEmpty ? nil : state.waitingSince ?? .now
     }
 
     private func finish(_ subject: String, took: Duration) {

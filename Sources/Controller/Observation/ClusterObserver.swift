@@ -5,6 +5,7 @@ import Model
 import Observers
 import Plans
 import Store
+import Transport
 import Trends
 
 /// Observes the members of clusters outside the loops, and puts the results on the board.
@@ -13,6 +14,9 @@ import Trends
 struct ClusterObserver: Sendable {
     let board: ObservationBoard
     let background: BackgroundObserver
+    /// Runs comparisons and checkups, which must never keep a health probe waiting.
+    let deferrable: BackgroundObserver
+    let engine: HTTPEngine
     let health: HealthObserver
     let consistency: ConsistencyObserver
     let checkup: CheckupObserver
@@ -37,26 +41,45 @@ struct ClusterObserver: Sendable {
         alsoWaking listener: RecordID? = nil
     ) async -> Bool {
         await background.observe(Self.health(key), for: record) { [self] in
-            let start = board.begin(key)
-            var seen = await health.observe(target, named: key, timeout: timeout, withLearners: true)
-            let freezes = seen.freezes
-            if !freezes.isEmpty { seen.knownFreezes = await knownFreezes() }
-            // An observation that was cancelled because the controller stops is incomplete and is discarded.
-            guard !Task.isCancelled else { return }
-            trends.record(seen, of: key, begunAt: start.time)
-            let (lastReturn, doubt) = (board.lastReturn(of: key), board.doubt(about: key))
-            let hasOtherVersions = board.put(seen, from: start, at: key)
-            if hasOtherVersions, let record = Self.inspection(.checkup, of: key) { wakeups.wake(record) }
-            if board.lastReturn(of: key) != lastReturn {
-                // Both may have lacked the member that serves again.
-                for type in [InspectionType.consistency, .checkup] {
-                    if let record = Self.inspection(type, of: key) { wakeups.wake(record) }
-                }
+            let seen: HealthObservation? = await withTaskExecutorPreference(engine.executor) { @concurrent in
+                await probe(target, named: key, timeout: timeout)
             }
-            if doubt == nil, board.doubt(about: key) != nil { await wakeComparisons(of: key) }
-            // The migration whose record does not mention this freeze lifts it.
-            for owner in freezes.compactMap(noteFreeze) { wakeups.wake(owner) }
-            if let listener { wakeups.wake(listener) }
+            if seen != nil, let listener { wakeups.wake(listener) }
+        }
+    }
+
+    /// Probes the members now, and puts the result on the board; nil if the controller stops.
+    func probe(_ target: ClusterTarget, named key: String, timeout: Duration) async -> HealthObservation? {
+        let start: ObservationBoard.Start = board.begin(key)
+        var seen: HealthObservation = await undisturbedHealth(target, named: key, timeout: timeout)
+        let freezes = seen.freezes
+        if !freezes.isEmpty { seen.knownFreezes = await knownFreezes() }
+        guard !Task.isCancelled else { return nil }
+        trends.record(seen, of: key, begunAt: start.time)
+        let before: MemberNews = board.news(of: key)
+        let hasOtherVersions = board.put(seen, from: start, at: key)
+        let after: MemberNews = board.news(of: key)
+        if hasOtherVersions, let record = Self.inspection(.checkup, of: key) { wakeups.wake(record) }
+        if after.lastReturn != before.lastReturn {
+            // Both may have lacked the member that serves again.
+            for type in [InspectionType.consistency, .checkup] {
+                if let record = Self.inspection(type, of: key) { wakeups.wake(record) }
+            }
+        }
+        if before.doubt == nil, after.doubt != nil { await wakeComparisons(of: key) }
+        // The migration whose record does not mention this freeze lifts it.
+        for owner in freezes.compactMap(noteFreeze) { wakeups.wake(owner) }
+        return seen
+    }
+
+    /// Probes up to three times if a member seems not to serve while the controller itself was held up.
+    private func undisturbedHealth(_ target: ClusterTarget, named key: String, timeout: Duration) async -> HealthObservation {
+        var attempts: Int = 0
+        while true {
+            let stalls: Int = engine.stalls
+            let seen: HealthObservation = await health.observe(target, named: key, timeout: timeout, withLearners: true)
+            attempts += 1
+            if engine.stalls == stalls || attempts == 3 || seen.members.allSatisfy(\.isServing) { return seen }
         }
     }
 
@@ -81,7 +104,7 @@ struct ClusterObserver: Sendable {
     func compareMembers(
         _ target: ClusterTarget, named key: String, timeout: Duration, for record: RecordID, _ effort: ComparisonEffort
     ) async -> Bool {
-        await background.observe(Self.consistency(key), for: record) { [self] in
+        await deferrable.observe(Self.consistency(key), for: record) { [self] in
             let start = board.begin(key)
             var (earlier, budget) = board.consistency(of: key)
             let seen = await consistency.observe(
@@ -109,7 +132,7 @@ struct ClusterObserver: Sendable {
     func gatherEvidence(
         _ target: ClusterTarget, of cluster: EtcdCluster, named key: String, timeout: Duration, for record: RecordID
     ) async -> Bool {
-        await background.observe(Self.checkup(key), for: record) { [self] in
+        await deferrable.observe(Self.checkup(key), for: record) { [self] in
             let start = board.begin(key)
             async let counted = connections.connections(of: cluster)
             var seen = await checkup.observe(target, named: key, timeout: timeout)
@@ -123,7 +146,8 @@ struct ClusterObserver: Sendable {
     /// Removes the observations of a cluster that no longer exists.
     func forget(_ key: String) {
         board.forget(key)
-        background.forget([Self.health(key), Self.consistency(key), Self.checkup(key)])
+        background.forget([Self.health(key)])
+        deferrable.forget([Self.consistency(key), Self.checkup(key)])
     }
 
     /// Wakes all consistency inspections of a cluster, also those that users have created.

@@ -18,10 +18,11 @@ final class ObservationBoard: Sendable {
         var observation: Observation
         var start: Start
         /// The records that have already received it, by uid.
-        fileprivate var readers: Set<String> = []
+        fileprivate var readers: [String] = []
     }
 
-    private struct Entry {
+    /// A class, because a probe changes a small part of it; only the holder of the lock uses it.
+    private final class Entry {
         /// The first observation since the cluster is known; earlier ones belong to a deleted cluster of the same name.
         let first: UInt64
         var health: Seen<HealthObservation>?
@@ -47,9 +48,11 @@ final class ObservationBoard: Sendable {
         /// Why the last readings failed, and when.
         var readingFailures: [DataReading.Kind: DataReading.Failure] = [:]
 
+        init(first: UInt64) { self.first = first }
+
         var isHealthStale: Bool { health.map { $0.start.events != events } ?? false }
 
-        mutating func noteVersions(in health: HealthObservation) {
+        func noteVersions(in health: HealthObservation) {
             let found = Set(health.members.compactMap { $0.status.answer?.answer.version })
             guard !found.isEmpty, found != versions else { return }
             if !versions.isEmpty { versionChange = .now }
@@ -94,12 +97,15 @@ final class ObservationBoard: Sendable {
     @discardableResult
     func put(_ health: HealthObservation, from start: Start, at cluster: String) -> Bool {
         state.withLock { state in
-            guard var entry = state.entries[cluster], start.number >= entry.first,
+            guard let entry = state.entries[cluster], start.number >= entry.first,
                 start.number > entry.health?.start.number ?? 0
             else { return false }
             let formerChange = entry.versionChange
-            let served = entry.health?.observation.servingMembers ?? []
-            if !health.servingMembers.isSubset(of: served) { entry.lastReturn = health.takenAt }
+            let before: [MemberHealth] = entry.health?.observation.members ?? []
+            let hasReturn: Bool = health.members.contains { member in
+                member.isServing && !before.contains { $0.name == member.name && $0.isServing }
+            }
+            if hasReturn { entry.lastReturn = health.takenAt }
             if let earlier = entry.health?.observation, health.castsDoubt(after: earlier) {
                 entry.doubt = (entry.doubt?.since ?? .now, state.count)
                 // A new version needs a restart, which casts doubt; so other probes need not compare the versions.
@@ -109,7 +115,6 @@ final class ObservationBoard: Sendable {
             }
             entry.health = Seen(observation: health, start: start)
             entry.clients.note(health)
-            state.entries[cluster] = entry
             return entry.versionChange != formerChange
         }
     }
@@ -127,7 +132,7 @@ final class ObservationBoard: Sendable {
 
     /// Notes that a member's process started: its data must be compared again.
     func noteStart(of member: String, in cluster: String) {
-        state.withLock { $0.entries[cluster]?.started[member] = $0.count }
+        state.withLock { state in state.entries[cluster]?.started[member] = state.count }
     }
 
     /// The members that started since the last comparison.
@@ -244,6 +249,8 @@ final class ObservationBoard: Sendable {
 extension ObservationBoard.Seen {
     /// The observation, if the reader has not received it yet.
     fileprivate mutating func deliver(to reader: String) -> Self? {
-        readers.insert(reader).inserted ? self : nil
+        guard !readers.contains(reader) else { return nil }
+        readers.append(reader)
+        return self
     }
 }

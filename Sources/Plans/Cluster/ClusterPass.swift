@@ -19,6 +19,8 @@ package struct ClusterPass {
     var nextChange: Duration?
     /// Whether the next step for the users follows at once.
     var hasNextStep: Bool = false
+    /// Whether probes keep the figures of the status current without a pass.
+    var isQuiet: Bool = false
     /// The password of root; nil if users are not managed.
     var rootPassword: String?
     /// Whether the certificates could not be issued, stored or distributed.

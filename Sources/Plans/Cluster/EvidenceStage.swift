@@ -14,6 +14,8 @@ package enum EvidenceStage: ClusterStage {
         let evidence: ClusterEvidence
         /// The processes of a Local cluster; they are not read while the evidence is `running`.
         let processes: [String: ProcessView]
+        /// Whether probes keep the figures of the status current without a pass (``QuietHealth``).
+        package var isQuiet: Bool = false
 
         package init(_ evidence: ClusterEvidence, processes: [String: ProcessView] = [:]) {
             self.evidence = evidence
@@ -26,6 +28,7 @@ package enum EvidenceStage: ClusterStage {
     > {
         guard let seen else { return Awaited(effect: Effect.observe(at: pass.now)).step(cluster) }
         var step: Step<EtcdCluster, Never> = Step(cluster)
+        pass.isQuiet = seen.isQuiet
         seen.evidence.judge(with: seen.processes, &step, &pass)
         return Step(adopting: step)
     }

@@ -30,7 +30,7 @@ package enum ReportStage: ClusterStage {
         if let wait = pass.nextChange ?? (pass.hasNextStep ? .zero : nil) {
             step.next = .again(after: wait, because: "the members are being changed")
         } else {
-            step.next = sooner(outcome(step.record, pass.nextBackup, now), pass.nextDrill, now)
+            step.next = sooner(outcome(step.record, pass.nextBackup, now, isQuiet: pass.isQuiet), pass.nextDrill, now)
         }
         return step
     }
@@ -59,14 +59,18 @@ package enum ReportStage: ClusterStage {
             after: max(.milliseconds(100), nextDrill - now), because: "the next step of the trial restore is due")
     }
 
-    private static func outcome(_ cluster: EtcdCluster, _ nextBackup: Timestamp?, _ now: Timestamp) -> Outcome {
+    private static func outcome(_ cluster: EtcdCluster, _ nextBackup: Timestamp?, _ now: Timestamp, isQuiet: Bool) -> Outcome {
         guard cluster.status.phase.isWhole else {
             return .again(
                 after: retryDelay(cluster, now), because: "the cluster is \(cluster.status.phase.rawValue)")
         }
         // The inspection of the cluster wakes this loop after a change. The status of a quiet cluster must still be
         // recent enough for reports (`ReportBuilder`). Without a health inspection only this loop observes the members.
-        let look = max(cluster.lookInterval, pollInterval * 20)
+        var look: Duration = max(cluster.lookInterval, pollInterval * 20)
+        // Processes and the progress of a change log are read only in passes.
+        if isQuiet, cluster.spec.provider == .imported, cluster.spec.backup?.log == nil {
+            look = max(look, min(cluster.lookInterval * 6, EtcdCluster.longestLookInterval))
+        }
         let untilBackup = nextBackup.map { max(.milliseconds(100), $0 - now) } ?? look
         return .again(after: min(look, untilBackup), because: "the next observation or backup is due")
     }

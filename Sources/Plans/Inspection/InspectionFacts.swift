@@ -7,11 +7,11 @@ typealias EndedReadings = [(kind: DataReading.Kind, result: Result<DataReading, 
 /// What has happened to the members of a cluster, as far as it sets the pace of inspections.
 package struct MemberNews: Sendable {
     /// Since when the last comparison is in doubt, as after a restart of a member; nil if it is not.
-    let doubt: Timestamp?
+    package let doubt: Timestamp?
     /// Whether something changed since the last health observation started.
     let isStale: Bool
     /// When a member was last found to serve that did not serve before.
-    let lastReturn: Timestamp?
+    package let lastReturn: Timestamp?
     /// When the members were last found to run other versions of etcd than before.
     let versionChange: Timestamp?
 

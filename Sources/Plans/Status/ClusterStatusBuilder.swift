@@ -56,7 +56,7 @@ package struct ClusterStatusBuilder {
         }
     }
 
-    private func updateMembers(_ status: inout EtcdClusterStatus) {
+    func updateMembers(_ status: inout EtcdClusterStatus) {
         let planned = status.members
         guard let health else {
             for index in status.members.indices {

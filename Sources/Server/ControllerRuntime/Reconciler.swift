@@ -29,11 +29,16 @@ public protocol Reconciler<Object>: Sendable {
     ///   - base: The record before the pass.
     /// - Returns: Whether the record may be shown without being written.
     func isRoutine(_ object: Object, since base: Object) -> Bool
+
+    /// How long such a status may stay unwritten; nil for the time in the options of the loop.
+    func routineAge(of object: Object) -> Duration?
 }
 
 extension Reconciler {
     /// By default every change is written.
     public func isRoutine(_ object: Object, since base: Object) -> Bool { false }
+
+    public func routineAge(of object: Object) -> Duration? { nil }
 }
 
 /// The failure of a pass that exceeded its time limit.

@@ -213,6 +213,6 @@ public struct ReportedFinding: Structure {
         Field("steps", \.steps, "The remedy as data: texts, and commands as lists of arguments."),
         Field("since", \.finding.since, "Since when the problem has been reported without interruption."),
         Field("inspection", \.inspection, "The EtcdInspection that found it; empty if the report itself did."),
-        Field("cause", \.cause, "The code of the cluster's finding that explains this one; missing if none does."),
+        Field("cause", \.cause, "The code of the finding that explains this one; missing if none does."),
     ]
 }

@@ -30,15 +30,19 @@ public struct ReportBuilder: Sendable {
         let held = FleetRolloutFindings.byCluster(rollouts, at: now)
         var report = StatusReport()
         report.time = now.wholeSeconds
-        report.clusters = clusters.map(StandbyReport.named).map { cluster in
+        let isBehind: Bool = findings.contains { $0.code == .controllerBehind }
+        let reports: [ClusterReport] = clusters.map(StandbyReport.named).map { cluster in
             let name = "\(cluster.metadata.namespace)/\(cluster.metadata.name)"
-            let plain = self.report(
+            var plain = self.report(
                 cluster, inspections[name] ?? [], backups[name] ?? [], gateways[name] ?? [], held[name] ?? [])
+            if isBehind { plain.findings = plain.findings.map(Symptoms.blamingController) }
             return StandbyReport.correct(FreezeRemedy.naming(migrations, in: plain), of: cluster, migrations, at: now)
         }
-        .sorted { left, right in
-            (left.state.rank, left.namespace, left.name) < (right.state.rank, right.namespace, right.name)
+        // A report is too large to be moved for each comparison.
+        let order: [(Int, String, String, Int)] = reports.indices.map {
+            (reports[$0].state.rank, reports[$0].namespace, reports[$0].name, $0)
         }
+        report.clusters = order.sorted { $0 < $1 }.map { reports[$0.3] }
         let news = migrations.map { MigrationReport($0, at: now) }.filter(\.isNews)
         report.migrations = news.map { MigrationFinding.explaining($0, by: report.clusters) }.sorted { left, right in
             (left.state.rank, left.namespace, left.name) < (right.state.rank, right.namespace, right.name)

@@ -218,13 +218,25 @@ public actor EventRecorder: Component {
         found.sort { $0.last < $1.last }
         let oldest = now() - options.age
         let excess = max(0, found.count - options.count)
-        for (index, event) in found.enumerated() {
-            guard index < excess || event.last < oldest else { break }
-            do throws(StoreError) {
-                try await store.delete(event.id)
-            } catch .notFound {
-                continue  // It was deleted together with its namespace.
+        let old: [RecordID] = found.enumerated().prefix { $0.offset < excess || $0.element.last < oldest }.map(\.element.id)
+        // Deletions at the same time share a commit.
+        for start in stride(from: 0, to: old.count, by: 32) {
+            let failure: StoreError? = await withTaskGroup(of: StoreError?.self) { group in
+                for id in old[start...].prefix(32) { group.addTask { await self.remove(id) } }
+                for await case let failure? in group { return failure }
+                return nil
             }
+            if let failure { throw failure }
         }
+    }
+
+    private func remove(_ id: RecordID) async -> StoreError? {
+        do throws(StoreError) {
+            try await store.delete(id)
+        } catch {
+            // It may have been deleted together with its namespace.
+            guard case .notFound = error else { return error }
+        }
+        return nil
     }
 }

@@ -16,7 +16,7 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
     private let related: [RelatedRecords]
     private let clock: Time
     private let logger: Logger
-    private let queue: WorkQueue<RecordID, Time>
+    private let queues: LoopQueues<Time>
     private let limits: TimeLimits<Time>
     private let metrics: LoopMetrics
 
@@ -44,16 +44,16 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
         self.related = related
         self.clock = clock
         self.logger = logger
-        let queue = WorkQueue<RecordID, Time>(clock: clock, backoff: options.backoff, jitter: options.retryJitter)
-        self.queue = queue
+        let queues: LoopQueues<Time> = LoopQueues(options, clock: clock)
+        self.queues = queues
         limits = TimeLimits(options.timeout, clock: clock)
-        self.metrics = LoopMetrics(metrics, kind: Object.kind.name) { queue.counts }
-        wakeups.listen(for: Object.kind) { queue.add($0) }
+        self.metrics = LoopMetrics(metrics, kind: Object.kind.name) { queues.counts }
+        wakeups.listen(for: Object.kind) { queues[$0].add($0) }
     }
 
     public var name: String { "\(Object.kind.name) loop" }
 
-    public var counts: (waiting: Int, running: Int, timed: Int) { queue.counts }
+    public var counts: (waiting: Int, running: Int, timed: Int) { queues.counts }
 
     /// Runs until the task is cancelled.
     public func run() async {
@@ -67,7 +67,7 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
                 }
             }
             group.addTask { [self] in await limits.run() }
-            await queue.run(workers: options.workers, late: metrics.began) { [self] id in await work(on: id) }
+            await queues.run(late: metrics.began) { [self] id in await work(on: id) }
         }
     }
 
@@ -103,11 +103,12 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
     private func hear(_ event: RecordWatchEvent, isPresent: Bool) {
         switch event {
         case .added(let record) where isPresent && options.startSpread > .zero:
-            queue.add(record.id, after: options.startSpread * Double.random(in: 0..<1))
-        case .added(let record) where isPresent: queue.addRoutine(record.id)
-        case .added(let record), .deleted(let record): queue.add(record.id)
+            queues[record.id].add(record.id, after: options.startSpread * Double.random(in: 0..<1))
+        case .added(let record) where isPresent: queues[record.id].addRoutine(record.id)
+        case .added(let record) where options.precedence?.new != nil: queues[record.id].addNew(record.id)
+        case .added(let record), .deleted(let record): queues[record.id].add(record.id)
         case .modified(let new, from: let old):
-            if filter.accepts(new, from: old) { queue.add(new.id) }
+            if filter.accepts(new, from: old) { queues[new.id].add(new.id) }
         case .complete, .bookmark: break
         }
     }
@@ -121,7 +122,7 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
             concerned = Array(Set(related.concerned(old) + related.concerned(new)))
         case .complete, .bookmark: return
         }
-        for id in concerned { isPresent ? queue.addRoutine(id) : queue.add(id) }
+        for id in concerned { isPresent ? queues[id].addRoutine(id) : queues[id].add(id) }
     }
 
     // MARK: Passes
@@ -160,7 +161,7 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
         // A pass that was interrupted by the stop of the controller says nothing about the record.
         if Task.isCancelled { return .stopped }
         do throws(StoreError) {
-            if object != base, !isShown(object, since: base, record) {
+            if object != base || !record.isCommitted, !isShown(object, since: base, record) {
                 _ = try await store.writeBack(object, since: base)
                 metrics.wrote()
             }
@@ -186,8 +187,8 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
 
     /// Shows a status without news to clients without writing it, unless the last write is too long ago.
     private func isShown(_ object: Object, since base: Object, _ record: Record) -> Bool {
-        guard object.metadata == base.metadata, reconciler.isRoutine(object, since: base) else { return false }
-        return store.refresh(object, since: record, limit: options.routineAge)
+        guard object.metadata == base.metadata, object == base || reconciler.isRoutine(object, since: base) else { return false }
+        return store.refresh(object, since: record, limit: reconciler.routineAge(of: object) ?? options.routineAge)
     }
 
     /// Keeps a status in memory that the store cannot take, if the loop may continue so; a later write includes it.

@@ -20,6 +20,8 @@ public struct LoopOptions: Sendable {
     ///
     /// This is only for reconcilers that change no member: the others store each step before they take it.
     public var continuesUnstored: Bool = false
+    /// Which passes give way under overload; nil if none does.
+    public var precedence: Precedence?
 
     public init() {}
 }

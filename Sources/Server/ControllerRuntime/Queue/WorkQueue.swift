@@ -49,9 +49,27 @@ public final class WorkQueue<Key: Hashable & Sendable, Time: Clock>: Sendable wh
         changed.yield()
     }
 
+    /// Adds `key` for its first pass.
+    func addNew(_ key: Key) {
+        let now: Time.Instant = clock.now
+        state.withLock { state in
+            state.add(key, .new)
+            state.lastArrival = now
+        }
+        changed.yield()
+    }
+
+    /// The keys that wait for a worker: the new ones, or all others.
+    public func line(_ work: String, ofNew: Bool = false) -> Backlog.Line {
+        let (count, since): (Int, Time.Instant?) = state.withLock {
+            ofNew ? ($0.newCount, $0.waitingSince.new) : ($0.waitingCount - $0.newCount, $0.waitingSince.known)
+        }
+        return Backlog.Line(work, count: count, age: since?.duration(to: clock.now) ?? .zero)
+    }
+
     /// Adds `key` to the routine keys after `delay`, unless it is due earlier.
     public func add(_ key: Key, after delay: Duration) {
-        let moment = clock.now.advanced(by: delay)
+        let moment = moment(delay, after: clock.now)
         state.withLock { $0.add(key, at: moment) }
         changed.yield()
     }
@@ -73,21 +91,25 @@ public final class WorkQueue<Key: Hashable & Sendable, Time: Clock>: Sendable wh
     /// Passes keys to `work`, at most `workers` at a time, until the task is cancelled; then waits for the running
     /// passes, which are cancelled too.
     ///
-    /// Must be called only once. `late` receives, for every key with a timer, how late its pass started.
+    /// Must be called only once. `late` receives, for every key with a timer, how late its pass started. The
+    /// numbers of workers, for all keys and for new ones, are read again after each change.
     public func run(
-        workers: Int, late: (Duration) -> Void = { _ in }, work: @escaping @Sendable (Key) async -> Result
+        workers: @autoclosure () -> Int, forNew: @autoclosure () -> Int = .max, late: (Duration) -> Void = { _ in }, work: @escaping @Sendable (Key) async -> Result
     ) async {
         await withDiscardingTaskGroup { group in
             for await _ in changes {
                 let now = clock.now
+                let (workers, forNew): (Int, Int) = (workers(), forNew())
                 let (ready, lateness, alarm) = state.withLock { state in
                     var ready: [Key] = []
                     var lateness: [Duration] = []
+                    let newLimit: Int = state.isFilling(at: now) ? 1 : forNew
                     // The stream still delivers its last signal after a cancellation, and cancelled passes free workers.
-                    while !Task.isCancelled, state.runningCount < workers, let key = state.next(at: now) {
+                    while !Task.isCancelled, state.runningCount < workers, let key = state.next(at: now, newLimit: newLimit) {
                         ready.append(key)
                         if let due = state.lastDue { lateness.append(due.duration(to: now)) }
                     }
+                    state.noteWaiting(at: now)
                     if let passed = state.alarm, passed <= now { state.alarm = nil }
                     // Each earlier alarm has its own sleeping task; one that wakes too late only checks the queue once
                     // more.

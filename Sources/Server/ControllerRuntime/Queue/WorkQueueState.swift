@@ -7,12 +7,14 @@ import Store
 ///
 /// The loops are created in another module, so the compiler specialises only what is marked here.
 struct WorkQueueState<Key: Hashable & Sendable, Instant: InstantProtocol>: Sendable where Instant.Duration == Duration {
-    /// The two queues.
+    /// The queues.
     enum Lane: Sendable {
         /// Keys that changed; a person may be waiting for the result.
         case urgent
         /// Keys whose regular pass is due.
         case routine
+        /// Keys before their first pass, of which only a limited number run at once.
+        case new
     }
 
     /// The result of a pass over a key.
@@ -30,6 +32,8 @@ struct WorkQueueState<Key: Hashable & Sendable, Instant: InstantProtocol>: Senda
     private struct Entry {
         var waiting: Lane?
         var isRunning = false
+        /// Whether the running pass is from the lane `new`.
+        var isNew: Bool = false
         var timer: TimerHeap<Key, Instant>.ID?
         var failures = 0
         /// When the timer was due that added the key.
@@ -44,11 +48,19 @@ struct WorkQueueState<Key: Hashable & Sendable, Instant: InstantProtocol>: Senda
     private var entries: [Key: Entry] = [:]
     private var urgent = KeyLine<Key>()
     private var routine = KeyLine<Key>()
+    private var new: KeyLine<Key> = KeyLine()
+    private var runningNewCount: Int = 0
     private var urgentInARow = 0
     private var timers = TimerHeap<Key, Instant>()
 
     /// The number of waiting keys, without those that were added while running.
     private(set) var waitingCount = 0
+    /// How many of them are new.
+    private(set) var newCount: Int = 0
+    /// Since when keys have waited without a pause, apart from new ones, and the same for those.
+    private(set) var waitingSince: (known: Instant?, new: Instant?)
+    /// When the last new key was added.
+    var lastArrival: Instant?
     var timerCount: Int { timers.count }
     /// When the last returned key was due; nil if it was not added by its timer.
     private(set) var lastDue: Instant?
@@ -63,20 +75,20 @@ struct WorkQueueState<Key: Hashable & Sendable, Instant: InstantProtocol>: Senda
         waitingCount > 0 || nextDue.map { due in alarm.map { due < $0 } ?? true } ?? false
     }
 
-    /// Adds `key` to a queue; an urgent key leaves the routine queue.
+    /// Adds `key` to a queue; an urgent key leaves another queue.
     @_specialize(where Key == RecordID, Instant == ContinuousClock.Instant)
     mutating func add(_ key: Key, _ lane: Lane) {
         var entry = entries[key] ?? Entry()
         defer { entries[key] = entry }
         switch (entry.waiting, lane) {
-        case (.urgent, _), (.routine, .routine): return
-        case (.routine, .urgent), (nil, _): break
+        case (.urgent, _), (.some, .routine), (.some, .new): return
+        case (.some, .urgent), (nil, _): break
         }
-        let isNew = entry.waiting == nil
-        entry.waiting = lane
+        let former: Lane? = exchange(&entry.waiting, with: lane)
         guard !entry.isRunning else { return }
         append(key, lane)
-        if isNew { waitingCount += 1 }
+        if former == nil { waitingCount += 1 }
+        if former == .new { newCount -= 1 }
     }
 
     /// Adds `key` to the routine queue at `moment`, unless it has an earlier timer.
@@ -91,21 +103,18 @@ struct WorkQueueState<Key: Hashable & Sendable, Instant: InstantProtocol>: Senda
     }
 
     /// Returns the next key to process; nil if none is ready at `now`.
+    ///
+    /// At most `newLimit` new keys run at once.
     @_specialize(where Key == RecordID, Instant == ContinuousClock.Instant)
-    mutating func next(at now: Instant) -> Key? {
-        while let key = timers.takeDue(at: now) {
-            if var entry = entries[key] {
-                if entry.waiting == nil { entry.due = entry.timer?.moment }
-                entry.timer = nil
-                entries[key] = entry
-            }
-            add(key, .routine)
-        }
-        while let (key, lane) = takeFirst() {
+    mutating func next(at now: Instant, newLimit: Int = .max) -> Key? {
+        addDue(at: now)
+        while let (key, lane) = takeFirst(newLimit: newLimit) {
             // A key that became urgent still has its old place in the routine queue, which is skipped.
             guard var entry = entries[key], entry.waiting == lane, !entry.isRunning else { continue }
             entry.waiting = nil
             entry.isRunning = true
+            entry.isNew = lane == .new
+            if entry.isNew { (newCount, runningNewCount) = (newCount - 1, runningNewCount + 1) }
             if let timer = entry.timer { timers.remove(timer) }
             entry.timer = nil
             lastDue = entry.due
@@ -118,6 +127,30 @@ struct WorkQueueState<Key: Hashable & Sendable, Instant: InstantProtocol>: Senda
         return nil
     }
 
+    /// Notes whether keys still wait after all free workers have got one.
+    @_specialize(where Key == RecordID, Instant == ContinuousClock.Instant)
+    mutating func noteWaiting(at now: Instant) {
+        addDue(at: now)
+        waitingSince.known = waitingCount > newCount ? waitingSince.known ?? now : nil
+        waitingSince.new = newCount > 0 ? waitingSince.new ?? now : nil
+    }
+
+    /// Whether a client is still creating hundreds of records; it gets the store before their first passes.
+    func isFilling(at now: Instant) -> Bool {
+        newCount > 100 && lastArrival.map { $0.duration(to: now) < .seconds(1) } ?? false
+    }
+
+    private mutating func addDue(at now: Instant) {
+        while let key = timers.takeDue(at: now) {
+            if var entry = entries[key] {
+                if entry.waiting == nil { entry.due = entry.timer?.moment }
+                entry.timer = nil
+                entries[key] = entry
+            }
+            add(key, .routine)
+        }
+    }
+
     /// Ends the pass over `key`.
     @_specialize(where Key == RecordID, Instant == ContinuousClock.Instant)
     mutating func finish(_ key: Key, _ disposition: Disposition) {
@@ -125,6 +158,7 @@ struct WorkQueueState<Key: Hashable & Sendable, Instant: InstantProtocol>: Senda
             preconditionFailure("\(key) was finished but not running")
         }
         runningCount -= 1
+        if entry.isNew { runningNewCount -= 1 }
         entry.isRunning = false
         switch disposition {
         case .rest, .forget: entry.failures = 0
@@ -164,10 +198,14 @@ struct WorkQueueState<Key: Hashable & Sendable, Instant: InstantProtocol>: Senda
         switch lane {
         case .urgent: urgent.append(key)
         case .routine: routine.append(key)
+        case .new:
+            new.append(key)
+            newCount += 1
         }
     }
 
-    private mutating func takeFirst() -> (Key, Lane)? {
+    private mutating func takeFirst(newLimit: Int) -> (Key, Lane)? {
+        if runningNewCount < newLimit, let key = new.takeFirst() { return (key, .new) }
         if urgentInARow < Self.urgentRun || routine.isEmpty, let key = urgent.takeFirst() {
             urgentInARow += 1
             return (key, .urgent)

@@ -48,6 +48,15 @@ package enum Symptoms {
         }.map(\.element)
     }
 
+    /// A finding while the controller is behind: a result that is too old is then no problem of its cluster.
+    static func blamingController(_ reported: ReportedFinding) -> ReportedFinding {
+        guard [.statusStale, .inspectionStale].contains(reported.finding.code) else { return reported }
+        var late: ReportedFinding = reported
+        late.cause = .controllerBehind
+        late.finding.remedySteps = "The controller is behind; see its finding ControllerBehind."
+        return late
+    }
+
     /// Groups the findings of a report: each one that stands for itself, with all that follow from it.
     package static func grouping(
         _ findings: [ReportedFinding]

@@ -1,0 +1,38 @@
+public import Store
+
+/// Which passes of a loop give way while the controller has more work than it can do.
+public struct Precedence: Sendable {
+    /// Records with a queue of their own, which has few workers while work of a lower rank waits.
+    public struct Deferrable: Sendable {
+        let work: String
+        let rank: Int
+        let contains: @Sendable (RecordID) -> Bool
+
+        /// Creates a queue with a rank above that of new records; `work` names it in the backlog.
+        public init(_ work: String, rank: Int, contains: @escaping @Sendable (RecordID) -> Bool) {
+            (self.work, self.rank, self.contains) = (work, rank, contains)
+        }
+    }
+
+    /// The rank of the first passes over new records; all other passes that are not deferrable have the rank 0.
+    public static let rankOfNew: Int = 1
+
+    let backlog: Backlog
+    let work: String
+    let new: String?
+    let deferrable: [Deferrable]
+
+    /// Creates the order of a loop.
+    ///
+    /// - Parameters:
+    ///   - work: The name of its passes in the backlog.
+    ///   - new: The name of its new records there; nil if they go first, like all other changes.
+    ///   - deferrable: The records that give way.
+    ///   - backlog: The backlog of all loops.
+    public init(_ work: String, new: String? = nil, deferrable: [Deferrable] = [], in backlog: Backlog) {
+        (self.work, self.new, self.deferrable, self.backlog) = (work, new, deferrable, backlog)
+    }
+
+    /// How many passes of a rank may run now; never none, so that no work waits for ever.
+    func workers(of rank: Int) -> Int { backlog.precedes(rank) ? 1 : 32 }
+}
