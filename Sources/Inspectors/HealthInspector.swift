@@ -74,7 +74,8 @@ public struct HealthInspector: Inspector {
         var same: HealthObservation = observation
         (same.takenAt, same.startedAt) = (earlier.takenAt, earlier.startedAt)
         for index in same.members.indices {
-            guard var sample = same.members[index].status.answer?.answer, let before = earlier.members[index].status.answer,
+            guard var sample = same.members[index].status.answer?.answer,
+                let before = earlier.members[index].status.answer,
                 let read = same.members[index].linearizableRead.answer, read <= thresholds.slowProbe,
                 sample.revision >= before.answer.revision, observation.quota.flatMap(sample.percent) ?? 0 < limit
             else { return false }

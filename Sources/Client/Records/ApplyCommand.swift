@@ -101,17 +101,26 @@ struct ApplyCommand: Command {
             if dryRun == .server { rehearsal.add(created, .created) }
             try session.console.print("\(created.reference) created\(suffix)")
         }
-        for manifest in Self.ordered(manifests) {
-            do {
-                let client = await rehearsal.next(for: manifest)
-                let applied = try await apply(manifest, client)
-                session.result?.track(applied.record)
-                if dryRun == .server { rehearsal.add(applied.record, applied.outcome) }
-                try session.console.print("\(applied.record.reference) \(applied.outcome.rawValue)\(suffix)")
-            } catch APIError.refused(let status) where status.code != 401 {
-                problems += manifest.problems(status)
-            } catch let error as ManifestError {
-                problems += error.problems
+        func show(_ applied: BulkApply.Applied) throws {
+            try session.console.print("\(applied.record.reference) \(applied.outcome.rawValue)\(suffix)")
+        }
+        // A dry run, and the printed records, depend on the order.
+        let isBulk: Bool = manifests.count > BulkApply.threshold && dryRun == .none && session.result == nil
+        var bulk: BulkApply = BulkApply { [client = connection.client] in try await apply($0, client, isNew: $1) }
+        for batch in BulkApply.batches(of: Self.ordered(manifests)) {
+            let results: [BulkApply.Applied?] = isBulk ? await bulk.perform(batch) : batch.map { _ in nil }
+            for case let applied? in results { try show(applied) }
+            for (manifest, result) in zip(batch, results) where result == nil {
+                do {
+                    let applied = try await apply(manifest, await rehearsal.next(for: manifest))
+                    session.result?.track(applied.record)
+                    if dryRun == .server { rehearsal.add(applied.record, applied.outcome) }
+                    try show(applied)
+                } catch APIError.refused(let status) where status.code != 401 {
+                    problems += manifest.problems(status)
+                } catch let error as ManifestError {
+                    problems += error.problems
+                }
             }
         }
         // A record that was not applied may replace one that pruning would delete.
@@ -139,11 +148,23 @@ struct ApplyCommand: Command {
         return created
     }
 
-    private func apply(
-        _ manifest: Manifest, _ client: APIClient
-    ) async throws -> (outcome: ManifestApplication.Outcome, record: Value) {
+    /// Applies a manifest, and waits for up to 10 seconds while the controller limits the requests of the user.
+    private func apply(_ manifest: Manifest, _ client: APIClient, isNew: Bool = false) async throws -> BulkApply.Applied
+    {
+        for _ in 0..<20 {
+            do {
+                return try await applyOnce(manifest, client, isNew: isNew)
+            } catch APIError.refused(let status) where status.code == 429 {
+                try await Task.sleep(for: .milliseconds(500))
+            }
+        }
+        return try await applyOnce(manifest, client, isNew: isNew)
+    }
+
+    private func applyOnce(_ manifest: Manifest, _ client: APIClient, isNew: Bool) async throws -> BulkApply.Applied {
         guard isServerSide else {
-            return try await ManifestApplication(manifest: manifest, client: client).perform(dryRun: dryRun == .server)
+            return try await ManifestApplication(manifest: manifest, client: client).perform(
+                dryRun: dryRun == .server, isNew: isNew)
         }
         return try await ServerSideApplication(
             manifest: manifest, client: client, manager: manager, isForced: isForced
@@ -232,13 +253,14 @@ struct ManifestApplication {
 
     /// Creates or updates the record.
     ///
-    /// If another client changes the record at the same time, the update is retried with the new state.
-    func perform(dryRun: Bool) async throws -> (outcome: Outcome, record: Value) {
+    /// If another client changes the record at the same time, the update is retried with the new state. With `isNew`,
+    /// the first attempt creates the record without looking for it.
+    func perform(dryRun: Bool, isNew: Bool = false) async throws -> (outcome: Outcome, record: Value) {
         // While the controller changes members, it stores a new status many times a second.
         let attempts = 20
         for attempt in 1...attempts {
             do {
-                return try await performOnce(dryRun: dryRun)
+                return try await performOnce(dryRun: dryRun, isNew: isNew && attempt == 1)
             } catch let error as APIError where (error.isConflict || error.isAlreadyExists) && attempt < attempts {
                 continue
             }
@@ -246,8 +268,8 @@ struct ManifestApplication {
         preconditionFailure("the last attempt returns or throws")
     }
 
-    private func performOnce(dryRun: Bool) async throws -> (outcome: Outcome, record: Value) {
-        guard !manifest.name.isEmpty, let current = try await client.find(query) else {
+    private func performOnce(dryRun: Bool, isNew: Bool) async throws -> (outcome: Outcome, record: Value) {
+        guard !isNew, !manifest.name.isEmpty, let current = try await client.find(query) else {
             return (.created, try await client.create(manifest.document, query, dryRun: dryRun))
         }
         guard current[path: "metadata", "deletionTimestamp"] == nil else {

@@ -30,6 +30,9 @@ struct ReportCommand: Command {
     var interval = Duration.seconds(2)
     var connection = ConnectionOptions()
 
+    /// Above this number of clusters, the controller builds the report.
+    private static let largeFleet: Int64 = 200
+
     static let name = "report"
     static let summary = "Show the status of the fleet: members, checks, backups, and findings with remedies"
     static let discussion = """
@@ -104,7 +107,12 @@ struct ReportCommand: Command {
                 render: { lines(of: $0, session) }, isText: !output.isDocument
             ).run { try await records(connection, session) }
         }
-        let report = try await records(connection, session).report(at: session.now())
+        let report: StatusReport =
+            if let built = try await reportOfLargeFleet(connection.client) {
+                built
+            } else {
+                try await records(connection, session).report(at: session.now())
+            }
         if output.isDocument {
             try session.console.write(lines(of: report, session).map { $0 + "\n" }.joined())
         } else {
@@ -112,6 +120,28 @@ struct ReportCommand: Command {
         }
         let isBad = threshold.severity.map { report.hasFindings(from: $0) } ?? false
         return isBad ? .findings : .success
+    }
+
+    /// The report that the controller builds, which can be a few seconds old; nil unless the records are too many to read.
+    private func reportOfLargeFleet(_ client: APIClient) async throws -> StatusReport? {
+        guard labels == nil, clusters.count <= 1 else { return nil }
+        let path: String = RecordQuery(EtcdCluster.kind, namespace: connection.namespace).collectionPath
+        let page: Value = try await client.json("GET", path, [("limit", "1")])
+        guard page[path: "metadata", "remainingItemCount"]?.integer ?? 0 >= Self.largeFleet else { return nil }
+        // Of a user who lacks a right, the controller would leave out namespaces or its own findings without a word.
+        for kind in [EtcdInspection.kind, EtcdBackup.kind, EtcdMigration.kind] {
+            _ = try await client.json(
+                "GET", RecordQuery(kind, namespace: connection.namespace).collectionPath, [("limit", "1")])
+        }
+        if isWholeFleet { _ = try await client.findings() }
+        let isFull: Bool = output.isDocument || detail == .full || !clusters.isEmpty
+        let selection: [(String, String)] = [
+            ("namespace", connection.namespace ?? ""), ("cluster", clusters.first ?? ""),
+        ]
+        let answer: Value = try await client.json(
+            "GET", "/report", selection + (isFull ? [] : [("detail", "problems")]))
+        var decoding: Decoding = .ignoringUnknownFields
+        return StatusReport.decode(answer, &decoding).flatMap { $0.clusters.isEmpty ? nil : $0 }
     }
 
     /// Whether no option selects a part of the fleet.

@@ -136,7 +136,8 @@ public struct ControllerAssembly: Sendable {
         leaks = LeakProfiler(store: store, pages: pages, shelf: profiles, events: events)
         trends = TrendRecorder(in: trendDirectory, logger: logger, others: otherTrends)
         observing = ClusterObserver(
-            board: observations, background: observer, deferrable: BackgroundObserver(wakeups: wakeups, alwaysWaits: true),
+            board: observations, background: observer,
+            deferrable: BackgroundObserver(wakeups: wakeups, alwaysWaits: true),
             engine: engine, health: health, consistency: consistency, checkup: checkup,
             connections: ConnectionCounter(hosts: local.hosts), trends: trends, store: store, wakeups: wakeups,
             noteFreeze: { [migrationBoard] in migrationBoard.noteFreeze($0) })
@@ -180,7 +181,8 @@ public struct ControllerAssembly: Sendable {
     var clusterParts: ClusterParts {
         ClusterParts(
             store: store, events: events, access: access, connections: connections, local: local,
-            installed: installedEtcd, finder: members, membership: membership, observer: observing, probes: probes, budget: budget,
+            installed: installedEtcd, finder: members, membership: membership, observer: observing, probes: probes,
+            budget: budget,
             restores: restores, changes: changes, logs: logs, actuator: { actuator(for: $0, $1) },
             checker: {
                 RolloutChecker(

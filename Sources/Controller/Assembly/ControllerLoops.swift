@@ -37,7 +37,9 @@ public enum ControllerLoops {
         // A cluster is Unknown without a comparison, but not without a checkup.
         inspections.precedence = Precedence(
             "health inspections",
-            deferrable: [deferrable(.consistency, "comparisons", after: 1), deferrable(.checkup, "checkups", after: 2)],
+            deferrable: [
+                deferrable(.consistency, "comparisons", after: 1), deferrable(.checkup, "checkups", after: 2),
+            ],
             in: parts.backlog)
         parts.backlog.add(rank: 0) { [probes = parts.probes] in probes.line("health probes") }
         parts.backlog.add(rank: 0) { [observer = parts.observer] in observer.line("observations") }

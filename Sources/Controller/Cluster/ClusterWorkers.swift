@@ -27,7 +27,8 @@ extension EvidenceStage: WorkedStage {
                 isQuiet = parts.probes.confirm(target, of: RecordID(of: cluster))
                 evidence = await Self.evidence(of: cluster, target, at: now, from: parts)
             } catch {
-                evidence = .none(error as? AccessProblem ?? AccessProblem(reason: "StoreUnavailable", description: "\(error)"))
+                evidence = .none(
+                    error as? AccessProblem ?? AccessProblem(reason: "StoreUnavailable", description: "\(error)"))
             }
             let hasProcesses: Bool = evidence != .running && cluster.spec.provider == .local
             seen = Seen(evidence, processes: hasProcesses ? try await parts.local.processes.views(of: cluster) : [:])
@@ -35,7 +36,9 @@ extension EvidenceStage: WorkedStage {
         }
     }
 
-    private static func evidence(of cluster: EtcdCluster, _ target: ClusterTarget, at now: Timestamp, from parts: ClusterParts) async
+    private static func evidence(
+        of cluster: EtcdCluster, _ target: ClusterTarget, at now: Timestamp, from parts: ClusterParts
+    ) async
         -> ClusterEvidence
     {
         let (key, reader, board) = (cluster.displayName, cluster.metadata.uid, parts.observer.board)

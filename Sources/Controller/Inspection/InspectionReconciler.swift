@@ -25,7 +25,8 @@ struct InspectionReconciler: StageReconciler {
     func reconcile(_ inspection: inout EtcdInspection) async throws -> Outcome {
         let probed: RecordID? = probes.end(for: inspection)
         let outcome: Outcome = try await runStage(&inspection)
-        if case .again(let wait, _) = outcome, await probes.begin(after: inspection, in: wait, access: observer.access) {
+        if case .again(let wait, _) = outcome, await probes.begin(after: inspection, in: wait, access: observer.access)
+        {
             return .again(after: probes.ages.health / 3, because: "probes that find nothing new need no pass")
         }
         // The cluster may have planned its next pass for later, because the probes kept its status current.
@@ -33,7 +34,9 @@ struct InspectionReconciler: StageReconciler {
         return outcome
     }
 
-    func routineAge(of inspection: EtcdInspection) -> Duration? { inspection.spec.type == .health ? probes.ages.health : nil }
+    func routineAge(of inspection: EtcdInspection) -> Duration? {
+        inspection.spec.type == .health ? probes.ages.health : nil
+    }
 
     func facts(of inspection: EtcdInspection, in _: Timestamp) async -> InspectionStep.Facts {
         var jobs: [DataReading.Kind: JobState<Never, DataReading>] = [:]

@@ -33,7 +33,8 @@ enum ReportedProblems {
             for late in own.findings where late.cause == .controllerBehind {
                 fleet.explained.insert(Problem.ID(namespace: own.namespace, cluster: own.name, code: late.finding.code))
             }
-            add(own.findings.filter { $0.cause != .controllerBehind }.map(\.finding), id, former, to: &fleet) { problem in
+            add(own.findings.filter { $0.cause != .controllerBehind }.map(\.finding), id, former, to: &fleet) {
+                problem in
                 problem.labels = record.metadata.labels
                 problem.inspection = own.findings.first { $0.finding.code == problem.id.code }?.inspection ?? ""
                 problem.runTime = own.inspections.first { !$0.name.isEmpty && $0.name == problem.inspection }?.time

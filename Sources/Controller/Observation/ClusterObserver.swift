@@ -73,7 +73,9 @@ struct ClusterObserver: Sendable {
     }
 
     /// Probes up to three times if a member seems not to serve while the controller itself was held up.
-    private func undisturbedHealth(_ target: ClusterTarget, named key: String, timeout: Duration) async -> HealthObservation {
+    private func undisturbedHealth(_ target: ClusterTarget, named key: String, timeout: Duration) async
+        -> HealthObservation
+    {
         var attempts: Int = 0
         while true {
             let stalls: Int = engine.stalls

@@ -55,7 +55,10 @@ final class QuietProbes: Component {
     /// By the ID of the cluster.
     private let probed: Mutex<[RecordID: Probed]> = Mutex([:])
 
-    init(_ observer: ClusterObserver, ages: RoutineAges, isRoutine: @escaping @Sendable (EtcdClusterStatus, EtcdClusterStatus) -> Bool) { (self.observer, self.ages, self.isRoutine) = (observer, ages, isRoutine) }
+    init(
+        _ observer: ClusterObserver, ages: RoutineAges,
+        isRoutine: @escaping @Sendable (EtcdClusterStatus, EtcdClusterStatus) -> Bool
+    ) { (self.observer, self.ages, self.isRoutine) = (observer, ages, isRoutine) }
 
     func run() async {
         await withDiscardingTaskGroup { group in
@@ -89,7 +92,8 @@ final class QuietProbes: Component {
         guard inspection.spec.type == .health else { return nil }
         let id: RecordID = Self.cluster(of: inspection)
         return probed.withLock { probed in
-            probed[id]?.inspection.name == inspection.metadata.name ? probed.removeValue(forKey: id).map { _ in id } : nil
+            probed[id]?.inspection.name == inspection.metadata.name
+                ? probed.removeValue(forKey: id).map { _ in id } : nil
         }
     }
 
@@ -112,7 +116,8 @@ final class QuietProbes: Component {
         }
         let start: ContinuousClock.Instant = .now
         guard
-            let seen = await observer.probe(own.target.withLock { $0 }, named: own.key, timeout: own.health.withLock(\.timeout))
+            let seen = await observer.probe(
+                own.target.withLock { $0 }, named: own.key, timeout: own.health.withLock(\.timeout))
         else { return .rest }
         guard let health = own.health.withLock({ $0.take(seen) ? $0 : nil }), probed.withLock({ $0[id] }) === own,
             !observer.board.isStale(own.key), show(health, in: id, at: own.revision), show(health, in: own.inspection)

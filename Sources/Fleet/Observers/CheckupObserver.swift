@@ -33,7 +33,8 @@ public struct CheckupObserver: Sendable {
         let voters = membership.members.filter { !$0.isLearner }.map(\.id)
         let peers = voters.contains(nil) ? nil : voters.compactMap(\.self)
         let members: [CheckupMember] = await membership.members.atOnce { member in
-            await observe(member, of: target, in: membership.clusterID, with: member.isLearner ? [] : peers, until: deadline)
+            await observe(
+                member, of: target, in: membership.clusterID, with: member.isLearner ? [] : peers, until: deadline)
         }
         return CheckupObservation(takenAt: .now, members: members, membershipProblem: membership.problem)
     }
@@ -71,7 +72,9 @@ public struct CheckupObserver: Sendable {
                     isLearner: listed.isLearner)
             }
         }
-        if case .answered(let bytes) = await finder.page("/debug/vars", at: client.endpoint, timeout: limit(), isLast: true) {
+        if case .answered(let bytes) = await finder.page(
+            "/debug/vars", at: client.endpoint, timeout: limit(), isLast: true)
+        {
             member.process = Self.process(String(decoding: bytes, as: UTF8.self))
         }
         member.clientCertificate = await certificates.read(client.endpoint, timeout: limit(), on: finder.engine)

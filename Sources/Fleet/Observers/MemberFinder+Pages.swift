@@ -9,7 +9,9 @@ extension MemberFinder {
     /// Reads `/metrics` of a member, from one of the target's metrics URLs or from its client port.
     ///
     /// A page counts only if it does not have the ID of another member.
-    func metrics(of member: DialledMember, _ target: ClusterTarget, timeout: Duration, isLast: Bool = false) async -> Evidence<[UInt8]> {
+    func metrics(of member: DialledMember, _ target: ClusterTarget, timeout: Duration, isLast: Bool = false) async
+        -> Evidence<[UInt8]>
+    {
         guard let own = member.client?.endpoint else { return .notAsked }
         let deadline = ContinuousClock.now + timeout
         let given = target.metricsEndpoints
@@ -18,7 +20,8 @@ extension MemberFinder {
             guard let page = await page("/metrics", at: endpoint, timeout: limit).answer else { continue }
             if Self.isPage(page, of: member) ?? false { return .answered(page) }
         }
-        let answer = await page("/metrics", at: own, timeout: max(.milliseconds(50), deadline - ContinuousClock.now), isLast: isLast)
+        let answer = await page(
+            "/metrics", at: own, timeout: max(.milliseconds(50), deadline - ContinuousClock.now), isLast: isLast)
         guard let page = answer.answer, Self.isPage(page, of: member) == false else { return answer }
         return .failed(EvidenceFailure(.otherMember, "another member answers at \(own.url)/metrics"))
     }
@@ -35,7 +38,8 @@ extension MemberFinder {
     /// Reads a page that a member serves over HTTP, such as `/debug/vars`.
     ///
     /// The connection ends after the last page, because it would hold memory and a file on both sides for minutes.
-    func page(_ path: String, at endpoint: Endpoint, timeout: Duration, isLast: Bool = false) async -> Evidence<[UInt8]> {
+    func page(_ path: String, at endpoint: Endpoint, timeout: Duration, isLast: Bool = false) async -> Evidence<[UInt8]>
+    {
         var request = HTTPClientRequest(path: path, timeout: timeout)
         if isLast { request.headers = [("Connection", "close")] }
         request.maximumAnswerByteCount = Self.largestPage

@@ -64,7 +64,9 @@ final class MemberQuotas: Sendable {
         return quotas.compactMap(\.self).filter { $0 > 0 }.min().map { ByteCount($0) }
     }
 
-    private func quota(_ key: Key, _ source: Source, after known: Entry?, read: () async -> Evidence<[UInt8]>) async -> Int64? {
+    private func quota(_ key: Key, _ source: Source, after known: Entry?, read: () async -> Evidence<[UInt8]>) async
+        -> Int64?
+    {
         let now = ContinuousClock.now
         let bytes = await read().answer.flatMap { Self.reader.read($0)[Self.series] }.flatMap(Int64.init(exactly:))
         let entry = Entry(

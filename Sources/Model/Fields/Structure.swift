@@ -136,7 +136,9 @@ public final class Field<Root: Sendable>: Sendable {
         required: Bool = false, _ rules: Rule<Content>...
     ) {
         let place: FieldPlace<Root, Content> = FieldPlace(keyPath)
-        self.init(name, description, required, rules, { place.read(in: $0) { $0.encoded } }) { place.write($1, in: &$0) }
+        self.init(name, description, required, rules, { place.read(in: $0) { $0.encoded } }) {
+            place.write($1, in: &$0)
+        }
     }
 
     /// Creates a field that may have no value.

@@ -15,7 +15,8 @@ extension Duration {
             return
         }
         // Most durations in records are whole seconds or minutes.
-        if let unit = text.utf8.last, unit == UInt8(ascii: "s") || unit == UInt8(ascii: "m"), (2...5).contains(text.utf8.count),
+        if let unit = text.utf8.last, unit == UInt8(ascii: "s") || unit == UInt8(ascii: "m"),
+            (2...5).contains(text.utf8.count),
             text.utf8.dropLast().allSatisfy((UInt8(ascii: "0")...UInt8(ascii: "9")).contains)
         {
             let count: Int = text.utf8.dropLast().reduce(0) { $0 * 10 + Int($1 - UInt8(ascii: "0")) }

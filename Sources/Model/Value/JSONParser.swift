@@ -225,7 +225,9 @@ struct JSONParser {
 
     private func decodeText(_ slice: Slice<UnsafeBufferPointer<UInt8>>) throws(JSONError) -> String {
         // ASCII is valid, and this form is much faster for short texts.
-        if slice.allSatisfy({ $0 < 0x80 }) { return String(decoding: UnsafeBufferPointer(rebasing: slice), as: UTF8.self) }
+        if slice.allSatisfy({ $0 < 0x80 }) {
+            return String(decoding: UnsafeBufferPointer(rebasing: slice), as: UTF8.self)
+        }
         guard let text = String(validating: UnsafeBufferPointer(rebasing: slice), as: UTF8.self) else {
             throw error("a string is not valid UTF-8")
         }

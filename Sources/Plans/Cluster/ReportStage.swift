@@ -59,7 +59,9 @@ package enum ReportStage: ClusterStage {
             after: max(.milliseconds(100), nextDrill - now), because: "the next step of the trial restore is due")
     }
 
-    private static func outcome(_ cluster: EtcdCluster, _ nextBackup: Timestamp?, _ now: Timestamp, isQuiet: Bool) -> Outcome {
+    private static func outcome(_ cluster: EtcdCluster, _ nextBackup: Timestamp?, _ now: Timestamp, isQuiet: Bool)
+        -> Outcome
+    {
         guard cluster.status.phase.isWhole else {
             return .again(
                 after: retryDelay(cluster, now), because: "the cluster is \(cluster.status.phase.rawValue)")

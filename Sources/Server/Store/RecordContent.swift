@@ -10,7 +10,7 @@ final class RecordContent: Sendable {
 
     private struct State {
         var document: Value?
-        /// The stored JSON; for a fresh state, without the value of its status. Nil only beside a document.
+        /// The stored JSON, for a fresh state without the value of its status; nil only beside a document.
         var json: [UInt8]?
         var object: (any Resource)?
         /// Brings the status of `object` up to date, when a reader first needs it.

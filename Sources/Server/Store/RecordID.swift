@@ -28,7 +28,8 @@ public struct RecordID: Sendable, Hashable, CustomStringConvertible {
 
     /// Whether both identify the same record; the version of the kind is ignored.
     public static func == (left: RecordID, right: RecordID) -> Bool {
-        left.digest == right.digest && left.name == right.name && left.namespace == right.namespace && left.kind.name == right.kind.name
+        left.digest == right.digest && left.name == right.name && left.namespace == right.namespace
+            && left.kind.name == right.kind.name
             && left.kind.group == right.kind.group
     }
 

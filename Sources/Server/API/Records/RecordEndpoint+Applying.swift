@@ -188,7 +188,7 @@ extension RecordEndpoint {
     /// Returns the ownership rules for the records at a path.
     func ownership(of target: RecordTarget) -> Ownership {
         Ownership(
-            shape: .record(target.kind.schema, ofStatus: target.subresource == .status),
+            shape: shared.shape(of: target.kind, ofStatus: target.subresource == .status),
             apiVersion: target.kind.kind.apiVersion, subresource: target.subresource?.rawValue ?? "", now: now())
     }
 }

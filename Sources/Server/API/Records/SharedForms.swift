@@ -13,6 +13,17 @@ final class SharedForms: Sendable {
     let cells = RowCells()
     let lines = WatchLines()
     private let writers = Mutex<[Form: WatchLineWriter]>([:])
+    private let shapes: Mutex<[Kind: (record: FieldShape, status: FieldShape)]> = Mutex([:])
+
+    /// Returns the shape of a kind's records or of their status, which every write needs.
+    func shape(of kind: RegisteredKind, ofStatus: Bool) -> FieldShape {
+        shapes.withLock { shapes in
+            let both: (record: FieldShape, status: FieldShape) =
+                shapes[kind.kind] ?? (.record(kind.schema, ofStatus: false), .record(kind.schema, ofStatus: true))
+            shapes[kind.kind] = both
+            return ofStatus ? both.status : both.record
+        }
+    }
 
     /// Returns the shared line writer for all watches of a kind in a format.
     func lineWriter(

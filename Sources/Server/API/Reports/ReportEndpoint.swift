@@ -5,9 +5,9 @@ import Transport
 
 /// Serves the status of the fleet: `GET /report`, for the clusters that the user may list.
 ///
-/// `namespace` and `cluster` select a part, `detail=brief` leaves out members and inspections, and `watch=true` streams
-/// a line with the changes once a second, or every few seconds for thousands of clusters. `first` limits the clusters in
-/// the first line.
+/// `namespace` and `cluster` select a part, `detail=brief` leaves out members and inspections, and `detail=problems`
+/// does so for clusters in state OK. `watch=true` streams a line with the changes once a second, or every few seconds
+/// for thousands of clusters. `first` limits the clusters in the first line.
 struct ReportEndpoint: Sendable {
     /// The kinds that a report is built from; a user needs the right to list all of them.
     private static let kinds = [EtcdCluster.kind, EtcdInspection.kind, EtcdBackup.kind, EtcdMigration.kind]
@@ -82,6 +82,11 @@ struct ReportEndpoint: Sendable {
         let scope = try await scope(request, of: requester)
         var report = try await answering { () async throws(StoreError) in try await reports.report(scope) }
         if isBrief { report.clusters = report.clusters.map(\.brief) }
+        if request.query("detail") == "problems" {
+            for index in report.clusters.indices where report.clusters[index].state == .ok {
+                (report.clusters[index].members, report.clusters[index].inspections) = ([], [])
+            }
+        }
         return report
     }
 

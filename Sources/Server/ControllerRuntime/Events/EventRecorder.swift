@@ -218,7 +218,8 @@ public actor EventRecorder: Component {
         found.sort { $0.last < $1.last }
         let oldest = now() - options.age
         let excess = max(0, found.count - options.count)
-        let old: [RecordID] = found.enumerated().prefix { $0.offset < excess || $0.element.last < oldest }.map(\.element.id)
+        let old: [RecordID] = found.enumerated().prefix { $0.offset < excess || $0.element.last < oldest }.map(
+            \.element.id)
         // Deletions at the same time share a commit.
         for start in stride(from: 0, to: old.count, by: 32) {
             let failure: StoreError? = await withTaskGroup(of: StoreError?.self) { group in

@@ -187,7 +187,9 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
 
     /// Shows a status without news to clients without writing it, unless the last write is too long ago.
     private func isShown(_ object: Object, since base: Object, _ record: Record) -> Bool {
-        guard object.metadata == base.metadata, object == base || reconciler.isRoutine(object, since: base) else { return false }
+        guard object.metadata == base.metadata, object == base || reconciler.isRoutine(object, since: base) else {
+            return false
+        }
         return store.refresh(object, since: record, limit: reconciler.routineAge(of: object) ?? options.routineAge)
     }
 

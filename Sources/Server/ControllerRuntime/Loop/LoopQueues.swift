@@ -15,7 +15,9 @@ struct LoopQueues<Time: Clock>: Sendable where Time.Duration == Duration {
         deferred = (options.precedence?.deferrable ?? []).map { ($0, makeQueue()) }
         guard let backlog = precedence?.backlog, let work = precedence?.work else { return }
         backlog.add(rank: 0) { [main] in main.line(work) }
-        if let new = precedence?.new { backlog.add(rank: Precedence.rankOfNew) { [main] in main.line(new, ofNew: true) } }
+        if let new = precedence?.new {
+            backlog.add(rank: Precedence.rankOfNew) { [main] in main.line(new, ofNew: true) }
+        }
         for (records, queue) in deferred { backlog.add(rank: records.rank) { queue.line(records.work) } }
     }
 
@@ -26,7 +28,9 @@ struct LoopQueues<Time: Clock>: Sendable where Time.Duration == Duration {
     }
 
     /// Runs all queues until the task is cancelled.
-    func run(late: @escaping @Sendable (Duration) -> Void, work: @escaping @Sendable (RecordID) async -> Queue.Result) async {
+    func run(late: @escaping @Sendable (Duration) -> Void, work: @escaping @Sendable (RecordID) async -> Queue.Result)
+        async
+    {
         await withDiscardingTaskGroup { group in
             for (records, queue) in deferred {
                 group.addTask { await queue.run(workers: workers(of: records.rank), late: late, work: work) }

@@ -10,7 +10,9 @@ public final class Backlog: Sendable {
         /// For how long the queue has not been empty.
         public let age: Duration
 
-        public init(_ work: String, count: Int, age: Duration) { (self.work, self.count, self.age) = (work, count, age) }
+        public init(_ work: String, count: Int, age: Duration) {
+            (self.work, self.count, self.age) = (work, count, age)
+        }
     }
 
     /// Work that is due at the same moment waits briefly in any controller.

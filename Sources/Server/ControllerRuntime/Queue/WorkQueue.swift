@@ -94,7 +94,8 @@ public final class WorkQueue<Key: Hashable & Sendable, Time: Clock>: Sendable wh
     /// Must be called only once. `late` receives, for every key with a timer, how late its pass started. The
     /// numbers of workers, for all keys and for new ones, are read again after each change.
     public func run(
-        workers: @autoclosure () -> Int, forNew: @autoclosure () -> Int = .max, late: (Duration) -> Void = { _ in }, work: @escaping @Sendable (Key) async -> Result
+        workers: @autoclosure () -> Int, forNew: @autoclosure () -> Int = .max, late: (Duration) -> Void = { _ in },
+        work: @escaping @Sendable (Key) async -> Result
     ) async {
         await withDiscardingTaskGroup { group in
             for await _ in changes {
@@ -105,7 +106,9 @@ public final class WorkQueue<Key: Hashable & Sendable, Time: Clock>: Sendable wh
                     var lateness: [Duration] = []
                     let newLimit: Int = state.isFilling(at: now) ? 1 : forNew
                     // The stream still delivers its last signal after a cancellation, and cancelled passes free workers.
-                    while !Task.isCancelled, state.runningCount < workers, let key = state.next(at: now, newLimit: newLimit) {
+                    while !Task.isCancelled, state.runningCount < workers,
+                        let key = state.next(at: now, newLimit: newLimit)
+                    {
                         ready.append(key)
                         if let due = state.lastDue { lateness.append(due.duration(to: now)) }
                     }

@@ -199,7 +199,8 @@ final class RecordCache: Sendable {
                 guard let slot = state.slots[record.id] else { continue }
                 if slot.freshSince != nil, let fresh = slot.record { state.former.add(fresh) }
                 state.slots[record.id] = Slot(
-                    record: change.kind == .deleted ? nil : Record(record, with: RecordContent(copying: record.content)))
+                    record: change.kind == .deleted ? nil : Record(record, with: RecordContent(copying: record.content))
+                )
             }
         }
     }
