@@ -39,7 +39,7 @@ enum TrendFormat {
     }
 
     static func bytes(of row: TrendRow, number: Int64) -> [UInt8] {
-        let codes = row.codes.flatMap { bytes(of: $0) }
+        let codes: [UInt8] = row.codes.map(\.littleEndian).withUnsafeBytes { Array($0) }
         return codes + bytes(of: checksum(codes[...], number))
     }
 

@@ -13,6 +13,7 @@ struct TrendRow: Equatable {
         .size, .used, .quota, .keys, .writes, .requests, .failures, .watches, .latency, .peakLatency, .fsync, .commit,
         .memory, .heap, .cpu, .peakCPU, .elections, .serving,
     ]
+    private static let places: [TrendMetric: Int] = Dictionary(uniqueKeysWithValues: zip(columns, 0...))
 
     /// The exponent of a `Float` that has the exponent 0 in a code, at its place in a code.
     private static let bias: Int = (127 - 22) << 10
@@ -38,24 +39,34 @@ extension TrendRow {
     /// Combines the rows of shorter times.
     init(combining rows: [TrendRow]) {
         self.init()
+        var values: [Double] = []
         for (column, metric) in Self.columns.enumerated() {
-            self[column] = metric.combined(rows.compactMap { $0[column] })
+            values.removeAll(keepingCapacity: true)
+            for row in rows { if let value = row[column] { values.append(value) } }
+            self[column] = metric.combined(values)
         }
     }
 
     /// Combines what samples say about a minute.
     init(minute: Int64, of samples: [TrendSample]) {
         self.init()
-        let samples = samples.filter { $0.minutes.contains(minute) }
+        var byColumn: [[(value: Double, weight: Double, isOwn: Bool)]] = Array(repeating: [], count: Self.columns.count)
+        for sample in samples where sample.minutes.contains(minute) {
+            for (metric, value) in sample.values {
+                guard let column = Self.places[metric] else { continue }
+                byColumn[column].reserveCapacity(samples.count)
+                byColumn[column].append((value, sample.weight, sample.minutes.upperBound == minute))
+            }
+        }
         for (column, metric) in Self.columns.enumerated() {
-            let known = samples.compactMap { sample in sample.values[metric].map { (value: $0, sample: sample) } }
+            let known: [(value: Double, weight: Double, isOwn: Bool)] = byColumn[column]
             guard !known.isEmpty else { continue }
             switch metric.combination {
             case .mean:
                 self[column] =
-                    known.reduce(0) { $0 + $1.value * $1.sample.weight } / known.reduce(0) { $0 + $1.sample.weight }
+                    known.reduce(0) { $0 + $1.value * $1.weight } / known.reduce(0) { $0 + $1.weight }
             // A count belongs to one minute.
-            case .sum: self[column] = known.reduce(0) { $0 + ($1.sample.minutes.upperBound == minute ? $1.value : 0) }
+            case .sum: self[column] = known.reduce(0) { $0 + ($1.isOwn ? $1.value : 0) }
             case .largest, .smallest: self[column] = metric.combined(known.map(\.value))
             }
         }
