@@ -64,6 +64,7 @@ quickstart-stop:
 bench:
 	@scripts/setup --bench
 	@scripts/bench
+	@for clusters in 1000 10000; do scripts/bench fleet --clusters $$clusters --window 300 || exit; done
 	@scripts/bench snapshot restore --keys 3600000
 	@Benchmarks/disk.py .build/release/lodestone .build
 

@@ -30,7 +30,7 @@ struct BenchOptions: Sendable {
     /// How often the health of each cluster of the fleet is inspected, in seconds.
     var interval = 10
     /// Which inspections the clusters of the fleet have: `health` or `all`.
-    var inspections = "health"
+    var inspections = "all"
     /// How many records are listed.
     var records = 10_000
     /// How many watches are held.
