@@ -34,6 +34,29 @@ struct ControllerLoopTests {
         #expect(shop.lines.withLock { $0 }.contains { $0.contains("Reconciled record=\"Gadget default/b\" pass=") })
     }
 
+    @Test("Deferrable records have one worker while more important work waits, and all of them afterwards")
+    func precedence() async throws {
+        let shop = try await Workshop()
+        let (backlog, age) = (Backlog(), Shared<Duration>(.seconds(5)))
+        backlog.add(rank: 0) { Backlog.Line("probes", count: 1, age: age.withLock { $0 }) }
+        let slow = Precedence.Deferrable("slow gadgets", rank: 2) { $0.name.hasPrefix("slow") }
+        let precedence = Precedence("gadgets", deferrable: [slow], in: backlog)
+        let loop = shop.loop(ContinuousClock(), { $0.precedence = precedence }) { gadget in
+            if gadget.metadata.name != "urgent" { try await Task.sleep(for: .seconds(600)) }
+            gadget.status.passes = 1
+            return .settled
+        }
+        try await withRunning(loop.run) {
+            for name in ["slow-1", "slow-2", "slow-3", "urgent"] { try await shop.store.create(Gadget(name)) }
+            try await eventually("the urgent one is done") { try await shop.gadget("urgent").status.passes == 1 }
+            try await eventually("two wait") { loop.counts == (2, 1, 0) }
+            #expect(backlog.lines.map { "\($0.count) \($0.work)" } == ["1 probes", "2 slow gadgets"])
+            age.withLock { $0 = .zero }
+            try await shop.store.create(Gadget("slow-4"))
+            try await eventually("all run") { loop.counts == (0, 4, 0) }
+        }
+    }
+
     @Test("A pass that changes nothing writes nothing")
     func noWrite() async throws {
         let shop = try await Workshop()

@@ -11,6 +11,25 @@ struct WorkQueueStateTests {
         ManualClock.Instant(offset: .seconds(seconds))
     }
 
+    @Test("New keys run only up to their limit, delay no other key, and leave their line when they change")
+    func newKeys() {
+        var state = State()
+        func next() -> String? { state.next(at: Self.moment(0), newLimit: 1) }
+        for key in ["a", "b", "c"] { state.add(key, .new) }
+        state.add("old", .routine)
+        let first = [next(), next(), next()]
+        #expect(first == ["a", "old", nil])
+        state.noteWaiting(at: Self.moment(1))
+        state.noteWaiting(at: Self.moment(2))
+        #expect(state.newCount == 2 && state.waitingSince.new == Self.moment(1) && state.waitingSince.known == nil)
+        state.add("c", .urgent)
+        state.finish("a", .rest)
+        let second = [next(), next(), next()]
+        #expect(second == ["b", "c", nil])
+        state.noteWaiting(at: Self.moment(3))
+        #expect(state.newCount == 0 && state.waitingCount == 0 && state.waitingSince.new == nil)
+    }
+
     /// One operation on a queue, or one expectation.
     enum Step: Sendable, CustomTestStringConvertible {
         case add(String)

@@ -15,6 +15,37 @@ struct HealthInspectorTests {
 
     static let thresholds = InspectionThresholds()
 
+    @Test("A probe needs no judgement only if it differs from a healthy one in harmless figures")
+    func nothingNew() throws {
+        let inspector = HealthInspector(thresholds: Self.thresholds)
+        let members = (1...3).map { Self.member($0, .serving) }
+        let earlier = HealthObservation(takenAt: .now, members: members, quota: ByteCount(10_000))
+        func isQuiet(_ member: MemberHealth) -> Bool {
+            var later = earlier
+            later.takenAt = earlier.takenAt + .seconds(10)
+            later.members[2] = member
+            guard inspector.findsNothingNew(in: later, after: earlier) else { return false }
+            #expect(inspector.inspect(later).findings.isEmpty)
+            return true
+        }
+        let changes: [(Bool, (inout StatusSample) -> Void)] = [
+            (true, { _ in }), (true, { $0.revision += 1 }), (true, { $0.raftIndex += 9 }), (true, { $0.dbSize = 7999 }),
+            (false, { $0.dbSize = 8000 }), (false, { $0.revision -= 1 }), (false, { $0.raftTerm += 1 }),
+            (false, { $0.leader = 2 }), (false, { $0.version = "3.5.30" }), (false, { $0.errors = ["trouble"] }),
+            (false, { $0.clusterID = 8 }), (false, { $0.alarms = [RaisedAlarm(kind: .noSpace, memberID: 3)] }),
+        ]
+        for (expected, change) in changes {
+            var member = members[2]
+            var sample = try #require(member.status.answer?.answer)
+            change(&sample)
+            member.status = .answered(Timed(sample, .milliseconds(7)))
+            #expect(isQuiet(member) == expected, "\(sample)")
+        }
+        for state in [State.dead, .silent, .alone, .slow, .refused, .noRead, .late, .noStatus, .elsewhere] {
+            #expect(!isQuiet(Self.member(3, state)), "\(state)")
+        }
+    }
+
     static func member(
         _ index: Int, _ state: State, cluster: ClusterID = 7, learner: Bool = false, size: Int64 = 1000,
         alarms: [RaisedAlarm] = []

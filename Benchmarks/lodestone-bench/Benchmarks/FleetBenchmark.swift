@@ -19,7 +19,9 @@ struct FleetBenchmark {
         defer { removeTree(directory) }
         // A hundred etcd processes fit beside everything else.
         let share: Int = count <= 100 ? 1 : min(count / 20, 250)
-        return try await Fleet.with(count, share: share, interval: options.interval, oneDeadIn: max(10, count / 100), options) { fleet in
+        return try await Fleet.with(
+            count, share: share, interval: options.interval, oneDeadIn: max(10, count / 100), options
+        ) { fleet in
             let stock: Double = try await stockRound(fleet).processor.seconds * 60 / interval
             return try await Controller.with(in: directory, options) { controller in
                 var table: Table = Table("\(count) clusters, answered by \(fleet.servers.count) etcd processes", "")
@@ -50,7 +52,11 @@ struct FleetBenchmark {
             try await eventually("the last cluster was inspected", timeout: .seconds(1800), poll: .seconds(1)) {
                 try await status(of: "etcdinspections/\(last)-\(type)", controller)?["lastRunTime"] != nil
             }
-            rows.append(("from its start to the \(type) inspection of the last cluster", Text.seconds((ContinuousClock.now - start).seconds)))
+            rows.append(
+                (
+                    "from its start to the \(type) inspection of the last cluster",
+                    Text.seconds((ContinuousClock.now - start).seconds)
+                ))
         }
         try await eventually("the controller has caught up", timeout: .seconds(600), poll: .seconds(1)) {
             try await !controller.get("/findings").body.contains(FindingCode.controllerBehind.rawValue)
@@ -64,7 +70,9 @@ struct FleetBenchmark {
         func servers() throws -> Double {
             try fleet.servers.reduce(0) { try $0 + ProcessFigures(of: $1.process.pid).processor.seconds }
         }
-        let (start, callsBefore): (ContinuousClock.Instant, Int) = (.now, try await Fleet.answered("Status", by: fleet.servers))
+        let (start, callsBefore): (ContinuousClock.Instant, Int) = (
+            .now, try await Fleet.answered("Status", by: fleet.servers)
+        )
         let (before, serversBefore): (ProcessFigures, Double) = (try controller.figures(), try servers())
         try await Task.sleep(for: .seconds(options.window))
         let (after, serversAfter): (ProcessFigures, Double) = (try controller.figures(), try servers())
@@ -89,7 +97,9 @@ struct FleetBenchmark {
         defer { unlink(file) }
         let report: Usage = try await controller.client(["report"], output: file)
         let summary: Substring? = (readTextFile(file) ?? "").prefix(1000).split(separator: "\n").dropFirst().first
-        var rows: [Row] = [("`lodestone report`", Text.seconds(report.wall.seconds)), ("its summary", String(summary ?? ""))]
+        var rows: [Row] = [
+            ("`lodestone report`", Text.seconds(report.wall.seconds)), ("its summary", String(summary ?? "")),
+        ]
         for path in ["/metrics", "\(Self.group)/etcdclusters"] {
             rows.append(("`GET \(path)`", Text.seconds(try await controller.get(path).took.seconds)))
         }
@@ -107,7 +117,12 @@ struct FleetBenchmark {
                 try await status(of: "etcdclusters/\(Fleet.name(index))", controller)?["readyMembers"] == 0
             }
         }
-        return [("until \(fleet.dying) dead or silent members are all reported", Text.seconds((ContinuousClock.now - start).seconds))]
+        return [
+            (
+                "until \(fleet.dying) dead or silent members are all reported",
+                Text.seconds((ContinuousClock.now - start).seconds)
+            )
+        ]
     }
 
     private static let group: String = "/apis/lodestone.dev/v1alpha1"

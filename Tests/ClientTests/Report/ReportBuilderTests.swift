@@ -65,6 +65,16 @@ struct ReportBuilderTests {
         #expect(codes(report.clusters[0]) == (isStale ? ["StatusStale"] : []))
     }
 
+    @Test("While the controller is behind, old results are Unknown, and only its own finding counts")
+    func controllerBehind() {
+        let report = ReportBuilder(at: F.now).report(
+            [F.cluster { $0.status.observedTime = F.ago(100) }], inspections: [], backups: [],
+            findings: [Finding(.controllerBehind, .warning, "behind", remedy: "Wait.")])
+        #expect(report.clusters[0].state == .unknown)
+        #expect(report.clusters[0].findings.map(\.cause) == [.controllerBehind])
+        #expect(report.summary.warningFindings == 1)
+    }
+
     @Test("A member that ended and was restarted is news for ten minutes, and no problem")
     func restarted() {
         func report(_ ages: [(member: Int, age: Int64)]) -> ClusterReport {
