@@ -55,7 +55,7 @@ struct NodeFileStoryTests {
                 try await run("\(again) \(root) --node-files --encryption-secret backup-keys")
                 try await expectReport("NodeFiles", isShown: false)
 
-                // The history still has a value of the former key, which nobody needs.
+                // The history still has a value of the former key, which no API server reads.
                 try await etcd.etcdctl("put", "/registry/secrets/a/b", "k8s:enc:aescbc:v1:\(Self.keyNames[1]):data")
                 try Self.configure(root, key: Self.keyNames[1])
                 try await run("backup a")

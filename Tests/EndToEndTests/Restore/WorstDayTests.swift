@@ -13,7 +13,7 @@ import Transport
 struct WorstDayTests {
     private static let space = "/api/v1/namespaces/default"
 
-    @Test("An emptied locked bucket and one key bring back encrypted Secrets, former tokens and the controller")
+    @Test("An emptied locked bucket and one key restore encrypted Secrets, former tokens and the controller")
     func worstDay() async throws {
         try await RealMinIO.with { minio in
             let day = try await Day(minio)
