@@ -88,7 +88,7 @@ struct RestoreDraft {
         let took = restore.startTime.map { Duration.seconds((now - $0).components.seconds).goText } ?? ""
         let members = cluster.plannedMembers.count
         restore.message =
-            "\(what)\(restore.replayedText)\(restore.copy.asOrigin): revision \(restore.revision ?? 0), "
+            "\(what)\(restore.copy.asOrigin)\(restore.replayedText): revision \(restore.revision ?? 0), "
             + "\(restore.keys ?? 0) keys, \(restore.leases ?? 0) leases, HashKV \(restore.hashKV ?? 0) on \(members) "
             + "\(members == 1 ? "member" : "members"), in \(took)"
         cluster.status.phase = .creating

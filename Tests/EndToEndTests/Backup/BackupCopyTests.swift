@@ -55,6 +55,8 @@ struct BackupCopyTests {
             try #require(rename(fixture.file("first"), fixture.file("gone")) == 0)
             let value = try await fixture.lodestone("value", "orders", "/k", "--at-revision", "\(revision)")
             #expect(value.output.contains("logged") && value.errors.contains("the copy far"), "\(value)")
+            let late = try await fixture.lodestone("value", "orders", "/k", "--at-revision", "999").errors
+            #expect(late.contains("The copy far fails too: the backups and the change log have"), "\(late)")
         }
     }
 

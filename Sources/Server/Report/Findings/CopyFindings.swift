@@ -9,7 +9,8 @@ enum CopyFindings {
         {
             let problems: [String] = copies.compactMap { copy in problem(copy).map { "the copy \(copy.name) \($0)" } }
             guard !problems.isEmpty else { return }
-            findings.append(Finding(code, severity, problems.joined(separator: "; "), remedy: remedy))
+            let clauses: [Substring] = problems.map { $0.dropLast($0.hasSuffix(".") ? 1 : 0) }
+            findings.append(Finding(code, severity, clauses.joined(separator: "; "), remedy: remedy))
         }
         add(
             .backupCopyBehind, .warning,
