@@ -13,7 +13,11 @@ package struct CopyFallback: Sendable {
         package let copies: [(name: String, error: any Error)]
 
         /// The errors of the copies, to follow that of the first storage.
-        package var notes: String { copies.map { " (The copy \($0.name) fails too: \(($0.error as? KeyReadingError)?.message ?? "\($0.error)"))" }.joined() }
+        package var notes: String {
+            copies.map {
+                " (The copy \($0.name) fails too: \(($0.error as? KeyReadingError)?.message ?? "\($0.error)"))"
+            }.joined()
+        }
         package var description: String { "\(first)\(notes)" }
     }
 
