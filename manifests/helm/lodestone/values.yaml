@@ -82,6 +82,7 @@ setupResources:
   limits: {memory: 256Mi}
 
 podAnnotations: {}
+serviceAccountAnnotations: {}   # such as eks.amazonaws.com/role-arn, for backups without keys
 podLabels: {}
 nodeSelector: {}
 tolerations: []
