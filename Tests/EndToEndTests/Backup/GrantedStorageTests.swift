@@ -18,7 +18,7 @@ struct GrantedStorageTests {
         // As in EKS, the public keys of the issuer are served without authentication.
         let issuer = try HTTPServer(options: HTTPServerOptions()) { request in
             let discovery: Value = [
-                "issuer": "test", "jwks_uri": .string("http://\(request.header("host") ?? "")/keys"),
+                "issuer": "https://127.0.0.1", "jwks_uri": .string("http://\(request.header("host") ?? "")/keys"),
             ]
             return .text((request.path == ["keys"] ? keys : discovery).json)
         }

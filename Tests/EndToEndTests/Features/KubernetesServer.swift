@@ -26,7 +26,7 @@ final class KubernetesServer: Sendable {
             "etcd-servers": access.endpoints.joined(separator: ","), "bind-address": "127.0.0.1",
             "secure-port": "\(port)", "advertise-address": "127.0.0.1", "endpoint-reconciler-type": "none",
             "tls-cert-file": directory.file("cert"), "tls-private-key-file": directory.file("key"),
-            "client-ca-file": directory.file("ca"), "service-account-issuer": "test",
+            "client-ca-file": directory.file("ca"), "service-account-issuer": "https://127.0.0.1",
             "service-account-key-file": directory.file("cert"),
             "service-account-signing-key-file": directory.file("key"),
             "service-cluster-ip-range": "192.0.2.0/24", "enable-priority-and-fairness": "false",
