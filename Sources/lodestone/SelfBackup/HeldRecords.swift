@@ -34,6 +34,17 @@ final class HeldRecords: Component {
     /// Holds the records, and drops the requests for operations, which the former controller may have carried out.
     func hold() async throws {
         let migrations: [EtcdMigration] = try await store.readable(EtcdMigration.self).objects
+        // Unlike that of a cluster, the status of a migration does not become unknown with its age.
+        for var migration in migrations where !migration.status.phase.isOver {
+            migration.status.message = "held since the controller was restored"
+            migration.status.lagRevisions = nil
+            for type in [ConditionType.ready, .synced] {
+                migration.status.conditions.set(
+                    Condition(type, .unknown, reason: "Held", message: migration.status.message), at: .now,
+                    generation: migration.metadata.generation)
+            }
+            _ = try await store.updateStatus(migration)
+        }
         try await hold(EtcdCluster.self) { UnfinishedWork.of($0) }
         try await hold(EtcdMigration.self) { UnfinishedWork.of($0) }
         try await hold(EtcdGateway.self) { UnfinishedWork.of($0, among: migrations) }

@@ -77,7 +77,7 @@ struct SuccessorWatch: Component {
                 if newest < generation { try await signals.send(.generation, generation) }
             }
             for number in found[.question, default: []].subtracting(found[.answer] ?? []) {
-                logger.warning("\"lodestone controller restore\" asks whether this controller runs")
+                logger.info("The controller answers a question of \"lodestone controller restore\" in the storage")
                 try await signals.send(.answer, number)
             }
         }
