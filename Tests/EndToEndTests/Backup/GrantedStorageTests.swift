@@ -59,7 +59,7 @@ struct GrantedStorageTests {
                 let agent = try await fixture.addHost(arguments: [])
                 for name in ["locked", "far"] {
                     let more =
-                        "  placement: {hostSelector: {rack: \"2\"}}\n  restore: {backupRef: {name: \(name)}, latest: true, revisionBump: 9}"
+                        "  placement: {hostSelector: {rack: \"2\"}}\n  restore: {backupRef: {name: \(name)}, revisionBump: 9}"
                     let applied = try await fixture.apply(ControllerFixture.manifest(name, size: 1, more: more))
                     try #require(applied.status == 0, "\(applied.errors)")
                     try await fixture.waitForCluster(name)
