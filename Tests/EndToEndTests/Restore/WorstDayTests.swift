@@ -61,6 +61,11 @@ struct WorstDayTests {
             try await day.withController {
                 try await day.run(["recover", "prod"])
                 #expect(try await day.cluster().status.backup?.revision ?? 0 > 1_000_000_000)
+
+                let pki = "\(node.root)/etc/kubernetes/pki"
+                try writeTextFile("\(pki)/ca.crt", readTextFile("\(pki)/etcd/ca.crt") ?? "")
+                let foreign = try await day.run(["import", "prod"] + node.options)
+                #expect(foreign.errors.contains("the files of cp1 lack the certificate authority"), "\(foreign.errors)")
             }
         }
     }
