@@ -37,7 +37,7 @@ final class HeldRecords: Component {
         // Unlike that of a cluster, the status of a migration does not become unknown with its age.
         for var migration in migrations where !migration.status.phase.isOver {
             migration.status.message = "held since the controller was restored"
-            migration.status.lagRevisions = nil
+            (migration.status.lagRevisions, migration.status.lag) = (nil, nil)
             for type in [ConditionType.ready, .synced] {
                 migration.status.conditions.set(
                     Condition(type, .unknown, reason: "Held", message: migration.status.message), at: .now,
