@@ -90,12 +90,13 @@ struct ImportedRecovery {
             plan.location.hasPrefix("rclone:") ? " with --rclone-config" : nil,
             plan.backup.stored.encryption == nil ? nil : " and --key-file",
         ]
+        let files: String = plan.backup.nodeFiles == nil ? "" : "; --kubeadm, --k3s or --rke2 also restores its files"
         let lines =
             [
                 "The backup \(plan.backup.name) and the change log give revision \(plan.revision).\(seen ?? "")", "",
                 "1. Stop etcd on all members. With kubeadm, move etcd.yaml from /etc/kubernetes/manifests to /etc/kubernetes.",
                 "   With k3s, stop its service; with RKE2, run rke2-killall.sh. Then use --k3s or --rke2 instead of --data-dir.",
-                "2. On each member's machine, run its command:",
+                "2. On each member's machine, run its command\(files):",
             ] + steps.map { "     \($0.1)" } + [
                 "   A machine that cannot reach the controller also needs --from \(ShellCommand(arguments: [plan.location]).line)"
                     + extras.compactMap(\.self).joined(),
