@@ -1,4 +1,5 @@
 import Archive
+import CPlatform
 import Glibc
 import Model
 import System
