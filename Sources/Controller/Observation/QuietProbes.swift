@@ -76,6 +76,7 @@ final class QuietProbes: Component {
         guard QuietHealth.mayBegin(after: inspection),
             let record = try? await observer.store.get(Self.cluster(of: inspection)),
             let cluster = try? record.decoded(as: EtcdCluster.self),
+            [.imported, .serving].contains(ClusterMode(of: cluster)),
             let seen = observer.board.health(of: cluster.displayName, notOlderThan: EtcdCluster.evidenceLimit),
             let health = QuietHealth(inspection, of: cluster, seen: seen),
             isRoutine(health.shown(in: cluster).status, cluster.status),
