@@ -47,7 +47,7 @@ struct FreshStateTests {
         #expect(try await later.next()?.summary == "added c")
     }
 
-    @Test("A lazy update replaces one that nobody has read, needs its revision, and is stored by the next pass")
+    @Test("A lazy update replaces an unread one, needs its revision, and is stored by the next pass")
     func lazily() async throws {
         var store = try await scratch.open()
         let id = try await store.create(Widget("a")).id
