@@ -1,7 +1,8 @@
 import Archive
-import CPlatform
 import Glibc
 import Model
+// A build of the whole module finds the members of `timespec` only here.
+import SwiftOverlayShims
 import System
 
 /// Reads the files with which an erased control-plane node runs again.
