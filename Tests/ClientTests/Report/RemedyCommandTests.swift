@@ -65,7 +65,7 @@ struct RemedyCommandTests {
         var migration = EtcdMigration()
         (migration.metadata.name, migration.status.phase) = ("move", .failed)
         take([MigrationReport(migration, at: ReportFixtures.now).finding?.finding].compactMap(\.self))
-        for report in Self.reports + Self.rolloutReports {
+        for report in Self.reports + Self.rolloutReports + Self.storageReports {
             take(report.clusters.flatMap { $0.findings.map(\.finding) })
         }
 
@@ -266,6 +266,28 @@ struct RemedyCommandTests {
         unapproved.status.reason = "ApprovalNeeded"
         return [waiting, stopped, unapproved].map {
             ReportBuilder(at: ReportFixtures.now).report([cluster], inspections: [], backups: [], rollouts: [$0])
+        }
+    }
+
+    /// Reports with a failing and damaged copy, a hidden backup, and node files that are missing or do not fit.
+    private static var storageReports: [StatusReport] {
+        var (policy, copy) = (BackupCopy(), BackupCopyStatus())
+        (policy.name, copy.name) = ("offsite", "offsite")
+        (copy.message, copy.damaged) = ("it is silent", ["first": "its checksum differs"])
+        var cluster = ReportFixtures.cluster()
+        cluster.spec.backup = .some(.init())
+        cluster.spec.backup?.copies = [policy]
+        cluster.spec.backup?.nodeFiles = .some(.init())
+        cluster.spec.backup?.nodeFiles?.secretRef = LocalReference(name: "orders-node-files")
+        cluster.status.backup = .some(.init())
+        cluster.status.backup?.copies = [copy]
+        return ["NodeFilesMissing", "NodeFilesOutdated"].map { reason in
+            var backup = ReportFixtures.backup("newest", finished: 1, .succeeded)
+            backup.status.conditions = [
+                Condition(.stored, .true, reason: EtcdBackup.hiddenReason, message: "it was deleted"),
+                Condition(.nodeFilesFit, .false, reason: reason, message: "a key is missing"),
+            ]
+            return ReportFixtures.report([cluster], nil, [backup])
         }
     }
 
