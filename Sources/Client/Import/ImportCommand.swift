@@ -28,14 +28,14 @@ struct ImportCommand: Command {
         \(MemberOptions.discussion)
 
         Kubernetes also needs files that are not in etcd: certificate authorities, the keys of service accounts, the
-        encryption configuration, and the server token of k3s and RKE2. With --node-files, the command copies them into
-        the Secret NAME-node-files, and each backup contains them, encrypted. Run it on each control-plane node, and
-        again after these files change. Without the option, keep a copy of the files on another machine.
+        encryption configuration, and the server token of k3s and RKE2. With --keep-node-files, the command copies them
+        into the Secret NAME-node-files, and each backup contains them, encrypted. Run it on each control-plane node,
+        and again after these files change. Without the option, keep a copy of the files on another machine.
 
         \(KubernetesOptions.discussion)
 
         The record gets the addresses that the members advertise, so the controller can run on another machine.
-        Without --node-files, one import on any node is enough.
+        Without --keep-node-files, one import on any node is enough.
 
         You can run the command again, for example after the certificates were renewed. It then updates the Secret and
         the addresses, and changes only those backup settings that you give. It refuses a name that belongs to another
@@ -53,8 +53,8 @@ struct ImportCommand: Command {
         + ConnectionOptions.options.map { $0.within(\.connection) }
     private static let own: [CommandOption<ImportCommand>] = [
         CommandOption(
-            "node-files", \.keepsNodeFiles,
-            "Keep this node's authorities, keys and token in the encrypted backups; --node-files=false ends that"),
+            "keep-node-files", \.keepsNodeFiles,
+            "Keep this node's authorities, keys and token in the encrypted backups; --keep-node-files=false ends that"),
         CommandOption("dry-run", \.isDryRun, "Print the manifests, with the credentials; needs no controller"),
         CommandOption("wait", \.waits, "Wait for the first backup; --wait=false returns when the records exist"),
         CommandOption("timeout", \.timeout, "Maximum time to wait for the first backup"),
@@ -64,7 +64,7 @@ struct ImportCommand: Command {
     static let examples: [CommandExample] = [
         CommandExample("lodestone import prod --kubeadm", "Import the etcd of this control-plane node, as root."),
         CommandExample(
-            "lodestone import prod --kubeadm --node-files --encryption-secret backup-keys",
+            "lodestone import prod --kubeadm --keep-node-files --encryption-secret backup-keys",
             "Also keep all that a restore on a new machine needs."),
         CommandExample(
             "lodestone import edge --k3s --s3-endpoint https://s3.example.com --s3-bucket etcd --s3-secret s3",
@@ -81,7 +81,7 @@ struct ImportCommand: Command {
 
     func complaint() -> String? {
         if keepsNodeFiles, !members.distribution.isGiven {
-            return "\"--node-files\" needs one of \"--kubeadm\", \"--k3s\" and \"--rke2\""
+            return "\"--keep-node-files\" needs one of \"--kubeadm\", \"--k3s\" and \"--rke2\""
         }
         return members.complaint() ?? kubernetes.complaint(besides: members.distribution)
             ?? protection.storage.complaint

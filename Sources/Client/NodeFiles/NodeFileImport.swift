@@ -3,7 +3,7 @@ import Model
 
 /// The part of `import` that gives the files of this node to the backups.
 struct NodeFileImport {
-    /// The value of `--node-files`; nil leaves a record as it is.
+    /// The value of `--keep-node-files`; nil leaves a record as it is.
     private let wish: Bool?
     private let layout: NodeLayout?
     private let secretName: String
@@ -14,7 +14,7 @@ struct NodeFileImport {
     ///
     /// - Throws: `CommandFailure` if the backups would not be encrypted, or if a file cannot be read.
     init(_ command: ImportCommand, _ members: MemberOptions, existing: BackupPolicy?, in session: Session) throws {
-        wish = session.givenOptions.contains("node-files") ? command.keepsNodeFiles : nil
+        wish = session.givenOptions.contains("keep-node-files") ? command.keepsNodeFiles : nil
         layout = members.distribution.layout(in: session)
         secretName = existing?.nodeFiles?.secretRef.name ?? "\(command.cluster)-node-files"
         guard wish ?? (existing?.nodeFiles != nil), let layout, let etcd = members.installed else {
@@ -23,12 +23,13 @@ struct NodeFileImport {
         }
         guard command.protection.encryptionSecret != nil || existing?.encryption != nil else {
             throw CommandFailure(
-                "\"--node-files\" needs encrypted backups, because the files contain the keys of Kubernetes; create a "
-                    + "Secret with \"lodestone backup key new\", and name it with --encryption-secret")
+                "\"--keep-node-files\" needs encrypted backups, because the files contain the keys of Kubernetes; "
+                    + "create a Secret with \"lodestone backup key new\", and name it with --encryption-secret")
         }
         let found: NodeFileSet = try NodeFileCollector.collect(layout, etcd: etcd)
         guard !found.files.isEmpty else {
-            throw CommandFailure("\"--node-files\": this node has no files of \(layout.distribution); check --root")
+            throw CommandFailure(
+                "\"--keep-node-files\": this node has no files of \(layout.distribution); check --root")
         }
         set = found
     }
@@ -55,7 +56,7 @@ struct NodeFileImport {
         guard let set else {
             return try session.console.note(
                 "a restore on a new machine also needs this node's certificate authorities and keys; to keep them in "
-                    + "the backups, add --node-files and --encryption-secret")
+                    + "the backups, add --keep-node-files and --encryption-secret")
         }
         try session.console.note("backups will contain \(set.files.count) files of the node \(set.node.inert)")
         let unusual: [String] = layout.unusual(among: set.files.map(\.path))

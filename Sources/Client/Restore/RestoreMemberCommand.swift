@@ -46,10 +46,10 @@ struct RestoreMemberCommand: Command {
         The revision is raised and all history is compacted, so that watchers and the caches of Kubernetes read
         everything again. Alarms are removed. Users and roles are those of the backup.
 
-        If the cluster was imported with --node-files, then --kubeadm, --k3s and --rke2 also write the missing files of
-        the node, so the command works on an erased machine. A file that differs stays; with --node-files replace, it is
-        kept as "NAME.before-TIME". Files outside the directories of the distribution need --allow-path. The controller
-        sends node files only to users with the rights "get" and "reveal" on secrets.
+        If the cluster was imported with --keep-node-files, then --kubeadm, --k3s and --rke2 also write the missing
+        files of the node, so the command works on an erased machine. A file that differs stays; with --node-files
+        replace, it is kept as "NAME.before-TIME". Files outside the directories of the distribution need --allow-path.
+        The controller sends node files only to users with the rights "get" and "reveal" on secrets.
 
         The cluster gets a new ID, which follows from the data, the revision and the members. Members that were restored
         to different states do not form a cluster. The command prints the exact commands for the other members. To

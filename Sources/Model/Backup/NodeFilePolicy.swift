@@ -7,6 +7,7 @@ public struct NodeFilePolicy: Structure {
     public static let fields: [Field<NodeFilePolicy>] = [
         Field(
             "secretRef", \.secretRef,
-            "The Secret that \"lodestone import --node-files\" writes, with one entry for each node.", required: true)
+            "The Secret that \"lodestone import --keep-node-files\" writes, with one entry for each node.",
+            required: true)
     ]
 }

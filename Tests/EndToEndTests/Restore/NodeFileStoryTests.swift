@@ -46,13 +46,13 @@ struct NodeFileStoryTests {
                     }
                 }
                 let again = "import a --k3s --drill=false --change-log=false --root"
-                #expect(try await run("\(again) \(root) --node-files", 1).contains("needs encrypted backups"))
+                #expect(try await run("\(again) \(root) --keep-node-files", 1).contains("needs encrypted backups"))
                 let plain = try await run("\(again) \(root)")
-                #expect(plain.contains("add --node-files") && !plain.contains("NodeFiles"), "\(plain)")
+                #expect(plain.contains("add --keep-node-files") && !plain.contains("NodeFiles"), "\(plain)")
                 let keys = controller.file("keys.yaml")
                 try writeTextFile(keys, try await controller.succeed("backup", "key", "new"))
                 try await run("apply -f \(keys)")
-                try await run("\(again) \(root) --node-files --encryption-secret backup-keys")
+                try await run("\(again) \(root) --keep-node-files --encryption-secret backup-keys")
                 try await expectReport("NodeFiles", isShown: false)
 
                 // The history still has a value of the former key, which no API server reads.

@@ -144,7 +144,7 @@ struct WorstDayTests {
             try await withController {
                 try await run(["apply", "-f", keys])
                 let imported = try await run(
-                    ["import", "prod", "--node-files", "--encryption-secret", "backup-keys", "--drill=false"]
+                    ["import", "prod", "--keep-node-files", "--encryption-secret", "backup-keys", "--drill=false"]
                         + node.options)
                 #expect(!imported.output.contains("NodeFiles"), "\(imported.output)")
                 try await addCopy()
