@@ -14,6 +14,7 @@ struct BackupTransfer: Job {
         let place: String
         let archive: BackupArchive
         let pipeline: BackupPipeline
+        let encryption: BackupEncryption?
     }
 
     /// Collects what a cluster passes on to a restore, with the client and the URL of a member.
@@ -55,9 +56,9 @@ struct BackupTransfer: Job {
         var description = origin.description
         description.stored = stored
         description.settings = try await settings(to.cluster, origin.client, description.endpoint)
-        if let name = to.cluster.spec.backup?.nodeFiles?.secretRef.name {
+        if let policy = to.cluster.spec.backup, let name = policy.nodeFiles?.secretRef.name {
             let secret: Secret? = try await origins.store.find(Secret.self, named: name, in: id.cluster.namespace)
-            description.nodeFiles = NodeFileSupply(secret, named: name)
+            description.nodeFiles = NodeFileSupply(secret, named: name, hasOtherKey: to.encryption != policy.encryption)
         }
         let snapshot = try await origin.client.snapshot()
         defer { snapshot.cancel() }

@@ -70,7 +70,7 @@ struct BackupReconciler: StageReconciler {
         let archive: BackupArchive = BackupArchive(storage: storage, keys: keyring)
         let destination: BackupTransfer.Destination = BackupTransfer.Destination(
             cluster: cluster, place: spec.place, archive: archive,
-            pipeline: archives.pipeline(into: storage, form: form))
+            pipeline: archives.pipeline(into: storage, form: form), encryption: backup.status.encryption)
         await boards.transfers.start(
             BackupTransfer(id: backup.storedID, to: destination, origins: origins, settings: settings), for: backup)
         return (try? archive.location(of: backup.storedID)) ?? ""

@@ -66,6 +66,20 @@ struct NodeFileStoryTests {
                 try await run("\(again) \(root)")
                 try await expectReport("NodeFiles", isShown: false)
 
+                // The author of a backup cannot get the files under a key of their own.
+                let ownKey = try #require(readTextFile(keys)).replacing("backup-keys", with: "own-key")
+                let ownBackup = """
+                    apiVersion: lodestone.dev/v1alpha1
+                    kind: EtcdBackup
+                    metadata: {name: own}
+                    spec: {clusterRef: {name: a}, encryption: {secretRef: {name: own-key}}}
+                    """
+                try #require(try await controller.apply("\(ownKey)\n---\n\(ownBackup)").status == 0)
+                try await run("wait eb/own --for condition=Ready")
+                let own = try #require(try await controller.records(EtcdBackup.self).first { $0.metadata.name == "own" })
+                #expect(own.status.conditions[.nodeFilesFit]?.message.contains("spec.backup.encryption") == true)
+                #expect(directoryEntries(own.status.location).count == 2)
+
                 // This user sees only masks of the other entries.
                 let user = try await Self.makeUser(controller)
                 let second = try await Self.makeNode("second", etcd)

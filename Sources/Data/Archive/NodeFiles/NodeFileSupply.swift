@@ -10,7 +10,13 @@ package struct NodeFileSupply: Sendable {
     private var problems: [String] = []
 
     /// Reads a Secret, which is nil if it does not exist.
-    package init(_ secret: Secret?, named name: String) {
+    ///
+    /// A backup with another key than that of its cluster gets no files: its author may lack the right to read them.
+    package init(_ secret: Secret?, named name: String, hasOtherKey: Bool = false) {
+        guard !hasOtherKey else {
+            problems = ["the backup is not encrypted with the key of spec.backup.encryption"]
+            return
+        }
         guard let secret, !secret.data.isEmpty else {
             problems = ["Secret \"\(name)\" \(secret == nil ? "does not exist" : "is empty")"]
             return
