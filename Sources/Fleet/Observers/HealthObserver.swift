@@ -57,6 +57,11 @@ public struct HealthObserver: Sendable {
         return observation
     }
 
+    /// Takes the quotas from a checkup of a cluster, which saves later observations a request for `/metrics`.
+    public func takeQuotas(from checkup: CheckupObservation, named name: String) {
+        quotas.take(from: checkup, named: name)
+    }
+
     /// The delay before members that may be electing a leader are probed again.
     private static let electionPause = Duration.milliseconds(500)
 

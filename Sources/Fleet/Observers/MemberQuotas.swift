@@ -1,5 +1,6 @@
 import Model
 import Synchronization
+import System
 
 /// Finds the quota of members that Lodestone does not run, and remembers it, because `/metrics` costs more than a probe.
 final class MemberQuotas: Sendable {
@@ -33,6 +34,8 @@ final class MemberQuotas: Sendable {
 
     private let finder: MemberFinder
     private let state: Mutex<State> = Mutex(State())
+    /// After a start, the pages of a whole fleet would delay its probes. A member without a turn gets one at a later probe.
+    private let turns: Limiter = Limiter(limit: 8, waiting: 0)
 
     init(finder: MemberFinder) {
         self.finder = finder
@@ -64,13 +67,30 @@ final class MemberQuotas: Sendable {
         return quotas.compactMap(\.self).filter { $0 > 0 }.min().map { ByteCount($0) }
     }
 
+    /// Takes the quotas from the pages that a checkup has read, so that the probes need not read them too.
+    func take(from checkup: CheckupObservation, named name: String) {
+        let due: ContinuousClock.Instant = .now + Self.lifetime
+        for member in checkup.members {
+            guard let id = member.id, let bytes = member.metrics.answer.flatMap(Self.quota) else { continue }
+            let key: Key = Key(cluster: name, member: id)
+            state.withLock { state in
+                // The member may have restarted with another quota since the checkup read its page.
+                guard let entry = state.entries[key], entry.bytes ?? bytes == bytes else { return }
+                state.entries[key] = Entry(source: entry.source, bytes: bytes, due: due)
+            }
+        }
+    }
+
+    private static func quota(in reading: MetricReading) -> Int64? { reading[series].flatMap(Int64.init(exactly:)) }
+
     private func quota(_ key: Key, _ source: Source, after known: Entry?, read: () async -> Evidence<[UInt8]>) async
         -> Int64?
     {
         let now = ContinuousClock.now
-        let bytes = await read().answer.flatMap { Self.reader.read($0)[Self.series] }.flatMap(Int64.init(exactly:))
-        let entry = Entry(
-            source: source, bytes: bytes ?? known?.bytes, due: now + (bytes == nil ? Self.retry : Self.lifetime))
+        let page: Evidence<[UInt8]>? = try? await turns.run { await read() }
+        let bytes: Int64? = page?.answer.flatMap { Self.quota(in: Self.reader.read($0)) }
+        let wait: Duration = page == nil ? .zero : bytes == nil ? Self.retry : Self.lifetime
+        let entry: Entry = Entry(source: source, bytes: bytes ?? known?.bytes, due: now + wait)
         state.withLock { state in
             state.entries[key] = entry
             guard now >= state.nextSweep else { return }
