@@ -50,6 +50,7 @@ struct ClusterObserver: Sendable {
 
     /// Probes the members now, and puts the result on the board; nil if the controller stops.
     func probe(_ target: ClusterTarget, named key: String, timeout: Duration) async -> HealthObservation? {
+        await engine.awaitTurn()
         let start: ObservationBoard.Start = board.begin(key)
         var seen: HealthObservation = await undisturbedHealth(target, named: key, timeout: timeout)
         let freezes = seen.freezes
@@ -141,6 +142,7 @@ struct ClusterObserver: Sendable {
             seen.connections = await counted
             guard !Task.isCancelled else { return }
             board.put(seen, from: start, at: key)
+            health.takeQuotas(from: seen, named: key)
             trends.record(seen, of: key, begunAt: start.time)
         }
     }

@@ -35,7 +35,7 @@ final class QuietProbes: Component {
         let health: Mutex<QuietHealth>
 
         init(_ inspection: EtcdInspection, at revision: Int64, _ target: ClusterTarget, _ health: QuietHealth) {
-            key = "\(inspection.metadata.namespace)/\(inspection.spec.clusterRef.name)"
+            key = inspection.clusterKey
             (self.inspection, reader, self.revision) = (RecordID(of: inspection), inspection.metadata.uid, revision)
             self.target = Mutex(target)
             self.health = Mutex(health)
@@ -68,8 +68,12 @@ final class QuietProbes: Component {
         }
     }
 
-    /// The probes that are due and have not begun.
-    func line(_ work: String) -> Backlog.Line { queue.line(work) }
+    /// The probes that are due and have not begun, also those of passes.
+    func line(_ work: String) -> Backlog.Line {
+        let due: Backlog.Line = queue.line(work)
+        let (count, age): (Int, Duration) = observer.engine.waitingForTurn
+        return Backlog.Line(work, count: due.count + count, age: max(due.age, age))
+    }
 
     /// Takes over after a pass of an inspection whose next run is due after a time; returns false if it cannot.
     func begin(after inspection: EtcdInspection, in wait: Duration, access: ClusterAccess) async -> Bool {

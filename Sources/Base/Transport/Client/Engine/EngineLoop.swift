@@ -7,8 +7,8 @@ import Threads
 /// It waits with epoll, passes events to libcurl and the gRPC connections, checks the deadlines, and receives commands
 /// from other threads.
 ///
-/// `@unchecked Sendable` is correct because only the thread of `run()` uses the properties, except `inbox`, `poller`
-/// and `counters`, which every thread can use.
+/// `@unchecked Sendable` is correct because only the thread of `run()` uses the properties, except `inbox`, `poller`,
+/// `line` and `counters`, which every thread can use.
 final class EngineLoop: TaskExecutor, @unchecked Sendable {
     /// The commands of other threads.
     enum Command: Sendable {
@@ -26,6 +26,8 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
         case resolved(String, NameLookup.Answer)
         /// Continues a task that runs on this thread.
         case run(UnownedJob)
+        /// Continues a task when the thread has time for further calls.
+        case awaitTurn(CheckedContinuation<Void, Never>)
         /// Ends all transfers and the thread.
         case stop
     }
@@ -43,6 +45,7 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
 
     let counters = EngineCounters()
     let poller: Poller
+    let line: TurnLine = TurnLine()
     private let inbox = Mutex(Inbox())
     /// The transfer sets of libcurl, created when they are first needed.
     ///
@@ -128,7 +131,7 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
                 inbox.isAwake = !inbox.commands.isEmpty
                 return !inbox.isAwake
             }
-            let wait: Int32? = isIdle ? timeUntilNextTimer() : 0
+            let wait: Int32? = isIdle && line.isEmpty ? timeUntilNextTimer() : 0
             poller.wait(milliseconds: wait, into: &events)
             inbox.withLock { $0.isAwake = true }
             let start: ContinuousClock.Instant = .now
@@ -142,6 +145,7 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
                     multis[event.tag]?.advance(event)
                 }
             }
+            line.admit(TurnLine.share(afterEvents: events.count))
             for _ in 0..<Self.rounds { guard drainInbox() else { break } }
             fireTimers()
             reapFinished()
@@ -169,6 +173,7 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
             case .closeConnections(let numbers): grpc.closeIdle(numbers)
             case .resolved(let host, let answer): grpc.resolved(host, answer)
             case .run(let job): job.runSynchronously(on: asUnownedTaskExecutor())
+            case .awaitTurn(let task): line.add(task)
             case .stop: isStopping = true
             }
         }
@@ -226,6 +231,8 @@ final class EngineLoop: TaskExecutor, @unchecked Sendable {
             transfer.finish(TransferOutcome(failure: .engineStopped, wasStarted: false))
         }
         for case .run(let job) in late { runElsewhere(job) }
+        for case .awaitTurn(let task) in late { line.add(task) }
+        line.admit(.max)
         grpc.stop()
         // The end of one transfer may start another one from the queue.
         while let transfer = running.values.first {

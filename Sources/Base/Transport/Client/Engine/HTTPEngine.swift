@@ -77,6 +77,18 @@ public final class HTTPEngine: Sendable {
     /// This is for short questions whose time is measured. Such a task must never block, or compute for long.
     public var executor: any TaskExecutor { loop }
 
+    /// Waits until the engine has handled the answers that have arrived; returns at once after its end.
+    ///
+    /// Call this before a measured call. An overloaded process then begins it late, and does not measure its own delay.
+    public func awaitTurn() async {
+        await withCheckedContinuation { task in
+            if !loop.post(.awaitTurn(task)) { task.resume() }
+        }
+    }
+
+    /// The number of tasks in ``awaitTurn()``, and for how long there has always been one.
+    public var waitingForTurn: (count: Int, age: Duration) { loop.line.waiting }
+
     /// How often the thread was held up for so long that calls may have reached their time limits because of it.
     public var stalls: Int { loop.counters.stalls.load(ordering: .relaxed) }
 
