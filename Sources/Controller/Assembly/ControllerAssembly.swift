@@ -137,7 +137,8 @@ public struct ControllerAssembly: Sendable {
         trends = TrendRecorder(in: trendDirectory, logger: logger, others: otherTrends)
         observing = ClusterObserver(
             board: observations, background: observer,
-            deferrable: BackgroundObserver(wakeups: wakeups, alwaysWaits: true),
+            // A comparison pauses for a second. A later pass for its result would wait behind all other comparisons.
+            deferrable: BackgroundObserver(wakeups: wakeups, waitLimit: .seconds(2), alwaysWaits: true),
             engine: engine, health: health, consistency: consistency, checkup: checkup,
             connections: ConnectionCounter(hosts: local.hosts), trends: trends, store: store, wakeups: wakeups,
             noteFreeze: { [migrationBoard] in migrationBoard.noteFreeze($0) })

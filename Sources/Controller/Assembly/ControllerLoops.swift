@@ -38,7 +38,8 @@ public enum ControllerLoops {
         inspections.precedence = Precedence(
             "health inspections",
             deferrable: [
-                deferrable(.consistency, "comparisons", after: 1), deferrable(.checkup, "checkups", after: 2),
+                deferrable(.consistency, "comparisons", after: 1, .many),
+                deferrable(.checkup, "checkups", after: 2, .few),
             ],
             in: parts.backlog)
         parts.backlog.add(rank: 0) { [probes = parts.probes] in probes.line("health probes") }
@@ -110,9 +111,13 @@ public enum ControllerLoops {
     }
 
     /// The inspections of a type that clusters own, some ranks after new clusters.
-    private static func deferrable(_ type: InspectionType, _ work: String, after ranks: Int) -> Precedence.Deferrable {
+    private static func deferrable(
+        _ type: InspectionType, _ work: String, after ranks: Int, _ workers: Precedence.Workers
+    ) -> Precedence.Deferrable {
         let ending: String = EtcdCluster.inspectionName(type, of: "")
-        return Precedence.Deferrable(work, rank: Precedence.rankOfNew + ranks) { $0.name.hasSuffix(ending) }
+        return Precedence.Deferrable(work, rank: Precedence.rankOfNew + ranks, workers: workers) {
+            $0.name.hasSuffix(ending)
+        }
     }
 
     /// Changes of an inspection that concern its cluster: a new run or a new spec.

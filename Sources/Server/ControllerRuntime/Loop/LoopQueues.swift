@@ -33,11 +33,15 @@ struct LoopQueues<Time: Clock>: Sendable where Time.Duration == Duration {
     {
         await withDiscardingTaskGroup { group in
             for (records, queue) in deferred {
-                group.addTask { await queue.run(workers: workers(of: records.rank), late: late, work: work) }
+                group.addTask {
+                    await queue.run(workers: limit(records.workers, of: records.rank), late: late, work: work)
+                }
             }
-            await main.run(workers: workers, forNew: workers(of: Precedence.rankOfNew), late: late, work: work)
+            await main.run(workers: workers, forNew: limit(.few, of: Precedence.rankOfNew), late: late, work: work)
         }
     }
 
-    private func workers(of rank: Int) -> Int { min(workers, precedence?.workers(of: rank) ?? workers) }
+    private func limit(_ wanted: Precedence.Workers, of rank: Int) -> Int {
+        min(workers, precedence?.limit(wanted, of: rank) ?? workers)
+    }
 }

@@ -2,15 +2,30 @@ public import Store
 
 /// Which passes of a loop give way while the controller has more work than it can do.
 public struct Precedence: Sendable {
+    /// How many passes may run at once.
+    public struct Workers: Sendable {
+        /// For passes that mostly compute.
+        public static let few: Workers = Workers(usual: 16, givingWay: 1)
+        /// For passes that mostly wait.
+        public static let many: Workers = Workers(usual: 64, givingWay: 8)
+
+        let usual: Int
+        /// Never none, so that no work waits for ever.
+        let givingWay: Int
+    }
+
     /// Records with a queue of their own, which has few workers while work of a lower rank waits.
     public struct Deferrable: Sendable {
         let work: String
         let rank: Int
+        let workers: Workers
         let contains: @Sendable (RecordID) -> Bool
 
         /// Creates a queue with a rank above that of new records; `work` names it in the backlog.
-        public init(_ work: String, rank: Int, contains: @escaping @Sendable (RecordID) -> Bool) {
-            (self.work, self.rank, self.contains) = (work, rank, contains)
+        public init(
+            _ work: String, rank: Int, workers: Workers = .few, contains: @escaping @Sendable (RecordID) -> Bool
+        ) {
+            (self.work, self.rank, self.workers, self.contains) = (work, rank, workers, contains)
         }
     }
 
@@ -33,6 +48,6 @@ public struct Precedence: Sendable {
         (self.work, self.new, self.deferrable, self.backlog) = (work, new, deferrable, backlog)
     }
 
-    /// How many passes of a rank may run now; never none, so that no work waits for ever.
-    func workers(of rank: Int) -> Int { backlog.precedes(rank) ? 1 : 32 }
+    /// How many passes of a rank may run now.
+    func limit(_ workers: Workers, of rank: Int) -> Int { backlog.precedes(rank) ? workers.givingWay : workers.usual }
 }
