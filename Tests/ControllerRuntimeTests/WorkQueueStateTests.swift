@@ -30,6 +30,22 @@ struct WorkQueueStateTests {
         #expect(state.newCount == 0 && state.waitingCount == 0 && state.waitingSince.new == nil)
     }
 
+    @Test("While a client creates hundreds of keys, four begin each second, and all of them afterwards")
+    func filling() {
+        var state = State()
+        func at(_ milliseconds: Int) -> ManualClock.Instant { ManualClock.Instant(offset: .milliseconds(milliseconds)) }
+        func next(_ milliseconds: Int) -> String? { state.next(at: at(milliseconds)) }
+        for index in 0..<200 { state.add("\(index)", .new) }
+        state.add("old", .routine)
+        state.lastArrival = at(0)
+        let during = [next(0), next(0), next(249), next(250), next(250)]
+        #expect(during == ["0", "old", nil, "1", nil])
+        #expect(state.nextCheck(after: at(250)) == at(500))
+        let afterwards = [next(1000), next(1000)]
+        #expect(afterwards == ["2", "3"])
+        #expect(state.nextCheck(after: at(1000)) == nil)
+    }
+
     /// One operation on a queue, or one expectation.
     enum Step: Sendable, CustomTestStringConvertible {
         case add(String)

@@ -69,8 +69,8 @@ public final class WorkQueue<Key: Hashable & Sendable, Time: Clock>: Sendable wh
 
     /// Adds `key` to the routine keys after `delay`, unless it is due earlier.
     public func add(_ key: Key, after delay: Duration) {
-        let moment = moment(delay, after: clock.now)
-        state.withLock { $0.add(key, at: moment) }
+        let now: Time.Instant = clock.now
+        state.withLock { $0.add(key, at: moment(delay, after: now, among: $0.timerCount)) }
         changed.yield()
     }
 
@@ -104,10 +104,9 @@ public final class WorkQueue<Key: Hashable & Sendable, Time: Clock>: Sendable wh
                 let (ready, lateness, alarm) = state.withLock { state in
                     var ready: [Key] = []
                     var lateness: [Duration] = []
-                    let newLimit: Int = state.isFilling(at: now) ? 1 : forNew
                     // The stream still delivers its last signal after a cancellation, and cancelled passes free workers.
                     while !Task.isCancelled, state.runningCount < workers,
-                        let key = state.next(at: now, newLimit: newLimit)
+                        let key = state.next(at: now, newLimit: forNew)
                     {
                         ready.append(key)
                         if let due = state.lastDue { lateness.append(due.duration(to: now)) }
@@ -116,7 +115,7 @@ public final class WorkQueue<Key: Hashable & Sendable, Time: Clock>: Sendable wh
                     if let passed = state.alarm, passed <= now { state.alarm = nil }
                     // Each earlier alarm has its own sleeping task; one that wakes too late only checks the queue once
                     // more.
-                    guard let due = state.nextDue, due > now, state.alarm.map({ due < $0 }) ?? true else {
+                    guard let due = state.nextCheck(after: now), due > now, state.alarm.map({ due < $0 }) ?? true else {
                         return (ready, lateness, Time.Instant?.none)
                     }
                     state.alarm = due
@@ -152,7 +151,7 @@ public final class WorkQueue<Key: Hashable & Sendable, Time: Clock>: Sendable wh
             case .again(let delay) where delay <= .zero:
                 state.add(key, .urgent)
                 state.finish(key, .rest)
-            case .again(let delay): state.finish(key, .again(at: moment(delay, after: now)))
+            case .again(let delay): state.finish(key, .again(at: moment(delay, after: now, among: state.timerCount)))
             case .failed:
                 var random = SystemRandomNumberGenerator()
                 let delay = jitter.applied(
@@ -164,15 +163,7 @@ public final class WorkQueue<Key: Hashable & Sendable, Time: Clock>: Sendable wh
         if needsCheck { changed.yield() }
     }
 
-    /// When a pass is due; long waits end at whole tenths of a second.
-    ///
-    /// Passes that are due at nearly the same time start together, which wakes the threads less often.
-    private func moment(_ delay: Duration, after now: Time.Instant) -> Time.Instant {
-        let moment = now.advanced(by: delay)
-        guard delay >= .seconds(5) else { return moment }
-        let grain: Int64 = 100_000_000_000_000_000
-        let rest = origin.duration(to: moment).components.attoseconds % grain
-        return rest > 0
-            ? moment.advanced(by: Duration(secondsComponent: 0, attosecondsComponent: grain - rest)) : moment
+    private func moment(_ delay: Duration, after now: Time.Instant, among timers: Int) -> Time.Instant {
+        now.advanced(by: TimerGrid.rounded(delay, at: origin.duration(to: now), among: timers))
     }
 }

@@ -61,6 +61,8 @@ struct WorkQueueState<Key: Hashable & Sendable, Instant: InstantProtocol>: Senda
     private(set) var waitingSince: (known: Instant?, new: Instant?)
     /// When the last new key was added.
     var lastArrival: Instant?
+    /// When the last new key was returned.
+    private var lastNewStart: Instant?
     var timerCount: Int { timers.count }
     /// When the last returned key was due; nil if it was not added by its timer.
     private(set) var lastDue: Instant?
@@ -104,17 +106,18 @@ struct WorkQueueState<Key: Hashable & Sendable, Instant: InstantProtocol>: Senda
 
     /// Returns the next key to process; nil if none is ready at `now`.
     ///
-    /// At most `newLimit` new keys run at once.
+    /// At most `newLimit` new keys run at once, and only a few begin each second while a client creates hundreds.
     @_specialize(where Key == RecordID, Instant == ContinuousClock.Instant)
     mutating func next(at now: Instant, newLimit: Int = .max) -> Key? {
         addDue(at: now)
-        while let (key, lane) = takeFirst(newLimit: newLimit) {
+        while let (key, lane) = takeFirst(newLimit: endOfPause(after: now) == nil ? newLimit : 0) {
             // A key that became urgent still has its old place in the routine queue, which is skipped.
             guard var entry = entries[key], entry.waiting == lane, !entry.isRunning else { continue }
             entry.waiting = nil
             entry.isRunning = true
             entry.isNew = lane == .new
             if entry.isNew { (newCount, runningNewCount) = (newCount - 1, runningNewCount + 1) }
+            if entry.isNew { lastNewStart = now }
             if let timer = entry.timer { timers.remove(timer) }
             entry.timer = nil
             lastDue = entry.due
@@ -135,9 +138,20 @@ struct WorkQueueState<Key: Hashable & Sendable, Instant: InstantProtocol>: Senda
         waitingSince.new = newCount > 0 ? waitingSince.new ?? now : nil
     }
 
-    /// Whether a client is still creating hundreds of records; it gets the store before their first passes.
-    func isFilling(at now: Instant) -> Bool {
-        newCount > 100 && lastArrival.map { $0.duration(to: now) < .seconds(1) } ?? false
+    /// When a key can become ready although none is added or finished.
+    func nextCheck(after now: Instant) -> Instant? {
+        guard let pause = endOfPause(after: now) else { return nextDue }
+        return min(pause, nextDue ?? pause)
+    }
+
+    /// When the next new key may begin; nil if it may now.
+    ///
+    /// A client that is still creating hundreds of records gets the store before their first passes.
+    private func endOfPause(after now: Instant) -> Instant? {
+        guard newCount > 100, let lastArrival, lastArrival.duration(to: now) < .seconds(1),
+            let end = lastNewStart?.advanced(by: .milliseconds(250)), end > now
+        else { return nil }
+        return end
     }
 
     private mutating func addDue(at now: Instant) {
