@@ -1,11 +1,11 @@
+import Model
+
 extension String {
     /// The number of terminal columns of the text (Unicode Standard Annex 11).
     ///
     /// East Asian characters and emoji take two columns. Combining marks and invisible characters take none.
     var displayWidth: Int {
-        // Most texts are printable ASCII.
-        if utf8.allSatisfy({ (0x20..<0x7F).contains($0) }) { return utf8.count }
-        return reduce(0) { $0 + $1.displayWidth }
+        isPrintableASCII() ? utf8.count : reduce(0) { $0 + $1.displayWidth }
     }
 
     /// The text with spaces added at its end, up to `width` columns.
@@ -15,7 +15,7 @@ extension String {
 
     /// The text with a replacement character for every control character, so that a terminal only displays it.
     var printable: String {
-        guard unicodeScalars.contains(where: { $0.properties.generalCategory == .control }) else { return self }
+        guard !isPrintableASCII() else { return self }
         var text = String.UnicodeScalarView()
         for scalar in unicodeScalars {
             text.append(scalar.properties.generalCategory == .control ? "\u{FFFD}" : scalar)

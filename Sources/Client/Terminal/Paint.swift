@@ -1,3 +1,5 @@
+import Model
+
 /// The emphasis of text on a terminal.
 public struct Paint: Sendable {
     public enum Style: String, Sendable {
@@ -41,6 +43,7 @@ public struct Paint: Sendable {
     /// The emphasis of this paint, line feeds and tabs stay. A replacement character is shown for every other control
     /// character of C0 and C1.
     func finished(_ text: String) -> String {
+        guard !text.isPrintableASCII(orLayout: true) else { return text }
         var text = text
         let isPlain = text.withUTF8 { bytes in
             // The byte 0xC2 can be the first byte of a C1 control character.

@@ -1,3 +1,5 @@
+import Model
+
 /// A table of text.
 ///
 /// Each column is as wide as its longest cell.
@@ -9,8 +11,7 @@ public struct TextTable: Sendable {
         public init(_ text: String, _ style: Paint.Style? = nil) {
             // As in kubectl, a cell shows only the first line of its text.
             self.text =
-                text.split(maxSplits: 1, omittingEmptySubsequences: false, whereSeparator: \.isNewline)
-                .first.map(String.init)?.printable ?? ""
+                text.isPrintableASCII() ? text : String(text.prefix { !$0.isNewline }).printable
             self.style = style
         }
 

@@ -97,7 +97,7 @@ extension Array: FieldValue where Element: FieldValue {
         return result.count == elements.count ? result : nil
     }
 
-    public var encoded: Value { .array(map(\.encoded)) }
+    public var encoded: Value { .array(map { $0.encoded }) }
 }
 
 extension Dictionary: FieldValue where Key == String, Value: FieldValue {

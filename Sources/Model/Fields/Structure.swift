@@ -78,6 +78,14 @@ public struct Rule<Content: FieldValue>: Sendable {
         self.violation = violation
         self.refine = refine
     }
+
+    @inline(never)
+    fileprivate static func violation(of rules: [Rule], by content: Content) -> (FieldProblem.Reason, String)? {
+        for rule in rules {
+            if let violation = rule.violation(content) { return violation }
+        }
+        return nil
+    }
 }
 
 extension Rule where Content: FixedWidthInteger & Sendable {
@@ -174,6 +182,8 @@ public final class Field<Root: Sendable>: Sendable {
             guard let value = read(root), isKept || !value.isVacant else { return nil }
             return value
         }
+        // Even a loop over no rules looks up their type at run time.
+        let hasRules: Bool = !rules.isEmpty
         decode = { value, root, decoding in
             guard let value, !value.isNull else {
                 if required { decoding.within(name) { $0.problem(.required, "must be given: \(description)") } }
@@ -181,8 +191,8 @@ public final class Field<Root: Sendable>: Sendable {
             }
             decoding.within(name) { decoding in
                 guard let content = Content.decode(value, &decoding) else { return }
-                for rule in rules {
-                    if let (reason, message) = rule.violation(content) { return decoding.problem(reason, message) }
+                if hasRules, let (reason, message) = Rule.violation(of: rules, by: content) {
+                    return decoding.problem(reason, message)
                 }
                 assign(&root, content)
             }

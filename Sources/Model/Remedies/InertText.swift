@@ -21,3 +21,15 @@ extension Unicode.Scalar {
     /// `\xNN` for each byte of the character.
     var byteEscapes: String { utf8.map { "\\x" + ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined() }
 }
+
+extension String {
+    /// Whether the text has only printable ASCII characters, apart from line feeds and tabs if `orLayout` is set.
+    ///
+    /// Most texts do, and then need no look at their characters.
+    public func isPrintableASCII(orLayout: Bool = false) -> Bool {
+        var text: String = self
+        return text.withUTF8 { bytes in
+            bytes.allSatisfy { $0 >= 0x20 && $0 < 0x7F || orLayout && ($0 == 0x0A || $0 == 0x09) }
+        }
+    }
+}

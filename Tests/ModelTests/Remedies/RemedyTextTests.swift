@@ -36,6 +36,16 @@ struct RemedyTextTests {
         #expect(ShellCommand(arguments: ["echo", argument]).line == "echo " + line)
     }
 
+    @Test(
+        "Only text without control characters or characters beyond ASCII counts as printable ASCII",
+        arguments: [
+            ("", true, true), ("a ~`", true, true), ("a\n\tb", false, true), ("a\r", false, false),
+            ("\u{1B}[2J", false, false), ("\u{7F}", false, false), ("\u{9B}", false, false), ("ä", false, false),
+        ])
+    func printable(text: String, inLine: Bool, withLayout: Bool) {
+        #expect(text.isPrintableASCII() == inLine && text.isPrintableASCII(orLayout: true) == withLayout)
+    }
+
     @Test("Stored text that is not one plain command stays text", arguments: ["`a; b`", "`a $(b)`", "`a 'b`", "a `b"])
     func storedText(text: String) {
         #expect(Remedy(stored: text).commands.isEmpty)
