@@ -19,6 +19,13 @@ struct RecordCacheTests {
         }
     }
 
+    @Test("A record that has dropped its document still has the same content")
+    func dropped() {
+        let old = record("a", 7)
+        old.content.dropDocument()
+        #expect(old.document == ["revision": 7] && old.json == Array(#"{"revision":7}"#.utf8))
+    }
+
     @Test("Cached entries follow every commit, and only requested records are cached")
     func follows() {
         let cache = RecordCache()

@@ -83,6 +83,9 @@ final class RecordContent: Sendable {
         return document
     }
 
+    /// Frees the document; a later reader parses the JSON again.
+    func dropDocument() { state.withLock { ($0.json, $0.document) = ($0.stored(), .none) } }
+
     var json: [UInt8] {
         var json: [UInt8] = stored
         guard let new = freshStatus else { return json }

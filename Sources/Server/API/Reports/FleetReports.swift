@@ -4,10 +4,13 @@ import Store
 
 /// The status of the fleet for all readers of the API, built at most once a second.
 actor FleetReports {
+    /// Without a reader for this long, the records and reports are dropped; they are a copy of the whole fleet.
+    private static let keptTime: Duration = .seconds(10)
+
     private let store: RecordStore
     private let findings: @Sendable () async -> [Finding]
     private let now: @Sendable () -> Timestamp
-    private var records = FleetRecords()
+    private var records: FleetRecords?
     private var built: [ReportScope: StatusReport] = [:]
     /// The reading of the records that all readers wait for.
     private var reading: Task<Result<Void, StoreError>, Never>?
@@ -41,6 +44,7 @@ actor FleetReports {
             try result.get()
         }
         if let report = built[scope] { return report }
+        guard let records else { return try await self.report(scope) }
         let start = ContinuousClock.now
         let report = scope.selection(of: records).report(at: now())
         built[scope] = report
@@ -60,10 +64,19 @@ actor FleetReports {
                 gateways: try await store.readable(EtcdGateway.self).objects, findings: await findings()
             ).with(try await store.readable(EtcdRollout.self).objects)
             (self.records, built, work, self.start) = (records, [:], .now - start, .now)
+            Task { [weak self, readAt = self.start] in
+                try? await Task.sleep(for: Self.keptTime)
+                await self?.drop(readAt: readAt)
+            }
             return .success(())
         } catch {
             return .failure(error)
         }
+    }
+
+    private func drop(readAt: ContinuousClock.Instant) {
+        guard readAt == start, reading == nil else { return }
+        (records, built, work) = (nil, [:], .zero)
     }
 
     func namespaces() async throws(StoreError) -> [String] {

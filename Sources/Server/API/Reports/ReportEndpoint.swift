@@ -24,7 +24,7 @@ struct ReportEndpoint: Sendable {
         guard request.method == "GET" || request.method == "HEAD" else { throw .methodNotAllowed }
         let isBrief = request.query("detail") == "brief"
         guard request.isOn("watch") else {
-            return .json(try await report(request, isBrief, of: requester).encoded)
+            return .json(bytes: Self.json(of: try await report(request, isBrief, of: requester)))
         }
         let scope = try await scope(request, of: requester)
         let first = try request.number("first", atLeast: 1)
@@ -63,6 +63,22 @@ struct ReportEndpoint: Sendable {
         let right = AccessAttributes(.list, EtcdCluster.kind, namespace: scope.namespaces?.min() ?? "")
         let guarded = access.guarded(response, right, for: requester)
         return request.acceptsGzip ? Self.compressed(guarded) : guarded
+    }
+
+    /// Encodes one cluster at a time, because the document of a large fleet needs many times the memory of its JSON.
+    private static func json(of report: StatusReport) -> [UInt8] {
+        var outline: StatusReport = report
+        outline.clusters = Array(report.clusters.prefix(1))
+        var json: [UInt8] = outline.encoded.jsonBytes
+        guard let list = JSONOutline.member("clusters", of: json) else { return json }
+        let rest: [UInt8] = Array(json[(list.upperBound - 1)...])
+        json.removeLast(rest.count)
+        for cluster in report.clusters.dropFirst() {
+            json.append(UInt8(ascii: ","))
+            json += cluster.encoded.jsonBytes
+        }
+        json += rest
+        return json
     }
 
     /// Compresses a stream, with the reason that ends it when the user loses the right to it.

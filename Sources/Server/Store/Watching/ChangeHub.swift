@@ -39,6 +39,8 @@ final class ChangeHub: Sendable {
         /// The revision before the oldest change in memory.
         var base: Int64 = 0
         var recent: [Change] = []
+        /// The revision at a recent time; the changes up to it are the next ones to lose their documents.
+        var aging: (revision: Int64, since: ContinuousClock.Instant) = (0, .now)
         fileprivate var waiters: [UInt64: Waiter] = [:]
         var bookmarksAsked: Set<UInt64> = []
         var lastWatcher: UInt64 = 0
@@ -51,6 +53,9 @@ final class ChangeHub: Sendable {
     private static let capacity = 512
     /// The largest number of changes kept because receivers did not get them yet.
     private static let undeliveredCapacity = 8_192
+
+    /// After this time, a change keeps only its JSON, because all watchers that keep up have seen it.
+    private static let documentAge: Duration = .seconds(5)
 
     let state = Mutex(State())
 
@@ -113,6 +118,13 @@ final class ChangeHub: Sendable {
                     state.gaps.formUnion(missed.map(\.kindName))
                 }
                 state.recent.removeFirst(excess)
+            }
+            if .now - state.aging.since > Self.documentAge {
+                for change in state.recent.prefix(while: { [end = state.aging.revision] in $0.revision <= end }) {
+                    change.record.content.dropDocument()
+                    change.previous?.content.dropDocument()
+                }
+                state.aging = (last, .now)
             }
             var woken: [(CheckedContinuation<Answer, Never>, [Change])] = []
             for (watcher, waiter) in state.waiters {
