@@ -315,6 +315,21 @@ tests:
           - {labels: '{alertname="LodestoneRecordsOld",instance="two"}', value: 1}
           - {labels: '{alertname="LodestoneWithoutLeader"}', value: 1}
 
+  # A controller is behind, so its results are old: that has one alert. The clusters of another one keep theirs.
+  - interval: 30s
+    input_series:
+      - {series: 'up{job="lodestone"}', values: "1x200"}
+      - {series: 'lodestone_problem{job="lodestone",code="ControllerBehind"}', values: "2x200"}
+      - {series: 'lodestone_inspection_verdict{job="lodestone",namespace="a",cluster="b",type="Health",verdict="Unknown"}', values: "1x200"}
+      - {series: 'lodestone_inspection_verdict{job="lodestone",namespace="a",cluster="b",type="Checkup",verdict="Unknown"}', values: "1x200"}
+      - {series: 'lodestone_inspection_verdict{job="other",namespace="a",cluster="c",type="Health",verdict="Unknown"}', values: "1x200"}
+    promql_expr_test:
+      - expr: count by (cluster, code) (ALERTS{alertstate="firing"})
+        eval_time: 90m
+        exp_samples:
+          - {labels: '{code="ControllerBehind"}', value: 1}
+          - {labels: '{cluster="c"}', value: 1}
+
   # A restart of the controller, from minute 10 to 13, ends no alert; the end of the problem does.
   - interval: 30s
     input_series:

@@ -71,7 +71,7 @@ groups:
           runbook_url: "docs/reference.md#hashesdiffer"
 
       # A state is known if one controller knows it. The other lines leave out what another alert explains: members that
-      # are down, clusters that do not answer, and a fleet without a leader.
+      # are down, clusters that do not answer, a fleet without a leader, and a controller that is behind.
       - alert: EtcdStateUnknown
         expr: |
           max without (instance, pod) (lodestone_inspection_verdict{verdict="Unknown",type!="Checkup"}) == 1
@@ -80,6 +80,7 @@ groups:
             unless on (namespace, cluster)
               lodestone_finding{code=~"AccessRefused|ClusterUnreachable|DifferentClusters|QuorumLost|ReadsTimeOut"} == 3
             unless on (job) max without (instance, pod) (lodestone_leader) == 0
+            unless on (job) lodestone_problem{code="ControllerBehind"}
         for: 15m
         keep_firing_for: 5m
         labels: {severity: warning}
@@ -99,6 +100,7 @@ groups:
               lodestone_finding{code=~"AccessRefused|ClusterUnreachable|DifferentClusters|QuorumLost|ReadsTimeOut"} == 3
             unless on (namespace, cluster) lodestone_finding{code="FrozenByMigration"}
             unless on (job) max without (instance, pod) (lodestone_leader) == 0
+            unless on (job) lodestone_problem{code="ControllerBehind"}
         for: 75m
         keep_firing_for: 5m
         labels: {severity: warning}
