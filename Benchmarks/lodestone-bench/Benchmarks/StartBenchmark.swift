@@ -92,7 +92,7 @@ struct StartBenchmark {
     private func etcdStart() async throws -> Double {
         let directory = try TemporaryDirectory("start")
         let start = ContinuousClock.now
-        let server = try await FleetServer.start(number: 250, addresses: 1, in: directory.path)
+        let server = try await FleetServer.start(number: 250, addresses: 1, of: options.etcd, in: directory.path)
         let time = (ContinuousClock.now - start).seconds
         try await server.process.end()
         _ = consume directory

@@ -55,7 +55,7 @@ struct Fleet: Sendable {
         defer { for server in servers { server.process.signal(SIGKILL) } }
         for (number, addresses) in sizes.enumerated() {
             servers.append(
-                try await FleetServer.start(number: number, addresses: addresses, in: directory.path))
+                try await FleetServer.start(number: number, addresses: addresses, of: options.etcd, in: directory.path))
         }
         let fleet = Fleet(
             living: Array(servers.dropLast(2)), killed: servers[servers.count - 2], frozen: servers[servers.count - 1],

@@ -16,20 +16,27 @@ struct FleetServer: Sendable {
     var advertised: String { "http://127.0.0.1:\(port)" }
 
     /// Starts one on so many addresses of 127.20.`number`.0/24 and waits until it is healthy.
-    static func start(number: Int, addresses: Int, in directory: String) async throws -> FleetServer {
+    static func start(number: Int, addresses: Int, of etcd: RealEtcd.Version, in directory: String) async throws
+        -> FleetServer
+    {
         let ports = try FreePort.next(2)
         let (advertised, peer) = ("http://127.0.0.1:\(ports[0])", "http://127.0.0.1:\(ports[1])")
         let endpoints = (1...addresses).map { "http://127.20.\(number).\($0):\(ports[0])" }
         let data = "\(directory)/server-\(number)"
+        let environment: [String: String] = [
+            // A checkup keeps the command line of its member, so the long list is not part of it.
+            "ETCD_LISTEN_CLIENT_URLS": ([advertised] + endpoints).joined(separator: ","),
+            // The servers stand for other machines, so they should take little from the controller's cores.
+            "GOMAXPROCS": "1", "GOGC": "400",
+        ]
         let process = try await ChildProcess.start(
-            "/usr/bin/etcd",
+            "\(etcd.directory ?? "/usr/bin")/etcd",
             [
                 "--name", "m\(number)", "--data-dir", data, "--listen-peer-urls", peer,
                 "--initial-advertise-peer-urls", peer, "--initial-cluster", "m\(number)=\(peer)",
                 "--initial-cluster-token", "fleet-\(number)", "--advertise-client-urls", advertised,
-                "--listen-client-urls", ([advertised] + endpoints).joined(separator: ","), "--logger", "zap",
-                "--log-outputs", "stderr",
-            ], output: "\(data).log")
+                "--logger", "zap", "--log-outputs", "stderr",
+            ], environment: environment, output: "\(data).log")
         let server = FleetServer(process: process, port: ports[0], endpoints: endpoints)
         do {
             try await eventually("etcd \(number) is healthy", timeout: .seconds(60)) {
