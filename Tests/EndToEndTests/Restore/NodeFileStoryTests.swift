@@ -76,7 +76,8 @@ struct NodeFileStoryTests {
                     """
                 try #require(try await controller.apply("\(ownKey)\n---\n\(ownBackup)").status == 0)
                 try await run("wait eb/own --for condition=Ready")
-                let own = try #require(try await controller.records(EtcdBackup.self).first { $0.metadata.name == "own" })
+                let own = try #require(
+                    try await controller.records(EtcdBackup.self).first { $0.metadata.name == "own" })
                 #expect(own.status.conditions[.nodeFilesFit]?.message.contains("spec.backup.encryption") == true)
                 #expect(directoryEntries(own.status.location).count == 2)
 
