@@ -34,7 +34,9 @@ final class MemberQuotas: Sendable {
 
     private let finder: MemberFinder
     private let state: Mutex<State> = Mutex(State())
-    /// After a start, the pages of a whole fleet would delay its probes. A member without a turn gets one at a later probe.
+    /// After a start, the pages of a whole fleet would delay its probes.
+    ///
+    /// A member without a turn gets one at a later probe.
     private let turns: Limiter = Limiter(limit: 8, waiting: 0)
 
     init(finder: MemberFinder) {

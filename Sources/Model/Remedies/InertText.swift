@@ -25,7 +25,7 @@ extension Unicode.Scalar {
 extension String {
     /// Whether the text has only printable ASCII characters, apart from line feeds and tabs if `orLayout` is set.
     ///
-    /// Most texts do, and then need no look at their characters.
+    /// Most texts do, so their characters need no further check.
     public func isPrintableASCII(orLayout: Bool = false) -> Bool {
         var text: String = self
         return text.withUTF8 { bytes in
