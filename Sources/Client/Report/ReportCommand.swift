@@ -116,7 +116,7 @@ struct ReportCommand: Command {
         if output.isDocument {
             try session.console.write(lines(of: report, session).map { $0 + "\n" }.joined())
         } else {
-            try session.console.print(lines(of: report, session).joined(separator: "\n"))
+            for line in lines(of: report, session) { try session.console.print(line) }
         }
         let isBad = threshold.severity.map { report.hasFindings(from: $0) } ?? false
         return isBad ? .findings : .success
