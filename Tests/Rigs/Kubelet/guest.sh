@@ -32,36 +32,61 @@ eventually() {
 # Starts a program in the background, with its log in WORK.
 background() { "$@" </dev/null >"$WORK/$1.log" 2>&1 & }
 
-start_guest() {
-    # An emulated processor is too slow for the timeouts of etcd, so its clock counts instructions and falls behind.
-    local processor=(-accel tcg -cpu Nehalem -icount shift=0) network=user,model=virtio,restrict=on
+boot() { # DISK [OPTION OF THE EMULATOR]...
+    local processor=(-accel tcg -cpu Nehalem "${@:2}") network=user,model=virtio,restrict=on
     if [ -w /dev/kvm ] && grep -qwE 'vmx|svm' /proc/cpuinfo; then processor=(-accel kvm -cpu host -smp 2); fi
+    ip link set lo up
+    ip route replace local "$node" dev lo src 127.0.0.1
     network+=,hostfwd=tcp:127.0.0.1:2222-:22,hostfwd=tcp:$node:10250-:10250
     network+=",guestfwd=tcp:$api:6443-cmd:socat - TCP:127.0.0.1:6443"
-    [ -e "$WORK/disk" ] || qemu-img create -q -f qcow2 -F raw -b "$LODESTONE_GUEST/disk" "$WORK/disk"
     # With fixed addresses (norandmaps), the emulator translates each program only once.
     background qemu-system-x86_64 "${processor[@]}" -m 6G -nodefaults -display none -no-reboot -serial stdio \
         -kernel "$LODESTONE_GUEST/kernel" -initrd "$LODESTONE_GUEST/initrd" \
         -append 'root=/dev/vda rw console=ttyS0 quiet net.ifnames=0 mitigations=off apparmor=0 norandmaps preempt=none' \
-        -drive "file=$WORK/disk,if=virtio,cache=unsafe" -device virtio-rng-pci -nic "$network"
+        -drive "file=$1,if=virtio,cache=unsafe" -device virtio-rng-pci -nic "$network"
     eventually 600 guest true
 }
 
-# Copies scripts and units to /srv, and the executable to /usr/local; a debug build also needs the libraries of Swift.
-copy_files() {
+copy_scripts() {
     tar -c -C Tests/Rigs/Kubelet node -C ../../../manifests systemd -C ../packaging Containerfile | guest tar -C /srv -x
-    mkdir -p "$WORK/local/lib"
-    install -D -s "$BUILT" "$WORK/local/bin/lodestone"
-    ldd "$BUILT" | awk '$3 ~ "/swift/" { print $3 }' | xargs -r install -s -t "$WORK/local/lib"
-    tar -C "$WORK/local" -c bin lib | guest 'tar -C /usr/local -x && ldconfig'
 }
 
-# This comes first, so that the certificates are valid for a clock that falls behind.
+# Builds a disk with all layers of images that do not contain the executable. Later runs use it again.
+prepare_images() {
+    local disk=$LODESTONE_GUEST/images versions=(etcd-3.5.16 etcd-3.5.30) recipe emulator
+    # A debug build needs the libraries of Swift.
+    mkdir -p "$WORK/lib"
+    ldd "$BUILT" | awk '$3 ~ "/swift/" { print $3 }' | xargs -r install -s -t "$WORK/lib"
+    recipe=$(find "$LODESTONE_GUEST"/{complete,key.pub} Tests/Rigs/Kubelet/node/images "$WORK/lib" \
+        "${versions[@]/#/.build-companions/}" -type f -exec sha256sum {} + | cut -d ' ' -f 1 | sort | sha256sum)
+    [ "$(cat "$disk.complete" 2>/dev/null)" != "$recipe" ] || return 0
+    rm -f "$disk.complete"
+    qemu-img create -q -f qcow2 -F raw -b "$LODESTONE_GUEST/disk" "$disk"
+    boot "$disk"
+    emulator=$!
+    copy_scripts
+    tar -C "$WORK" -c lib | guest 'tar -C /usr/local -x && ldconfig'
+    tar -C .build-companions -c "${versions[@]}" | guest tar -C /srv/images -x
+    guest /srv/node/images prepare
+    guest 'sync && systemd-run --quiet --on-active 1 systemctl reboot'
+    wait "$emulator"
+    echo "$recipe" >"$disk.complete"
+}
+
+start_guest() {
+    qemu-img create -q -f qcow2 -F qcow2 -b "$LODESTONE_GUEST/images" "$WORK/disk"
+    # An emulated processor is too slow for the timeouts of etcd, so its clock counts instructions and falls behind.
+    boot "$WORK/disk" -icount shift=0
+    copy_scripts
+    install -s "$BUILT" "$WORK/lodestone"
+    tar -C "$WORK" -c lodestone | guest tar -C /usr/local/bin -x
+}
+
+# This comes before start_guest, so that the certificates are valid for a clock that falls behind.
 start_control_plane() {
     local files=$WORK/kubernetes pki=$WORK/kubernetes/pki part
     local options=(--cert-dir "$pki" --apiserver-advertise-address "$api" --kubernetes-version 1.34.0)
     ip link set lo up
-    ip route add local "$node" dev lo src 127.0.0.1
     ip route add local "$api" dev lo src 127.0.0.1
     {
         kubeadm init phase certs all "${options[@]}"
@@ -88,12 +113,9 @@ start_control_plane() {
 }
 
 start_node() {
-    local version number
+    local number
     tar -C "$WORK/kubernetes" -c admin.conf kubelet.conf pki/ca.crt | guest tar -C /srv/node -x
     guest /srv/node/start
-    for version in 3.5.16 3.5.30; do
-        tar -C .build-companions -c "etcd-$version" | guest "tar -C /srv/images -x && /srv/node/images etcd $version"
-    done
     kubectl apply -f - >/dev/null <<'END'
 apiVersion: storage.k8s.io/v1
 kind: StorageClass

@@ -22,7 +22,7 @@ etcdctl() {
         --dial-timeout 1m --command-timeout 1m "$@"
 }
 
-is() { [ "$("${@:2}")" = "$1" ]; }
+is() { local found && found=$("${@:2}") && echo "expected: $1; found: $found" && [ "$found" = "$1" ]; }
 differs() { local found && found=$("${@:2}") && [ -n "$found" ] && [ "$found" != "$1" ]; }
 # The command `wait` would find each status stale, because the clock of the virtual machine falls behind.
 has() {
@@ -53,13 +53,20 @@ enforce_limits_under_systemd() { guest /srv/node/limits; }
 
 build_image() { guest /srv/node/images lodestone 1; }
 
+create_strict_namespace() {
+    kubectl create namespace "$1"
+    kubectl label namespace "$1" pod-security.kubernetes.io/enforce=restricted
+    kubectl create quota all --namespace "$1" --hard requests.cpu=2,requests.memory=8Gi
+    eventually 600 kubectl wait quota/all --namespace "$1" --for 'jsonpath={.status.used}'
+}
+
 install_with_two_commands() {
-    kubectl create namespace fleet
-    kubectl label namespace fleet pod-security.kubernetes.io/enforce=restricted
+    create_strict_namespace fleet
+    create_strict_namespace shop
     kubectl config set-context --current --namespace fleet
 
     helm install "${chart[@]}" --set image.repository=localhost/lodestone,image.tag=1 \
-        --set 'etcd.repository=localhost/etcd,etcd.versions={3.5.16}'
+        --set 'etcd.repository=localhost/etcd,etcd.versions={3.5.16},customResources.namespaces={shop}'
     sed s/3.5.30/3.5.16/ manifests/samples/cluster-pods.yaml | kubectl exec -i lodestone-0 -- lodestone apply -f -
 }
 
@@ -76,6 +83,28 @@ serve_a_client() {
     done
     eventually 600 etcdctl put key first
     serves
+}
+
+install_an_application_with_its_cluster() {
+    helm install cart manifests/helm/sample-app --namespace shop --wait --timeout "${patience}s" \
+        --set image.repository=localhost/etcd,image.tag=v3.5.16,etcd.version=3.5.16,etcd.size=1,etcd.pool=kubernetes
+    is hello greeting
+    kubectl wait etcdcluster/cart --namespace shop --for condition=Ready --timeout "${patience}s"
+}
+
+# Reads the key in the application's container, with its Secret.
+greeting() { kubectl exec deployment/cart --namespace shop -- /usr/local/bin/etcdctl get greeting --print-value-only; }
+
+show_the_log_of_etcd() { eventually 600 logs shop-cart-0 'ready to serve client requests'; }
+logs() { kubectl logs "$1" >"$WORK/pod.log" && grep -F "$2" "$WORK/pod.log"; }
+
+# The cluster has data, so it outlives its resource. The later steps expect only the Pods of `orders`.
+remove_the_application() {
+    helm uninstall cart --namespace shop --wait --timeout "${patience}s"
+    eventually 600 is '' kubectl get etcdclusters,pods --namespace shop -o name
+    guest pgrep -f -- "'^/.*etcd --name=cart-0 '"
+    lodestone delete ec cart --namespace shop --unprotect
+    eventually "$patience" is 'default-orders-0 default-orders-1 default-orders-2' pods .metadata.name
 }
 
 back_up_and_restore_on_trial() {
@@ -165,7 +194,7 @@ keep_data_without_the_release() {
     kubectl exec lodestone-0 -- test ! -e /var/lib/lodestone/data/keys/records.key
 }
 
-# A second release, whose records are in an etcd on the node.
+# A second release, whose records are in an etcd on the node. The definitions of the first release remain.
 run_several_controllers() {
     local options=(several manifests/helm/lodestone --wait --timeout "${patience}s" --namespace several) leader
     helm uninstall lodestone --wait
@@ -177,6 +206,7 @@ run_several_controllers() {
     kubectl create secret generic keys --from-file "$WORK/keys/records.key" \
         --from-file "$WORK/api/authority.pem" --from-file "$WORK/api/admin.token"
     helm install "${options[@]}" --set image.repository=localhost/lodestone,image.tag=1 \
+        --set 'customResources.namespaces={several},customResources.installDefinitions=false' \
         --set 'replicas=2,keys.secretName=keys,store.endpoints={http://10.0.2.15:2379}'
     eventually 600 kubectl exec several-lodestone-1 -- lodestone wait ehp/kubernetes
     leader=$(leader_seen_by 0)
