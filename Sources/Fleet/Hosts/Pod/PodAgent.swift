@@ -44,11 +44,13 @@ public final class PodAgent: Sendable {
 
     /// Serves until the task is cancelled, and then ends the members and gateways.
     public func run() async {
+        let log: PodLog = await PodLog(of: agent.host)
         // These keep serving while the Pod ends.
         let servers = Task {
+            async let copied: Void = log.follow()
             async let probed: Void = probes.run()
             await agent.run()
-            await probed
+            _ = await (probed, copied)
         }
         await followSecret()
         await Task { await depart() }.value
