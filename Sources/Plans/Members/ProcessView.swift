@@ -19,6 +19,8 @@ package struct ProcessView: Equatable, Sendable {
     package var isUnknown: Bool = false
     /// Whether the process ended a moment ago and starts again within seconds.
     package var isRestarting: Bool = false
+    /// Why other members reject the connections of the process; nil if their logs show nothing.
+    package var rejection: String?
     /// Whether the kernel enforces the limits of the process; nil if it has none, or if its agent ignores them.
     package var resources: MemberResourceStatus?
     /// Whether the data is where the stored settings want it; nil if no process runs, or if its agent ignores them.

@@ -146,6 +146,7 @@ package struct ClusterStatusBuilder {
         entry.restarts += process.newRestarts
         entry.unhealthyTime =
             entry.phase == .running || process.pid == nil ? nil : entry.unhealthyTime ?? now.wholeSeconds
+        if entry.phase != .running, process.pid != nil, let rejection = process.rejection { entry.message = rejection }
         guard entry.phase != .running || process.pid == nil, let phase = process.phase else { return }
         entry.phase = phase
         entry.role = entry.role == .learner ? .learner : .unknown
@@ -177,7 +178,7 @@ package struct ClusterStatusBuilder {
             return cluster.status.readyMembers == voters(cluster) && !isGrave ? .running : .degraded
         case .quorumLost: return wasFormed ? .quorumLost : obstacle == nil ? .creating : .failed
         default:
-            if obstacle != nil { return .failed }
+            if let obstacle { return obstacle.reason == Placement.waiting && !wasFormed ? .pending : .failed }
             // Restored members that require an unknown user have started, although they do not show their cluster.
             let isRefused = health?.members.contains { $0.linearizableRead.failure?.failureClass == .refused } ?? false
             if isRefused, cluster.status.restore?.phase == .succeeded { return .unknown }
@@ -245,11 +246,13 @@ package struct ClusterStatusBuilder {
             : "the members have not been probed yet"
     }
 
-    /// Why a member's process does not run, which is more precise than a failed connection to it.
+    /// Why a member's process does not run or is rejected, which is more precise than a failed connection to it.
     private func processTrouble(_ cluster: EtcdCluster) -> String? {
         guard judgement?.verdict != .healthy else { return nil }
         return cluster.status.members.lazy.compactMap { member in
-            guard let process = processes[member.name], process.pid == nil, !process.message.isEmpty else { return nil }
+            guard let process = processes[member.name] else { return nil }
+            if let rejection = process.rejection, member.phase != .running { return "\(member.name): \(rejection)" }
+            guard process.pid == nil, !process.message.isEmpty else { return nil }
             return "\(member.name): \(process.message)"
         }.first
     }

@@ -94,7 +94,23 @@ package final class MemberProcesses: Sendable {
                 views[member.name] = view
             }
         }
+        await noteRejections(in: &views, of: cluster)
         return views
+    }
+
+    /// Reads the logs of the members whose hosts have just answered, if a member may be rejected as a peer.
+    private func noteRejections(in views: inout [String: ProcessView], of cluster: EtcdCluster) async {
+        let peers: RejectedPeers = RejectedPeers(of: cluster, now: .now)
+        guard peers.isPossible else { return }
+        for member in cluster.hostedMembers.reversed() where views[member.name]?.pid != nil {
+            // Without a log, the member keeps the message of its probe.
+            let log: MemberLogPart? = try? await hosts.reach(member.hostName) {
+                try await $0.log(of: cluster.identity(of: member), from: nil, limit: RejectedPeers.window)
+            }
+            for (name, message) in peers.messages(in: log?.bytes ?? [], of: member.name) {
+                views[name]?.rejection = message
+            }
+        }
     }
 
     /// Counts an exit of a member's process.
