@@ -15,4 +15,8 @@ final class AuthorLink: Sendable {
         await writes.withLock(\.self)?.make(write, for: rollout, isTrial: isTrial, in: store)
             ?? .unavailable("the controller is still starting")
     }
+
+    func make(_ write: MirroredWrite, in store: RecordStore) async -> AuthoredWrite.Answer {
+        await writes.withLock(\.self)?.make(write, in: store) ?? .unavailable("the controller is still starting")
+    }
 }

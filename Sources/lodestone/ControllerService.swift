@@ -182,6 +182,7 @@ struct ControllerService {
             logger: logger)
         services.controllerURL = { basis.ownURL.text }
         services.authoredWriter = { await basis.authors.make($0, for: $1, isTrial: $2, in: store) }
+        services.mirroredWriter = { await basis.authors.make($0, in: store) }
         return services
     }
 

@@ -11,7 +11,7 @@ struct Lodestone {
     private static let serviceCommands: [any Command.Type] = [
         ControllerCommand.self, HostCommand.self, HostJoinCommand.self, SecretsKeyRotateCommand.self,
         SecretsKeyListCommand.self, SecretsKeyPruneCommand.self, StoreMoveCommand.self, GatewayCommand.self,
-        ControllerWitnessCommand.self, ControllerRestoreCommand.self,
+        ControllerWitnessCommand.self, ControllerRestoreCommand.self, DefinitionsCommand.self,
     ]
 
     static func main() {

@@ -50,7 +50,7 @@ struct CommandGroup: Sendable {
             rows: [
                 ("Change many clusters", ["rollout"]),
                 ("Limits and releases", ["budget", "etcd"]),
-                ("Machines", ["host"]),
+                ("Machines, Kubernetes", ["host", "crd"]),
                 ("Notifications", ["notifier"]),
             ]),
         CommandGroup(

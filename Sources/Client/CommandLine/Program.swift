@@ -43,7 +43,7 @@ public struct Program: Sendable {
         HostListCommand.self, HostCordonCommand.self, HostUncordonCommand.self, HostDrainCommand.self,
         BudgetCommand.self, BudgetSetCommand.self,
         VersionsCommand.self, EtcdAddCommand.self, EtcdListCommand.self, EtcdRemoveCommand.self,
-        ControllerListCommand.self, ControllerRemoveCommand.self,
+        ControllerListCommand.self, ControllerRemoveCommand.self, ResourceReleaseCommand.self,
         NotifierTestCommand.self, NotifierSilenceCommand.self, NotifierUnsilenceCommand.self,
         TokenCreateCommand.self, TokenListCommand.self, TokenRevokeCommand.self, KubeconfigCommand.self,
         ContextListCommand.self, ContextUseCommand.self, ContextShowCommand.self,

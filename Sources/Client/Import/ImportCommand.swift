@@ -89,15 +89,16 @@ struct ImportCommand: Command {
 
     func run(in session: Session) async throws -> ExitCode {
         let session = session.forSeveralChanges
-        let (members, target) = try await find(in: session)
-        if isDryRun { return try await printManifests(members, target, in: session) }
+        let (members, target, origin) = try await find(in: session)
+        if isDryRun { return try await printManifests(members, target, origin, in: session) }
         let connection = try await connection.connect(in: session)
         let health = try await check(target, in: session)
         let query: RecordQuery = RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: cluster)
         let existing: EtcdCluster? = try await connection.client.find(query).map { try EtcdCluster(answer: $0) }
         let node: NodeFileImport = try await readNode(members, target, existing: existing?.spec.backup, in: session)
         let isOnNode = (try? Endpoint(url: connection.client.server).isOnLoopback) ?? false
-        let plan = plan(members, target, health, namespace: connection.namespace, isOnNode: isOnNode)
+        var plan = plan(members, target, health, namespace: connection.namespace, isOnNode: isOnNode)
+        plan.origin = origin
         var writer = ImportWriter(plan: plan, connection: connection, nodeFiles: node.secret(of: plan.metadata)) {
             [output] in
             try session.console.state($0, besides: output)
@@ -106,6 +107,11 @@ struct ImportCommand: Command {
             let stored = try await writer.write(over: existing) { fill(&$0, by: plan, node, in: session) }
             for warning in try await warnings(stored, health, connection, isOnNode: isOnNode) {
                 try session.warnOnce(warning)
+            }
+            if origin != nil, !writer.isFollowed {
+                try session.warnOnce(
+                    "the controller does not follow the Secrets in Kubernetes, because you may not reveal all "
+                        + "Secrets; after a renewal, run this command again")
             }
             guard waits else {
                 var printed = stored.manifest
@@ -128,15 +134,15 @@ struct ImportCommand: Command {
     }
 
     /// Completes the options from Kubernetes, from the files of a distribution, or from the variables of etcdctl.
-    private func find(in session: Session) async throws -> (MemberOptions, ClusterTarget) {
+    private func find(in session: Session) async throws -> (MemberOptions, ClusterTarget, SecretOrigin?) {
         guard kubernetes.place != nil else {
             let members = try members.resolved(in: session, command: Self.name)
-            return (members, try members.target(in: session, command: Self.name))
+            return (members, try members.target(in: session, command: Self.name), nil)
         }
         let reader = try await KubernetesReader(kubernetes, timeout: connection.requestTimeout, in: session)
         let search = KubernetesSearch(options: kubernetes, reader: reader, session: session)
         let etcd = try await search.find(completing: members)
-        return (etcd.members, try etcd.target(in: session, command: Self.name))
+        return (etcd.members, try etcd.target(in: session, command: Self.name), etcd.origin)
     }
 
     /// Reads the files of this node if the backups are to contain them, and checks its token.
@@ -217,7 +223,7 @@ struct ImportCommand: Command {
     }
 
     private func printManifests(
-        _ members: MemberOptions, _ target: ClusterTarget, in session: Session
+        _ members: MemberOptions, _ target: ClusterTarget, _ origin: SecretOrigin?, in session: Session
     ) async throws -> ExitCode {
         var health: HealthObservation?
         do {
@@ -226,7 +232,8 @@ struct ImportCommand: Command {
             for line in failure.description.split(separator: "\n") { try session.warnOnce(String(line)) }
         }
         let node: NodeFileImport = try await readNode(members, target, existing: nil, in: session)
-        let plan = plan(members, target, health, namespace: connection.namespace ?? "default", isOnNode: true)
+        var plan = plan(members, target, health, namespace: connection.namespace ?? "default", isOnNode: true)
+        plan.origin = origin
         var record = EtcdCluster()
         record.metadata = plan.metadata
         fill(&record, by: plan, node, in: session)

@@ -14,6 +14,8 @@ struct ImportPlan: Sendable {
     let target: ClusterTarget
     /// The ID of the cluster that answered, in hexadecimal; empty if none did.
     let clusterID: String
+    /// The Secrets of Kubernetes from which the credentials come; nil if there are none.
+    var origin: SecretOrigin?
 
     /// The endpoints for the record.
     ///
@@ -34,6 +36,7 @@ struct ImportPlan: Sendable {
         var secret = Secret()
         secret.metadata = ObjectMeta(name: secretName, namespace: metadata.namespace)
         secret.metadata.labels[Self.secretLabel] = metadata.name
+        secret.metadata.annotations[SecretOrigin.key] = origin?.encoded.json
         let values = [
             "ca.crt": target.tls?.certificateAuthority, "tls.crt": target.tls?.clientCertificate,
             "tls.key": target.tls?.clientKey, "username": target.credentials?.user,

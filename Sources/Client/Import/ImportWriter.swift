@@ -8,6 +8,8 @@ struct ImportWriter {
     let nodeFiles: Secret?
     /// Shows what was done to one record.
     let show: (String) throws -> Void
+    /// Whether the controller has stored from which Secrets of Kubernetes the credentials come.
+    private(set) var isFollowed: Bool = false
     /// The records that are known to exist, as commands name them.
     private(set) var written: [String] = []
     /// Whether the record existed before, so that deleting it would undo more than this command.
@@ -79,7 +81,7 @@ struct ImportWriter {
         let name = secret.metadata.name
         let query = RecordQuery(Secret.kind, namespace: connection.namespace, name: name)
         guard var found = try await connection.client.find(query) else {
-            _ = try await connection.client.create(secret.document, query)
+            note(try await connection.client.create(secret.document, query))
             try done("secret/\(name)", isNew: true, isChanged: true)
             return true
         }
@@ -91,10 +93,23 @@ struct ImportWriter {
         for (entry, value) in former?.members ?? [:] where keepsOtherEntries && secret.data[entry] == nil {
             found["data"]?[entry] = value
         }
+        // The controller has added its pool to an origin that is the same otherwise.
+        var origin: SecretOrigin? = SecretOrigin(
+            annotation: found[path: "metadata", "annotations", SecretOrigin.key]?.string)
+        origin?.pool = ""
+        let wanted: String? = secret.metadata.annotations[SecretOrigin.key]
+        if origin != SecretOrigin(annotation: wanted) {
+            found = found.merging(patch: ["metadata": ["annotations": [SecretOrigin.key: wanted?.encoded ?? .null]]])
+        }
         let stored = try await connection.client.replace(found, query)
+        note(stored)
         let versions = [found, stored].map { $0[path: "metadata", "resourceVersion"] }
         try done("secret/\(name)", isNew: false, isChanged: versions[0] != versions[1])
         return versions[0] != versions[1]
+    }
+
+    private mutating func note(_ stored: Value) {
+        isFollowed = isFollowed || stored[path: "metadata", "annotations", SecretOrigin.key] != nil
     }
 
     private mutating func done(_ record: String, isNew: Bool, isChanged: Bool) throws {

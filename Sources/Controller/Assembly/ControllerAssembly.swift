@@ -60,6 +60,7 @@ public struct ControllerAssembly: Sendable {
     let drillTurns: Limiter
     let budget: DisruptionKeeper
     let pools: PoolBoard
+    let mirrorBoard: MirrorBoard = MirrorBoard()
     let profiles: ProfileShelf
     let leaks: LeakProfiler
     /// The recorder and reader of the figures of clusters over time.
@@ -153,7 +154,7 @@ public struct ControllerAssembly: Sendable {
     /// Findings that belong to no cluster's record: members without one, and silent machines.
     public var findings: [Finding] {
         orphans.findings + gatewayOrphans.findings + local.hosts.findings() + budget.findings + pools.findings
-            + Overload.findings(backlog.lines, at: .now)
+            + mirrorBoard.findings + Overload.findings(backlog.lines, at: .now)
     }
 
     /// Returns the findings of the report that belong to no record, also those of the API; nil for ``findings`` alone.
@@ -164,6 +165,9 @@ public struct ControllerAssembly: Sendable {
 
     /// Changes a cluster as the author of an EtcdRollout, through the checks of the API.
     package var authoredWriter: AuthoredWriter = { _, _, _ in .unavailable("the controller has no API") }
+
+    /// Writes the record of a custom resource, through the checks of the API.
+    package var mirroredWriter: MirroredWriter = { _ in .unavailable("the controller has no API") }
 
     /// Creates the key and the certificate of a Pod.
     package var hostCredentials: @Sendable (EtcdHost) async throws -> HostCredentials = { _ in
@@ -227,6 +231,12 @@ public struct ControllerAssembly: Sendable {
                 store: store, board: pools, environment: options.environment, quarantineAge: options.quarantineAge),
             executor: PoolExecutor(store: store, wakeups: wakeups, credentials: hostCredentials), board: pools,
             events: events)
+    }
+
+    func mirrorLoop(_ options: ControllerLoops.Options, logger: Logger) -> MirrorLoop {
+        MirrorLoop(
+            store: store, pools: pools, board: mirrorBoard, writer: mirroredWriter,
+            ownNamespace: options.environment["POD_NAMESPACE"], logger: logger)
     }
 
     var memberWatch: MemberWatch {

@@ -73,6 +73,9 @@ struct UserKeeper: Sendable {
         case .createPassword(let missing):
             var made = Secret()
             made.metadata = ObjectMeta(name: missing.secret, namespace: cluster.metadata.namespace)
+            if cluster.metadata.annotations[RecordOrigin.key] != nil {
+                made.metadata.annotations[RecordOrigin.key] = RecordOrigin.open
+            }
             made.data["username"] = Base64.encode(Array(missing.user.utf8))
             made.data["password"] = Base64.encode(Array(Hex.encode(RandomBytes.make(count: 16)).utf8))
             try await store.create(made)

@@ -76,7 +76,7 @@ public struct EtcdBackupSpec: Structure {
     public init() {}
 
     public static let fields: [Field<EtcdBackupSpec>] = [
-        Field("clusterRef", \.clusterRef, "The cluster to back up.", required: true),
+        Field("clusterRef", \.clusterRef, "The cluster to back up.", required: true, .immutable),
         Field("storage", \.storage, "Where to store the backup; the storage of the cluster's backups if not given."),
         Field(
             "compression", \.compression,

@@ -157,16 +157,19 @@ public struct EtcdClusterSpec: Structure {
 
     public init() {}
 
+    private static let sizes: [Int] = [1, 3, 5, 7]
+
     public static let fields: [Field<EtcdClusterSpec>] = [
         Field(
             "provider", \.provider,
-            "Local: Lodestone runs the members on its machines. Imported: they run elsewhere."),
+            "Local: Lodestone runs the members on its machines. Imported: they run elsewhere.", .immutable),
         Field("version", \.version, "The etcd version to run, such as \"3.4.23\". Local only."),
         Field(
             "size", \.size,
             "The number of voting members: 1, 3, 5 or 7. Local only; 3 if not given. A new member joins as a "
                 + "learner, and gets a vote when it lacks less than 1,000 revisions. A smaller size first removes "
-                + "members that are down, then those with wrong data, then those with the highest numbers."),
+                + "members that are down, then those with wrong data, then those with the highest numbers.",
+            .choices(sizes)),
         Field("endpoints", \.endpoints, "Client URLs through which the members are found. Imported only.", .atMost(64)),
         Field(
             "endpointMap", \.endpointMap,
@@ -253,7 +256,7 @@ public struct EtcdClusterSpec: Structure {
             } else if endpoints.isEmpty {
                 problem("version", .required, "must be given: the etcd version to run, such as \"3.4.23\"")
             }
-            if let size, ![1, 3, 5, 7].contains(size) {
+            if let size, !Self.sizes.contains(size) {
                 problem("size", .unsupported, "\(size) is not supported; use 1, 3, 5 or 7")
             }
             if !endpoints.isEmpty {

@@ -44,9 +44,19 @@ public struct Schema: Sendable, Equatable {
     public var example: String?
     /// The value of the field if it is not given.
     public var defaultValue: Value?
+    /// A regular expression that every valid text matches.
+    public var pattern: String?
+    /// The numbers that may be written in place of a text: `.integer` or `.number`.
+    public var numbers: Shape?
+    /// The only whole numbers that are valid; empty if all are.
+    public var choices: [Int64] = []
+    /// Whether the value cannot change after the record was created.
+    public var isImmutable: Bool = false
 
-    public init(_ shape: Shape, example: String? = nil) {
+    public init(_ shape: Shape, example: String? = nil, pattern: String? = nil, numbers: Shape? = nil) {
         self.shape = shape
         self.example = example
+        self.pattern = pattern
+        self.numbers = numbers
     }
 }

@@ -79,6 +79,9 @@ public struct Rule<Content: FieldValue>: Sendable {
         self.refine = refine
     }
 
+    /// Notes in the schema that admission refuses a change of the value.
+    public static var immutable: Rule { Rule(refine: { $0.isImmutable = true }, { _ in nil }) }
+
     @inline(never)
     fileprivate static func violation(of rules: [Rule], by content: Content) -> (FieldProblem.Reason, String)? {
         for rule in rules {
@@ -89,6 +92,11 @@ public struct Rule<Content: FieldValue>: Sendable {
 }
 
 extension Rule where Content: FixedWidthInteger & Sendable {
+    /// Notes in the schema that the record's validation allows only these numbers.
+    public static func choices(_ numbers: [Content]) -> Rule {
+        Rule(refine: { $0.choices = numbers.map { Int64(clamping: $0) } }, { _ in nil })
+    }
+
     /// The number must be in a range.
     public static func range(_ range: ClosedRange<Content>) -> Rule {
         Rule {

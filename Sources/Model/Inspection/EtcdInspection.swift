@@ -79,8 +79,8 @@ public struct EtcdInspectionSpec: Structure {
     public init() {}
 
     public static let fields: [Field<EtcdInspectionSpec>] = [
-        Field("clusterRef", \.clusterRef, "The cluster to inspect.", required: true),
-        Field("type", \.type, "What to check: Health, Consistency or Checkup.", required: true),
+        Field("clusterRef", \.clusterRef, "The cluster to inspect.", required: true, .immutable),
+        Field("type", \.type, "What to check: Health, Consistency or Checkup.", required: true, .immutable),
         Field("interval", \.interval, "The interval between two runs.", .between(.seconds(1), .seconds(86400))),
         Field("timeout", \.timeout, "The time limit of one run.", .between(.milliseconds(100), .seconds(3600))),
         Field("thresholds", \.thresholds, "The limits beyond which a value is reported as a finding."),

@@ -17,6 +17,8 @@ public struct RegisteredKind: Sendable {
         public let type: String
         /// Whether it shows only in wide tables.
         public let isWide: Bool
+        /// Whether its cells are the ages of times.
+        public let isAge: Bool
     }
 
     public init<Record: Resource>(_ type: Record.Type) {
@@ -24,7 +26,9 @@ public struct RegisteredKind: Sendable {
         summary = Record.summary
         schema = Record.schema
         columns = Record.columns.map {
-            Heading(name: $0.name, description: $0.description, type: $0.type.rawValue, isWide: $0.isWide)
+            let isAge: Bool = if case .age = $0.content { true } else { false }
+            return Heading(
+                name: $0.name, description: $0.description, type: $0.type.rawValue, isWide: $0.isWide, isAge: isAge)
         }
         normalise = { (document) throws(InvalidRecord) in
             let normal = try Record(document: document).document

@@ -217,15 +217,16 @@ public struct EtcdMigrationSpec: Structure {
     public init() {}
 
     public static let fields: [Field<EtcdMigrationSpec>] = [
-        Field("sourceRef", \.sourceRef, "The EtcdCluster that the data comes from.", required: true),
-        Field("destinationRef", \.destinationRef, "The EtcdCluster that the data goes to.", required: true),
+        Field("sourceRef", \.sourceRef, "The EtcdCluster that the data comes from.", required: true, .immutable),
+        Field("destinationRef", \.destinationRef, "The EtcdCluster that the data goes to.", required: true, .immutable),
         Field(
             "destination", \.destination,
             "The destination's settings, if its record does not exist yet; those of the source if not given."),
         Field(
             "method", \.method,
             "The method: Exact keeps revisions and needs a new Local destination; Copy works with any destination; "
-                + "Snapshot stops writes during the whole migration; V2ToV3 copies the v2 keys of etcd 3.4."),
+                + "Snapshot stops writes during the whole migration; V2ToV3 copies the v2 keys of etcd 3.4.",
+            .immutable),
         Field(
             "selection", \.selection,
             "The keys to move (with V2ToV3, the directories); all if empty. Only for methods Copy and V2ToV3."),

@@ -56,6 +56,15 @@ public struct EtcdHostPool: SpecifiedResource {
         spec.namespaces.contains("*") || spec.namespaces.contains(namespace)
     }
 
+    /// Whether the custom resources of a namespace of Kubernetes become records.
+    ///
+    /// Those of `lodestone-system` never do, because its Secrets open all machines.
+    public func mirrors(_ namespace: String) -> Bool {
+        namespace != Self.systemNamespace && spec.customResourceNamespaces.contains { $0 == "*" || $0 == namespace }
+    }
+
+    private static let systemNamespace: String = "lodestone-system"
+
     /// Checks the names, which become parts of DNS names, and the template.
     public func validate() -> [FieldProblem] {
         var problems: [FieldProblem] = []
@@ -87,6 +96,11 @@ public struct EtcdHostPool: SpecifiedResource {
                 FieldPath("spec.namespaces").appending(index), name == "*" || ObjectMeta.isSubdomain(name),
                 "\"\(name)\" is neither the name of a namespace nor \"*\"")
         }
+        for (index, name) in spec.customResourceNamespaces.enumerated() {
+            let path: FieldPath = FieldPath("spec.customResourceNamespaces").appending(index)
+            check(path, name == "*" || Self.isLabel(name), "\"\(name)\" is neither the name of a namespace nor \"*\"")
+            check(path, name != Self.systemNamespace, "\"\(name)\" has the controller's own Secrets; use another one")
+        }
         return problems + (spec.podTemplate?.validate(at: "spec.podTemplate") ?? [])
     }
 
@@ -111,6 +125,11 @@ public struct EtcdHostPoolSpec: Structure {
     public var clusterDomain: String = "cluster.local"
     public var podTemplate: PodTemplate?
     public var namespaces: [String] = []
+    public var customResourceNamespaces: [String] = []
+    public var imagePullPolicy: ImagePullPolicy?
+    public var requests: PodRequests?
+    /// Whether the Pods name no user and group; nil means false.
+    public var platformAssignsUser: Bool?
 
     public init() {}
 
@@ -143,6 +162,43 @@ public struct EtcdHostPoolSpec: Structure {
             "namespaces", \.namespaces,
             "The namespaces of Lodestone whose clusters and gateways may use the pool; \"*\" stands for all. Those of "
                 + "a namespace that is taken out keep their Pods, and get no more.", .atMost(1000)),
+        Field(
+            "customResourceNamespaces", \.customResourceNamespaces,
+            "The namespaces of Kubernetes whose custom resources become records in the namespace with the same name; "
+                + "\"*\" stands for all. Everybody who may create such a resource is an operator of that namespace, "
+                + "and gets client Secrets. Two pools cannot have the same namespace here.", .atMost(1000)),
+        Field(
+            "imagePullPolicy", \.imagePullPolicy,
+            "When nodes pull the images: Always, IfNotPresent or Never. A change applies to new Pods, and replaces none."
+        ),
+        Field(
+            "requests", \.requests,
+            "What a Pod requests if spec.resources of its cluster or gateway does not say it. A change applies to new "
+                + "Pods, and replaces none."),
+        Field(
+            "platformAssignsUser", \.platformAssignsUser,
+            "Whether the Pods name no user and no group, because the platform assigns them, as OpenShift does. "
+                + "Otherwise they use 65532. After a change, the Pods are replaced as for another image."),
+    ]
+}
+
+/// When a node pulls an image, in the words of Kubernetes.
+public enum ImagePullPolicy: String, Choice {
+    case always = "Always"
+    case ifNotPresent = "IfNotPresent"
+    case never = "Never"
+}
+
+/// What the scheduler reserves for a Pod that has no limits.
+public struct PodRequests: Structure {
+    public var cpu: CPUCount?
+    public var memory: ByteCount?
+
+    public init() {}
+
+    public static let fields: [Field<PodRequests>] = [
+        Field("cpu", \.cpu, "The processor time in cores, such as 100m."),
+        Field("memory", \.memory, "The memory, such as 256Mi."),
     ]
 }
 

@@ -57,7 +57,10 @@ public struct ByteCount: Sendable, Hashable, Comparable, CustomStringConvertible
 
 extension ByteCount: FieldValue {
     /// Text with a unit, or a plain number of bytes.
-    public static var schema: Schema { Schema(.string(oneOf: [], format: nil), example: "8Gi") }
+    public static var schema: Schema {
+        Schema(
+            .string(oneOf: [], format: nil), example: "8Gi", pattern: "^[0-9.]+([KMGTP]i|[kMGT])?$", numbers: .integer)
+    }
 
     /// Decodes a quantity from text or from a number of bytes.
     public static func decode(_ value: Value, _ decoding: inout Decoding) -> ByteCount? {

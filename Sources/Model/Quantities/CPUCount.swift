@@ -29,7 +29,7 @@ public struct CPUCount: Sendable, Hashable, Comparable, CustomStringConvertible 
 
 extension CPUCount: FieldValue {
     /// Text with or without the unit `m`, or a plain number of cores.
-    public static var schema: Schema { Schema(.string(oneOf: [], format: nil), example: "500m") }
+    public static var schema: Schema { Schema(.string(oneOf: [], format: nil), example: "500m", numbers: .number) }
 
     /// Decodes a quantity from text or from a number of cores.
     public static func decode(_ value: Value, _ decoding: inout Decoding) -> CPUCount? {

@@ -84,7 +84,9 @@ extension Duration {
 
 extension Duration: FieldValue {
     /// Text such as `30s`.
-    public static var schema: Schema { Schema(.string(oneOf: [], format: nil), example: "30s") }
+    public static var schema: Schema {
+        Schema(.string(oneOf: [], format: nil), example: "30s", pattern: "^(0|([0-9.]+(ns|us|ms|s|m|h|d))+)$")
+    }
 
     /// Decodes a duration with a unit; a number without a unit is rejected.
     public static func decode(_ value: Value, _ decoding: inout Decoding) -> Duration? {

@@ -11,6 +11,9 @@ extension EtcdMigration {
         let wish: MigrationDestination = spec.destination ?? MigrationDestination()
         var cluster: EtcdCluster = EtcdCluster()
         cluster.metadata = ObjectMeta(name: spec.destinationRef.name, namespace: metadata.namespace)
+        if metadata.annotations[RecordOrigin.key] != nil {
+            cluster.metadata.annotations[RecordOrigin.key] = RecordOrigin.open
+        }
         cluster.spec.provider = .local
         cluster.spec.version = wish.version ?? version
         cluster.spec.size = wish.size ?? size

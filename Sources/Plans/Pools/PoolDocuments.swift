@@ -127,7 +127,7 @@ struct PoolDocuments {
         let metadata: Value = [
             "ownerReferences": [owner], "annotations": ["cluster-autoscaler.kubernetes.io/safe-to-evict": "true"],
         ]
-        return document(.pod, host, spec(of: host, copying: versions), revision: revision)
+        return document(.pod, host, withDefaults(spec(of: host, copying: versions)), revision: revision)
             .merging(patch: ["metadata": metadata.merging(patch: pool.spec.podTemplate?.metadata.encoded ?? [:])])
     }
 
@@ -156,10 +156,32 @@ struct PoolDocuments {
             "\(box) mkdir -p \(next) \(Self.home)/etcd-versions", "\(box) cp /usr/local/bin/etcd* \(next)/",
             "\(box) sync -f \(next)", "\(box) mv \(next) \(target)",
         ]
-        return Self.container(
+        var container: Value = Self.container(
             name ?? copierName(of: version), pool.spec.etcdImages[version] ?? "",
             [box, "sh", "-c", script.joined(separator: "\n")],
             mounts: [("data", Self.home), ("tools", "/tools")])
+        container["imagePullPolicy"] = pool.spec.imagePullPolicy?.encoded
+        return container
+    }
+
+    /// Adds what no running Pod is replaced for, and what ``revision`` therefore leaves out.
+    private func withDefaults(_ spec: Value) -> Value {
+        var defaults: Value = [:]
+        defaults["imagePullPolicy"] = pool.spec.imagePullPolicy?.encoded
+        if let requests = pool.spec.requests?.encoded, !requests.isVacant {
+            defaults["resources"] = ["requests": requests]
+        }
+        let peer: [(String, Int)] = user.owner.purpose == .member ? [("peer", PodNames.peerPort)] : []
+        let ports: [Value] = ([("client", user.port)] + peer + [("agent", PodNames.agentPort)]).map {
+            ["name": .string($0), "containerPort": Self.number($1)]
+        }
+        var spec: Value = spec
+        for (list, own) in [
+            ("initContainers", defaults), ("containers", defaults.merging(patch: ["ports": .array(ports)])),
+        ] {
+            spec[list] = spec[list]?.array.map { .array($0.map { own.merging(patch: $0) }) }
+        }
+        return spec
     }
 
     private func spec(of host: String, copying versions: [String]) -> Value {
@@ -190,6 +212,9 @@ struct PoolDocuments {
             "runAsNonRoot": true, "runAsUser": 65532, "runAsGroup": 65532, "fsGroup": 65532,
             "fsGroupChangePolicy": "OnRootMismatch", "seccompProfile": ["type": "RuntimeDefault"],
         ]
+        if pool.spec.platformAssignsUser == true {
+            spec = spec.merging(patch: ["securityContext": ["runAsUser": nil, "runAsGroup": nil, "fsGroup": nil]])
+        }
         spec["affinity"] = ["podAntiAffinity": ["preferredDuringSchedulingIgnoredDuringExecution": [apart]]]
         spec["topologySpreadConstraints"] = [zones]
         spec["containers"] = [limited(agent)]

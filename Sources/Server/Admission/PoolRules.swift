@@ -27,6 +27,7 @@ struct PoolRules {
 
     /// The problems of the pools that a record names for the first time: each must exist, and grant its namespace.
     func problems(_ new: Value, replacing old: Value?, of kind: Kind) async throws(StoreError) -> [FieldProblem] {
+        guard kind != EtcdHostPool.kind else { return try await sharedNamespaces(of: new) }
         var problems: [FieldProblem] = []
         let namespace = new[path: "metadata", "namespace"]?.string ?? "default"
         for field in Self.fields[kind] ?? [] {
@@ -47,6 +48,22 @@ struct PoolRules {
                         + "of the pool"))
         }
         return problems
+    }
+
+    /// With two pools for one namespace, the resources of two Kubernetes clusters would share records.
+    private func sharedNamespaces(of document: Value) async throws(StoreError) -> [FieldProblem] {
+        guard let pool = try? EtcdHostPool(document: document), !pool.spec.customResourceNamespaces.isEmpty else {
+            return []
+        }
+        return try await store.list(EtcdHostPool.self).filter { other in
+            other.metadata.name != pool.metadata.name
+                && (pool.spec.customResourceNamespaces.contains(where: other.mirrors)
+                    || other.spec.customResourceNamespaces.contains(where: pool.mirrors))
+        }.map {
+            FieldProblem(
+                "spec.customResourceNamespaces", .duplicate,
+                "pool \"\($0.metadata.name)\" has one of these namespaces already; remove it from one pool")
+        }
     }
 
     /// Why a pool may not be deleted; nil if it may.

@@ -28,7 +28,8 @@ extension RecordAdmission {
     private static func references(in new: Value, _ kind: Kind) -> [(field: String, kind: Kind)] {
         switch kind {
         case EtcdInspection.kind, EtcdBackup.kind, EtcdGateway.kind: return [("spec.clusterRef", EtcdCluster.kind)]
-        case EtcdCluster.kind:
+        // Adopted members have their data already.
+        case EtcdCluster.kind where new[path: "metadata", "annotations", EtcdCluster.adoptionKey] == nil:
             return [("spec.restore.backupRef", EtcdBackup.kind), ("spec.restore.migrationRef", EtcdMigration.kind)]
         case EtcdMigration.kind:
             let method = new[path: "spec", "method"]?.string.flatMap(MigrationMethod.init(rawValue:)) ?? .exact

@@ -10,6 +10,7 @@ extension RecordAdmission {
     ///   - kind: The kind.
     /// - Returns: Why it may not be deleted, with the remedy; nil if it may.
     public func objection(toRemoving record: Value, of kind: Kind) async -> String? {
+        if let objection = OriginRules.objection(toRemoving: record, of: kind) { return objection }
         do throws(StoreError) {
             switch kind {
             case EtcdCluster.kind: return protection(of: record)

@@ -18,6 +18,7 @@ public enum RecordRules {
             let path: FieldPath = FieldPath("metadata.annotations").appending(ObjectMeta.heldKey)
             return [FieldProblem(path, .forbidden, "is set only by the restore of a controller; remove it")]
         }
+        if let old, let problem = OriginRules.problem(new, replacing: old, of: kind) { return [problem] }
         return switch kind {
         case EtcdCluster.kind: judge(new, old, problems(ofCluster:replacing:))
         case EtcdInspection.kind: judge(new, old, problems(ofInspection:replacing:))

@@ -17,6 +17,25 @@ struct PoolDocumentsTests {
         return documents.pod(of: "default-orders-0", identity: secret, copying: versions)
     }
 
+    @Test("Ports, requests and the pull policy reach new Pods, and replace no Pod of an earlier release")
+    func defaults() throws {
+        let documents = Self.documents {
+            $0.pool.spec.imagePullPolicy = .always
+            $0.pool.spec.requests = PodRequests(reading: ["cpu": "100m", "memory": "256Mi"])
+            $0.cluster.spec.resources = ClusterResources(cpu: nil, memory: .gibibytes(1))
+        }
+        // The revision of such a Pod in the release 57c21cbb.
+        #expect(documents.revision == "b84c8689e887ab29")
+        let spec = try #require(Self.pod(documents, copying: ["3.5.30"])["spec"])
+        let containers = ["initContainers", "containers"].flatMap { spec[$0]?.array ?? [] }
+        let resources: Value = ["requests": ["cpu": "100m", "memory": "1Gi"], "limits": ["memory": "1Gi"]]
+        #expect(containers.map { $0["resources"] } == [resources, resources, resources])
+        #expect((containers + [documents.copier(of: "3.5.30")]).allSatisfy { $0["imagePullPolicy"] == "Always" })
+        #expect(containers.last?["ports"]?.array?.map { $0["name"] } == ["client", "peer", "agent"])
+        let assigned = Self.pod(Self.documents { $0.pool.spec.platformAssignsUser = true })
+        #expect(!assigned.json.contains("65532") && assigned[path: "spec", "securityContext", "runAsNonRoot"] == true)
+    }
+
     @Test("A template adds to a Pod, replaces lists, removes fields, and its terms select the cluster's Pods")
     func template() throws {
         let template = """

@@ -10,6 +10,9 @@ enum CreationModel {
         switch effect {
         case .requireReach: break
         case .plan:
+            if found(in: controller.world, for: cluster).contains(where: { $0.isRunning || $0.holdsData }) {
+                throw AccessProblem(reason: "MembersExist", description: "members of an earlier cluster exist")
+            }
             let silent = controller.world.hosts.filter { !$0.answers }.map(\.name)
             try UnheardHosts(for: cluster, controller.members.placement(for: cluster), silent: silent).requireNone()
             facts.members = try controller.members.planMembers(of: cluster)

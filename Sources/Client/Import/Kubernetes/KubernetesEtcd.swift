@@ -10,6 +10,9 @@ struct KubernetesEtcd: Sendable {
     private(set) var members: MemberOptions
     /// The certificates that no option replaces.
     private var tls: TLSOptions = TLSOptions()
+    /// The values that were found, by their keys in the Secret of the import.
+    private var places: [String: PodSources.Key] = [:]
+    private let sources: PodSources
     /// Where the credentials come from.
     private(set) var notes: [String] = []
     private(set) var warnings: [String] = []
@@ -20,7 +23,7 @@ struct KubernetesEtcd: Sendable {
     init(_ given: MemberOptions, _ addresses: ServiceAddresses, _ credentials: PodCredentials, at now: Timestamp)
         throws(CommandFailure)
     {
-        members = given
+        (members, sources) = (given, credentials.sources)
         let own = given.endpointMap
         members.map += addresses.endpointMap.map { "\($0)=\(own[$1] ?? $1)" }
         members.endpoints =
@@ -30,12 +33,14 @@ struct KubernetesEtcd: Sendable {
         if given.metricsURLs.isEmpty { members.metricsURLs = addresses.metricsURLs }
         if given.user == nil, let user = try credentials.user() {
             (members.user, members.password) = (user.content.user, user.content.password)
+            places["password"] = user.place
             notes.append("using the user \(user.content.user.inert) with \(user.origin)")
         }
         let encrypted = members.endpoints.compactMap { try? Endpoint(url: $0) }.filter { $0.scheme == .https }
         guard !encrypted.isEmpty else { return }
         if given.certificate == nil, let pair = try credentials.client(at: now) {
             (tls.clientCertificate, tls.clientKey) = (pair.chain.pem, pair.key)
+            (places["tls.crt"], places["tls.key"]) = (pair.certificate, pair.keyPlace)
             notes.append("using the client certificate \(pair.certificate)")
             if credentials.isServers(pair) {
                 warnings.append(
@@ -63,8 +68,12 @@ struct KubernetesEtcd: Sendable {
                     + "with --kubernetes-secret or --cacert")
         }
         tls.certificateAuthority = authority.content
+        places["ca.crt"] = authority.place
         notes.append("using the authority \(authority.origin)")
     }
+
+    /// The Secrets of Kubernetes that the controller should follow; nil if there are none.
+    var origin: SecretOrigin? { sources.origin(of: places) }
 
     /// Returns the endpoints and credentials of the members.
     ///

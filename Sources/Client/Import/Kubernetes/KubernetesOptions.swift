@@ -22,18 +22,28 @@ struct KubernetesOptions: Sendable {
 
         The controller must resolve the names of Kubernetes and reach its Pods. If only the controller can, add
         --dry-run and give the output to "lodestone apply -f -".
+
+        A controller with a pool in this Kubernetes follows the Secrets that were found, so their renewals arrive. It
+        needs the right to get them, and you need the right to reveal all Secrets of Lodestone.
         """
 
-    static let options: [CommandOption<KubernetesOptions>] = [
-        CommandOption(
-            "kubernetes", \.place, placeholder: "NAMESPACE/SERVICE",
-            "Find etcd and its credentials by this Service; NAMESPACE or '*' alone lists the candidates"),
+    static let options: [CommandOption<KubernetesOptions>] = [placeOption] + serverOptions + searchOptions
+
+    private static let placeOption: CommandOption<KubernetesOptions> = CommandOption(
+        "kubernetes", \.place, placeholder: "NAMESPACE/SERVICE",
+        "Find etcd and its credentials by this Service; NAMESPACE or '*' alone lists the candidates")
+
+    /// The options that choose the API server.
+    static let serverOptions: [CommandOption<KubernetesOptions>] = [
         CommandOption(
             "kubernetes-kubeconfig", \.kubeconfig, placeholder: "FILE",
             "Kubeconfig of Kubernetes; that of kubectl if not given, or else the service account of this Pod"),
         CommandOption(
             "kubernetes-context", \.context, placeholder: "NAME",
             "Context of that kubeconfig; its current context if not given"),
+    ]
+
+    private static let searchOptions: [CommandOption<KubernetesOptions>] = [
         CommandOption(
             "kubernetes-port", \.port, placeholder: "PORT", "Name or number of the Service's port for clients of etcd"),
         CommandOption(

@@ -2,7 +2,7 @@ import Model
 import Pods
 import Transport
 
-/// Reads objects from a Kubernetes API server, and never writes.
+/// Reads objects from a Kubernetes API server; only ``patch(_:_:)`` writes.
 struct KubernetesReader: Sendable {
     /// A request that the server answered with 403 or 404, after which a search can continue.
     struct Refusal: Error, Equatable, CustomStringConvertible {
@@ -78,7 +78,7 @@ struct KubernetesReader: Sendable {
         do throws(KubernetesError) {
             try await api.list(path, pageSize: 500, authorization: authorization) { items += $0["items"]?.array ?? [] }
         } catch {
-            throw failure(error, path)
+            throw failure(error, "GET \(path)")
         }
         return items
     }
@@ -88,16 +88,31 @@ struct KubernetesReader: Sendable {
         (try? await read("/version"))?["gitVersion"]?.string?.contains("lodestone") == true
     }
 
-    private func read(_ path: String) async throws -> Value {
+    /// The failure for a server that is a Lodestone controller.
+    var wrongServer: CommandFailure {
+        CommandFailure(
+            "\(origin) leads to a Lodestone controller, not to Kubernetes; choose another with "
+                + "--kubernetes-context or --kubernetes-kubeconfig")
+    }
+
+    /// Changes an object by a merge patch, and returns it.
+    ///
+    /// - Throws: `Refusal`, or `CommandFailure` for all other errors.
+    @discardableResult
+    func patch(_ path: String, _ patch: Value) async throws -> Value { try await send("PATCH", path, patch) }
+
+    private func read(_ path: String) async throws -> Value { try await send("GET", path, .none) }
+
+    private func send(_ method: String, _ path: String, _ patch: Value?) async throws -> Value {
         let authorization: String? = try await credentials.authorization()
         do throws(KubernetesError) {
-            return try await api.send("GET", path, authorization: authorization)
+            return try await api.send(method, path, patch, as: .mergePatch, authorization: authorization)
         } catch {
-            throw failure(error, path)
+            throw failure(error, "\(method) \(path)")
         }
     }
 
-    private func failure(_ error: KubernetesError, _ path: String) -> any Error {
+    private func failure(_ error: KubernetesError, _ request: String) -> any Error {
         if error.isNotJSON {
             return CommandFailure("the server of \(origin) is not Kubernetes: its answer is not JSON")
         }
@@ -111,7 +126,7 @@ struct KubernetesReader: Sendable {
         case 401: return CommandFailure("Kubernetes rejected the credentials of \(origin); they may be expired")
         case 403: return Refusal(isForbidden: true, description: "not allowed in Kubernetes: \(message)")
         case 404: return Refusal(isForbidden: false, description: message)
-        default: return CommandFailure("Kubernetes answered \(status) to GET \(path): \(message)")
+        default: return CommandFailure("Kubernetes answered \(status) to \(request): \(message)")
         }
     }
 }

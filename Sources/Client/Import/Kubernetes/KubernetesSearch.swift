@@ -45,11 +45,7 @@ struct KubernetesSearch: Sendable {
             }
             return KubernetesService(try await reader.get("services", name, in: namespace))
         } catch let refusal as KubernetesReader.Refusal {
-            guard !(await reader.isLodestone()) else {
-                throw CommandFailure(
-                    "\(reader.origin) leads to a Lodestone controller, not to Kubernetes; choose another with "
-                        + "--kubernetes-context or --kubernetes-kubeconfig")
-            }
+            guard !(await reader.isLodestone()) else { throw reader.wrongServer }
             guard !refusal.isForbidden else {
                 throw CommandFailure(
                     "\(refusal)\nthe command needs the rights to read the Services, Pods, ConfigMaps and Secrets of "

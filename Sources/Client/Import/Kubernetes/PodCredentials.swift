@@ -11,6 +11,8 @@ struct PodCredentials: Sendable {
     struct Found<Content: Sendable>: Sendable {
         let content: Content
         let origin: String
+        /// Nil if the value stands in the Pod itself.
+        let place: PodSources.Key?
     }
 
     /// A certificate with its private key.
@@ -18,6 +20,7 @@ struct PodCredentials: Sendable {
         let certificate: PodSources.Key
         let chain: CertificateChain
         let key: String
+        let keyPlace: PodSources.Key
     }
 
     /// A member; nil if none is known.
@@ -89,7 +92,7 @@ struct PodCredentials: Sendable {
             let isAuthority = chain.first.isAuthority || chain.first.subject == chain.first.issuer
             return isAuthority && server?.isTrusted(by: chain) != false
         }
-        return key.flatMap { key in chain(key).map { Found(content: $0.pem, origin: key.description) } }
+        return key.flatMap { key in chain(key).map { Found(content: $0.pem, origin: key.description, place: key) } }
     }
 
     /// A name in the member's certificate, if that lacks one of the hosts; nil if none is needed or known.
@@ -115,9 +118,9 @@ struct PodCredentials: Sendable {
             guard needsClient else { return nil }
             let own = chain(file("cert-file")).flatMap { chain -> KeyPair? in
                 guard (try? chain.first.servesMembers()) == true, let certificate = file("cert-file"),
-                    let key = file("key-file").flatMap({ sources[$0] })
+                    let place = file("key-file"), let key = sources[place]
                 else { return nil }
-                return KeyPair(certificate: certificate, chain: chain, key: key)
+                return KeyPair(certificate: certificate, chain: chain, key: key, keyPlace: place)
             }
             found = pairs(in: possible) + [own].compactMap(\.self)
         }
@@ -147,7 +150,7 @@ struct PodCredentials: Sendable {
         guard !password.isEmpty else { return nil }
         return Found(
             content: EtcdCredentials(user: "root", password: Self.line(password)),
-            origin: key?.description ?? "the variable ETCD_ROOT_PASSWORD")
+            origin: key?.description ?? "the variable ETCD_ROOT_PASSWORD", place: key)
     }
 
     /// Why objects that the member mounts could not be read.
@@ -163,7 +166,7 @@ struct PodCredentials: Sendable {
         let user = sources[PodSources.Key(source: name, key: "username")].map(Self.line) ?? ""
         return Found(
             content: EtcdCredentials(user: user.isEmpty ? "root" : user, password: Self.line(password)),
-            origin: key.description)
+            origin: key.description, place: key)
     }
 
     /// The certificates with their keys, except those of authorities, of the server and of peers.
@@ -171,9 +174,12 @@ struct PodCredentials: Sendable {
         let own = [file("cert-file"), file("peer-cert-file")]
         return names.flatMap(sources.keys).compactMap { key in
             guard !own.contains(key), let chain = chain(key), !chain.first.isAuthority else { return nil }
-            let texts = sources.keys(of: key.source).compactMap { sources[$0] }.filter { $0.contains("PRIVATE KEY") }
-            return texts.first { (try? chain.first.belongs(toPrivateKeyPEM: $0)) == true }
-                .map { KeyPair(certificate: key, chain: chain, key: $0) }
+            return sources.keys(of: key.source).lazy.compactMap { place -> KeyPair? in
+                guard let text = sources[place], text.contains("PRIVATE KEY"),
+                    (try? chain.first.belongs(toPrivateKeyPEM: text)) == true
+                else { return nil }
+                return KeyPair(certificate: key, chain: chain, key: text, keyPlace: place)
+            }.first
         }
     }
 

@@ -48,7 +48,10 @@ final class AccessIndex: Sendable {
 
     static let kinds = [Role.kind, RoleBinding.kind, AccessToken.kind]
 
-    private let state = Mutex(State())
+    private let state: Mutex<State>
+
+    /// Creates an index with the policy that applies until it has read records.
+    init(_ policy: AccessPolicy = AccessPolicy()) { state = Mutex(State(policy: policy)) }
 
     var policy: AccessPolicy { state.withLock(\.policy) }
 

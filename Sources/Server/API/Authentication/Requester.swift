@@ -11,7 +11,7 @@ struct Requester: Sendable, Equatable {
         /// A verified client certificate, by its SHA-256, with the number of client authorities removed before. The
         /// number is the largest integer for certificates of the server's own authority, which is never removed.
         case certificate(fingerprint: String, trustEpoch: Int)
-        /// No request: the controller acts for the author of this rollout.
+        /// No request: the controller acts for the author of a rollout or a custom resource, which the text names.
         case author(of: String)
     }
 
@@ -46,7 +46,7 @@ struct Requester: Sendable, Equatable {
     var method: String {
         switch credential {
         case .adminToken: "admin-token"
-        case .author(let rollout): "etcdrollout/\(rollout)"
+        case .author(let record): record
         case .token(_, let name, _): "token/\(name)"
         case .certificate(let fingerprint, _): "certificate/\(fingerprint.prefix(16))"
         }

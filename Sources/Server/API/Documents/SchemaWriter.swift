@@ -53,9 +53,9 @@ enum SchemaWriter {
         return document
     }
 
-    /// Converts a schema of the model.
-    static func openAPI(_ schema: Schema) -> Value {
-        var document = shape(schema.shape)
+    /// Converts a schema of the model; `finish` gets the result for this schema and for each one inside it.
+    static func openAPI(_ schema: Schema, finish: (Value, Schema) -> Value = { document, _ in document }) -> Value {
+        var document = shape(schema.shape) { openAPI($0, finish: finish) }
         document["minimum"] = schema.minimum.map { .integer($0) }
         document["maximum"] = schema.maximum.map { .integer($0) }
         document["example"] = schema.example.map { .string($0) }
@@ -70,7 +70,7 @@ enum SchemaWriter {
                 document["items"] = document["items"].map { requiring(keys, in: $0) }
             }
         }
-        return document
+        return finish(document, schema)
     }
 
     /// Marks the fields that identify an element as required, as a CustomResourceDefinition demands.
@@ -80,7 +80,7 @@ enum SchemaWriter {
         return element.merging(patch: ["required": .array(known + missing)])
     }
 
-    private static func shape(_ shape: Schema.Shape) -> Value {
+    private static func shape(_ shape: Schema.Shape, inner openAPI: (Schema) -> Value) -> Value {
         switch shape {
         case .string(let words, let format):
             var document: Value = ["type": "string"]

@@ -26,7 +26,10 @@ extension RecordEndpoint {
             virtual = shape.fields(of: ["stringData": texts])
         }
         for _ in 1...Self.attempts {
-            if let answer = try await applyOnce(wanted, owning: virtual, target, id, parameters) { return answer }
+            let live = try await present(id, of: target)
+            if let (record, warnings) = try await applyOnce(wanted, to: live, owning: virtual, target, id, parameters) {
+                return answer(record, target, status: live == nil ? 201 : 200, warnings)
+            }
         }
         throw APIStatus(
             .conflict,
@@ -35,11 +38,11 @@ extension RecordEndpoint {
             details: APIStatus.Details(id.kind, name: id.name))
     }
 
-    /// Applies to the current record; returns nil if another client changed it at the same time.
-    private func applyOnce(
-        _ wanted: Value, owning virtual: FieldSet, _ target: RecordTarget, _ id: RecordID, _ parameters: WriteParameters
-    ) async throws(APIStatus) -> HTTPServerResponse? {
-        let live = try await present(id, of: target)
+    /// Applies to a record that was just read; returns nil if another client changed it at the same time.
+    func applyOnce(
+        _ wanted: Value, to live: Value?, owning virtual: FieldSet = FieldSet(), _ target: RecordTarget, _ id: RecordID,
+        _ parameters: WriteParameters
+    ) async throws(APIStatus) -> (record: Record, warnings: [String])? {
         if live == nil { try self.rules.checkCreation(of: id) }
         let rules = ownership(of: target)
         let problems = rules.shape.ambiguities(in: wanted)
@@ -74,7 +77,7 @@ extension RecordEndpoint {
                     document, kind: id.kind, isTrial: parameters.isDryRun,
                     provided: condition(document, replacing: nil, id.kind))
             }
-            return answer(record, target, status: live == nil ? 201 : 200, warnings)
+            return (record, warnings)
         } catch {
             switch error {
             case .conflict(_, let reason)
@@ -90,7 +93,7 @@ extension RecordEndpoint {
     }
 
     /// Returns the current record; nil if it does not exist and the request may create it.
-    private func present(_ id: RecordID, of target: RecordTarget) async throws(APIStatus) -> Value? {
+    func present(_ id: RecordID, of target: RecordTarget) async throws(APIStatus) -> Value? {
         do throws(StoreError) {
             return try await store.get(id).document
         } catch {

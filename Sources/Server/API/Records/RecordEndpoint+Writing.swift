@@ -246,7 +246,11 @@ extension RecordEndpoint {
     func confined(_ new: Value, replacing old: Value?, _ target: RecordTarget) async throws(APIStatus) -> Value {
         let (kind, isStatus) = (target.kind.kind, target.subresource == .status)
         let authors = AuthorRules(requester: rules.requester, policy: rules.index.policy)
-        let new = kind == EtcdRollout.kind ? try authors.signed(new, replacing: old, isStatus: isStatus) : new
+        let origins: KubernetesOrigins = KubernetesOrigins(requester: rules.requester, policy: rules.index.policy)
+        let new =
+            kind == EtcdRollout.kind
+            ? try authors.signed(new, replacing: old, isStatus: isStatus)
+            : try origins.checked(new, replacing: old, kind)
         let (problems, patch) = await admission.reach(new, old, kind, isStatus) { [rules] namespace in
             rules.mayWrite(kind, isStatus: isStatus, in: namespace)
         }

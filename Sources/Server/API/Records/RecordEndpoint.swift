@@ -14,7 +14,7 @@ struct RecordEndpoint: Sendable {
     let watches: WatchBoard
     let shared: SharedForms
 
-    private var removal: RecordRemoval { RecordRemoval(store: store, admission: admission, rules: rules) }
+    var removal: RecordRemoval { RecordRemoval(store: store, admission: admission, rules: rules) }
 
     /// Responds to a request for records.
     ///

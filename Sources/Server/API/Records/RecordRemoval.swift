@@ -76,7 +76,7 @@ struct RecordRemoval: Sendable {
     /// Deletes a record for a client; single deletions, collections and dry runs all use this method.
     ///
     /// - Throws: the error to respond with.
-    private func remove(_ id: RecordID, _ options: DeleteOptions) async throws(APIStatus) -> Deletion {
+    func remove(_ id: RecordID, _ options: DeleteOptions) async throws(APIStatus) -> Deletion {
         func forbidden(_ why: String) -> APIStatus {
             APIStatus(
                 .forbidden, "\(id.kind.qualifiedPlural) \"\(id.name)\" is forbidden: \(why)",

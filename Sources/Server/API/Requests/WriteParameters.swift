@@ -42,9 +42,9 @@ struct WriteParameters {
     }
 
     /// Creates the parameters of a write that the controller makes for a user.
-    init(manager: String, isDryRun: Bool) {
-        (self.manager, self.isDryRun) = (manager, isDryRun)
-        (validation, namesManager, isForced) = (.strict, true, false)
+    init(manager: String, isDryRun: Bool, isForced: Bool = false) {
+        (self.manager, self.isDryRun, self.isForced) = (manager, isDryRun, isForced)
+        (validation, namesManager) = (.strict, true)
     }
 
     /// Returns the program's name from the user agent, such as `kubectl` from `kubectl/v1.32.5 (linux/amd64)`.

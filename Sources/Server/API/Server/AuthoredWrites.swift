@@ -1,7 +1,7 @@
 package import Model
 package import Store
 
-/// Changes clusters for the controller as if their author sent the request.
+/// Changes records for the controller as if their author sent the request.
 ///
 /// The write passes the author's present rights, the reach of the namespace, admission and quotas, gets a field manager,
 /// and is audited.
@@ -10,6 +10,7 @@ package struct AuthoredWrites: Sendable {
     let admission: Admission
     let audit: AuditLog?
     let now: @Sendable () -> Timestamp
+    let forms: SharedForms = SharedForms()
 
     /// Makes or checks a write.
     ///
@@ -33,7 +34,7 @@ package struct AuthoredWrites: Sendable {
             try access.require(action(.patch), of: requester)
             let records = RecordEndpoint(
                 store: access.gate(for: requester, on: store), admission: admission,
-                rules: access.rules(for: requester), now: now, watches: WatchBoard(), shared: SharedForms())
+                rules: access.rules(for: requester), now: now, watches: WatchBoard(), shared: forms)
             let target = RecordTarget(kind: Self.clusters, namespace: id.namespace, name: id.name, subresource: nil)
             let parameters = WriteParameters(manager: EtcdRollout.kind.singular, isDryRun: isTrial)
             let warnings = try await records.changed(target, id, parameters) { (current) throws(APIStatus) in
@@ -46,14 +47,87 @@ package struct AuthoredWrites: Sendable {
             // The plan for the members of one cluster is too much detail for a fleet.
             return .accepted(warnings.filter { !$0.hasPrefix("plan: ") && !$0.hasPrefix("now: ") })
         } catch {
-            let causes = error.details?.causes.map(\.description).joined(separator: "; ") ?? ""
-            switch error.reason {
-            case .unauthorized: return .unauthorized(error.message)
-            case .forbidden: return .forbidden(error.message)
-            case .notFound, .conflict: return .outdated
-            case .invalid, .badRequest: return .refused(causes.isEmpty ? error.message : causes)
-            default: return .unavailable(error.message)
+            return Self.answer(to: error)
+        }
+    }
+
+    /// Makes a write as a user who is an operator of its namespace, and has no other right.
+    ///
+    /// Kubernetes has authorized the real author, and does not say who that is.
+    package func make(_ write: MirroredWrite, in store: RecordStore) async -> AuthoredWrite.Answer {
+        let id: RecordID = RecordID(write.kind, namespace: write.namespace, name: write.name)
+        guard let kind = RegisteredKind.all.first(where: { $0.kind == write.kind }) else { return .hidden }
+        let requester: Requester = Requester(
+            user: "kubernetes:\(id.namespace)", groups: [], credential: KubernetesOrigins.mirror)
+        let binding: RoleBinding = RoleBinding(
+            name: "custom-resources", role: Role.operator.metadata.name,
+            subjects: [AccessSubject(.user, requester.user)], namespaces: [id.namespace])
+        let index: AccessIndex = AccessIndex(AccessPolicy(bindings: [binding]))
+        let records: RecordEndpoint = RecordEndpoint(
+            store: RecordGate(store: store, index: index) { _ in false }, admission: admission,
+            rules: AccessGuard(requester: requester, index: index) { _ in true }, now: now, watches: WatchBoard(),
+            shared: forms)
+        var (verb, warnings): (AccessVerb, [String]) = (.delete, [])
+        do throws(APIStatus) {
+            switch write.change {
+            case .delete(let uid): _ = try await records.removal.remove(id, DeleteOptions(uid: uid))
+            case .apply(let document):
+                let target = RecordTarget(kind: kind, namespace: id.namespace, name: id.name, subresource: nil)
+                let live: Value? = try await records.present(id, of: target)
+                guard live?[path: "metadata", "resourceVersion"] == document[path: "metadata", "resourceVersion"],
+                    let applied = try await records.applyOnce(
+                        document, to: live.map { Self.takingOver($0, records.ownership(of: target)) }, target, id,
+                        WriteParameters(manager: Self.manager, isDryRun: false, isForced: true))
+                else { return .outdated }
+                (verb, warnings) = (live == nil ? .create : .patch, applied.warnings)
             }
+        } catch {
+            let causes: [FieldProblem] = error.details?.causes ?? []
+            // The record that it names may be the next one of the same manifest.
+            guard causes.isEmpty || causes.contains(where: { $0.reason != .missing }) else {
+                return .unavailable(causes.map(\.description).joined(separator: "; "))
+            }
+            return Self.answer(to: error)
+        }
+        let action: AccessAttributes = AccessAttributes(verb, id.kind, namespace: id.namespace, name: id.name)
+        await audit?.add(AuditEntry(action, of: requester, at: now()))
+        return .accepted(warnings)
+    }
+
+    private static let manager: String = "custom-resource"
+
+    /// Gives the manifest the fields of the spec that people have set, or it could never remove them.
+    ///
+    /// What the controller has set stays, and so does `spec.restore`, which cannot change. Backups and migrations keep
+    /// the changes of commands.
+    private static func takingOver(_ record: Value, _ rules: Ownership) -> Value {
+        guard record["kind"]?.string != EtcdBackup.kind.name, record["kind"]?.string != EtcdMigration.kind.name,
+            let spec = record["spec"]
+        else { return record }
+        var owners: ManagedFields = Ownership.owners(of: record)
+        let own: FieldManager = FieldManager(manager, .apply)
+        let declared: Value = ["metadata": [:], "spec": spec.merging(patch: ["restore": nil])]
+        let people: FieldSet = owners.entries.filter { $0.key != own && $0.key != .beforeFirstApply }
+            .reduce(FieldSet()) { $0.union($1.value.fields) }
+        let taken: FieldSet = FieldChanges(from: ["metadata": [:]], to: declared, rules.shape).written.intersection(
+            people)
+        guard !taken.isEmpty else { return record }
+        owners.take(taken, exceptFrom: own)
+        owners.set(
+            taken.union(owners.entries[own]?.fields ?? FieldSet()), of: own, apiVersion: rules.apiVersion,
+            at: rules.now,
+            isNew: false)
+        return Ownership.document(record, with: owners)
+    }
+
+    private static func answer(to error: APIStatus) -> AuthoredWrite.Answer {
+        let causes = error.details?.causes.map(\.description).joined(separator: "; ") ?? ""
+        switch error.reason {
+        case .unauthorized: return .unauthorized(error.message)
+        case .forbidden: return .forbidden(error.message)
+        case .notFound, .conflict: return .outdated
+        case .invalid, .badRequest, .requestEntityTooLarge: return .refused(causes.isEmpty ? error.message : causes)
+        default: return .unavailable(error.message)
         }
     }
 
@@ -77,6 +151,7 @@ package struct AuthoredWrites: Sendable {
                 throw refusal("the token of user \"\(author.user)\" has expired or was revoked")
             }
         }
-        return Requester(user: author.user, groups: author.groups, credential: .author(of: rollout.displayName))
+        return Requester(
+            user: author.user, groups: author.groups, credential: .author(of: "etcdrollout/\(rollout.displayName)"))
     }
 }

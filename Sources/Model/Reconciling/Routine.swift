@@ -1,5 +1,3 @@
-public import Model
-
 /// Restores old values in a new status where only figures changed; a difference that remains is worth an event and a
 /// write.
 public enum Routine {

@@ -1,0 +1,32 @@
+import Model
+import Store
+import Synchronization
+
+/// What the mirror of custom resources has found, for the report.
+final class MirrorBoard: Sendable {
+    private let problems: Mutex<[RecordID: Finding]> = Mutex([:])
+
+    /// One finding for each code, because one cause, such as a deleted definition, can concern a whole fleet.
+    var findings: [Finding] {
+        let all: [(key: String, value: Finding)] = problems.withLock { $0.map { ($0.key.description, $0.value) } }
+        return Dictionary(grouping: all, by: \.value.code.rawValue).sorted { $0.key < $1.key }.compactMap { _, same in
+            var first: Finding? = same.min { ($1.value.severity, $0.key) < ($0.value.severity, $1.key) }?.value
+            if same.count > 1 {
+                first?.message +=
+                    "; \(same.count - 1) more \(same.count == 2 ? "record has" : "records have") this finding"
+            }
+            return first
+        }
+    }
+
+    func has(_ id: RecordID) -> Bool { problems.withLock { $0[id] != nil } }
+
+    /// Notes the finding about a record, or its end.
+    func note(_ finding: Finding?, of id: RecordID) {
+        problems.withLock { problems in
+            var finding: Finding? = finding
+            finding?.since = problems[id]?.since ?? Timestamp.now.wholeSeconds
+            problems[id] = finding
+        }
+    }
+}

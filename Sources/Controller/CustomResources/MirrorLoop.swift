@@ -1,0 +1,206 @@
+import ControllerRuntime
+import Model
+import Plans
+import Pods
+import Store
+import Synchronization
+import Telemetry
+
+/// Runs the passes over custom resources, their records and followed Secrets, and sends Kubernetes the records' events.
+///
+/// It is no `ControllerLoop`, because a resource needs passes before it has a record.
+final class MirrorLoop: Component {
+    private typealias Queue = WorkQueue<RecordID, ContinuousClock>
+
+    /// Secrets are read by name, so they have no watch; a larger fleet reads them less often.
+    private static let polling: (least: Duration, forEach: Duration) = (.seconds(30), .milliseconds(50))
+
+    let name: String = "custom resources"
+
+    private let store: RecordStore
+    private let pools: PoolBoard
+    private let board: MirrorBoard
+    private let writer: MirroredWriter
+    /// The namespace of the controller's Pod; nil outside Kubernetes.
+    private let ownNamespace: String?
+    private let logger: Logger
+    private let queue: Queue = Queue(clock: ContinuousClock())
+    /// The watch of each pool that has namespaces with custom resources.
+    private let watches: Mutex<[String: ResourceWatch]> = Mutex([:])
+
+    init(
+        store: RecordStore, pools: PoolBoard, board: MirrorBoard, writer: @escaping MirroredWriter,
+        ownNamespace: String?, logger: Logger
+    ) {
+        (self.store, self.pools, self.board, self.writer) = (store, pools, board, writer)
+        (self.ownNamespace, self.logger) = (ownNamespace, logger)
+    }
+
+    func run() async {
+        await withDiscardingTaskGroup { group in
+            for kind in CustomKind.all.map(\.kind) + [Secret.kind] {
+                group.addTask { await self.listen(to: kind) { record, _ in self.hear(record) } }
+            }
+            group.addTask { await self.listen(to: Event.kind) { if $1 { await self.forward($0) } } }
+            group.addTask { await self.keepWatches() }
+            await queue.run(workers: 8) { await self.work(on: $0) }
+        }
+        await Task { await releaseOwnNamespace() }.value
+    }
+
+    // MARK: What needs a pass
+
+    /// Gives `hear` each record and then each change, with whether it is a new state, until the task is cancelled.
+    private func listen(to kind: Kind, _ hear: (Record, _ isNews: Bool) async -> Void) async {
+        repeat {
+            var isPresent: Bool = true
+            do throws(StoreError) {
+                for try await event in store.watch(StoreQuery(kind), from: .present) {
+                    switch event {
+                    case .added(let record), .modified(let record, _): await hear(record, !isPresent)
+                    case .deleted(let record): await hear(record, false)
+                    case .complete: isPresent = false
+                    case .bookmark: break
+                    }
+                }
+                return
+            } catch {
+                logger.debug("The mirror lists a kind again", ["kind": .text(kind.name), "error": .describing(error)])
+            }
+        } while (try? await Task.sleep(for: .seconds(1))) != nil
+    }
+
+    private func hear(_ record: Record) {
+        let metadata: Value = record.document["metadata"] ?? [:]
+        let key: String = record.id.kind == Secret.kind ? SecretOrigin.key : RecordOrigin.key
+        // A record that has lost its annotation may have a finding, or a resource.
+        if metadata[path: "annotations", key] != nil || board.has(record.id) {
+            queue.add(record.id)
+        }
+        var clusters: [Value?] = []
+        if record.id.kind == Secret.kind { clusters = [metadata[path: "labels", EtcdCluster.label]] }
+        if record.id.kind == EtcdGateway.kind {
+            let route: Value? = record.document[path: "status", "route"]
+            clusters = [record.document[path: "spec", "clusterRef", "name"], route?["formerClusters"]?.array?.last]
+        }
+        let others: [RecordID] = clusters.compactMap { $0?.string }.map {
+            RecordID(EtcdCluster.kind, namespace: record.id.namespace, name: $0)
+        }
+        for id in others + [record.id] where !sightings(of: id).isEmpty { queue.add(id) }
+    }
+
+    /// The resources with an identity, in the Kubernetes of each pool that has one.
+    private func sightings(of id: RecordID) -> [(watch: ResourceWatch, resource: CustomResource)] {
+        watches.withLock(\.self).values.compactMap { watch in
+            guard case .found(let resource?) = watch.sighting(of: id) else { return nil }
+            return (watch, resource)
+        }
+    }
+
+    /// Gives each pool with such namespaces a watch on its present connection.
+    private func keepWatches() async {
+        var running: [String: (task: Task<Void, Never>, namespaces: [String], known: Set<Kind>)] = [:]
+        repeat {
+            guard let all = try? await store.list(EtcdHostPool.self) else { continue }
+            let wanted: [EtcdHostPool] = all.filter { !$0.spec.customResourceNamespaces.isEmpty }
+            for (name, watch) in watches.withLock(\.self) {
+                let pool: EtcdHostPool? = wanted.first { $0.metadata.name == name }
+                let id: RecordID = RecordID(EtcdHostPool.kind, namespace: "", name: name)
+                let stays: Bool =
+                    pool?.spec.customResourceNamespaces == running[name]?.namespaces
+                    && pools.connection(of: name) === watch.connection
+                board.note(stays ? watch.finding(of: name) : nil, of: id)
+                guard !stays else {
+                    // A watch that works again reports no change for the resources that have stayed the same.
+                    let known: Set<Kind> = watch.knownKinds
+                    let found: [Kind] = Array(known.subtracting(running[name]?.known ?? []))
+                    running[name]?.known = known
+                    for id in watch.resources(of: found).keys { queue.addRoutine(id) }
+                    continue
+                }
+                watches.withLock { $0[name] = nil }
+                running.removeValue(forKey: name)?.task.cancel()
+                for id in watch.resources().keys { queue.addRoutine(id) }
+            }
+            for pool in wanted where running[pool.metadata.name] == nil {
+                guard let connection = pools.connection(of: pool.metadata.name) else { continue }
+                let watch: ResourceWatch = ResourceWatch(through: connection) { [queue] in $0.forEach(queue.add) }
+                watches.withLock { $0[pool.metadata.name] = watch }
+                running[pool.metadata.name] = (Task { await watch.run() }, pool.spec.customResourceNamespaces, [])
+            }
+        } while (try? await Task.sleep(for: .seconds(1))) != nil
+        for watch in running.values { watch.task.cancel() }
+        for watch in running.values { await watch.task.value }
+    }
+
+    // MARK: Passes
+
+    private func work(on id: RecordID) async -> Queue.Result {
+        let count: Int = watches.withLock(\.self).values.reduce(0) { $0 + $1.count }
+        let interval: Duration = max(Self.polling.least, Self.polling.forEach * count) * .random(in: 0.8...1)
+        do {
+            guard let custom = CustomKind.of(id.kind) else {
+                let follower: SecretFollower = SecretFollower(store: store, pools: pools, board: board)
+                return try await follower.pass(over: id) ? .again(after: interval) : .gone
+            }
+            var facts: MirrorFacts = MirrorFacts(custom, named: id.name, in: id.namespace)
+            guard case let watch? = try await locate(id, &facts) else { return .again(after: .seconds(5)) }
+            let step: MirrorStep = try await MirrorWorker(id: id, store: store, writer: writer, watch: watch).pass(
+                facts)
+            board.note(step.finding, of: id)
+            return step.pause(atMost: interval).map { .again(after: $0) } ?? .gone
+        } catch is MirrorWorker.Outdated {
+            return .failed
+        } catch {
+            guard !Task.isCancelled else { return .rest }
+            logger.warning(
+                "The pass over a custom resource failed and is retried",
+                ["record": .describing(id), "error": .text("\(error)")])
+            return .failed
+        }
+    }
+
+    /// Notes the pool and the resource, and returns the watch that shows it, if any; nil while that is unknown.
+    private func locate(_ id: RecordID, _ facts: inout MirrorFacts) async throws -> ResourceWatch?? {
+        facts.pools = try await store.list(EtcdHostPool.self)
+        facts.pool = facts.pools.first { $0.mirrors(id.namespace) }?.metadata.name
+        for pool in facts.pools where !pool.spec.customResourceNamespaces.isEmpty {
+            guard facts.pool ?? pool.metadata.name == pool.metadata.name else { continue }
+            guard let watch = watches.withLock({ $0[pool.metadata.name] }),
+                case .found(let resource) = watch.sighting(of: id)
+            else { return nil }
+            // A pool that has lost a namespace still releases its resources, but not those of another installation.
+            guard facts.pool != nil || resource?.poolUID == pool.metadata.uid else { continue }
+            facts.resource = resource
+            return watch
+        }
+        return .some(nil)
+    }
+
+    private func forward(_ record: Record) async {
+        guard !watches.withLock(\.isEmpty), let event = try? record.decoded(as: Event.self),
+            let kind = CustomKind.all.first(where: { $0.kind.name == event.involvedObject.kind })?.kind
+        else { return }
+        let id: RecordID = RecordID(kind, namespace: event.involvedObject.namespace, name: event.involvedObject.name)
+        for (watch, resource) in sightings(of: id)
+        where RecordOrigin(of: try? await store.get(id).document)?.uid == resource.uid {
+            await ResourceRequests(api: watch.connection.api, id: id).record(event, about: resource)
+        }
+    }
+
+    /// Removes the finalizers in the controller's own namespace, whose deletion would otherwise wait for it for ever.
+    ///
+    /// The next start adds them again. Kubernetes never deletes the namespace `default`.
+    private func releaseOwnNamespace() async {
+        guard let ownNamespace, ownNamespace != "default",
+            let pool = try? await store.list(EtcdHostPool.self).first(where: { $0.mirrors(ownNamespace) }),
+            let watch = watches.withLock({ $0[pool.metadata.name] })
+        else { return }
+        let deadline: ContinuousClock.Instant = .now + .seconds(10)
+        for (id, resource) in watch.resources(in: ownNamespace) where resource.hasFinalizer && .now < deadline {
+            let others: [String] = resource.finalizers.filter { $0 != CustomKind.finalizer }
+            // The manual has the command for a finalizer that stays.
+            _ = try? await ResourceRequests(api: watch.connection.api, id: id).setFinalizers(others, of: resource)
+        }
+    }
+}

@@ -1,0 +1,99 @@
+package import Model
+
+/// Decides the next write for a custom resource and its record: a pure function of both.
+///
+/// Kubernetes owns the spec, and the store everything else. The worker performs one effect, notes its result in the facts
+/// and asks again. Only a deletion timestamp deletes a record; a missing resource leaves it *detached*, and working.
+package struct MirrorStep {
+    private let facts: MirrorFacts
+    private let now: Timestamp
+
+    package init(_ facts: MirrorFacts, now: Timestamp) { (self.facts, self.now) = (facts, now) }
+
+    /// The next effect; nil at the end of the pass.
+    package var effect: MirrorEffect? {
+        guard let resource = facts.resource else { return first([detachment]) }
+        guard !resource.isDeleting else { return removal(of: resource) }
+        let status: ResourceStatus = ResourceStatus(facts, resource, now: now)
+        guard facts.pool != nil else {
+            return first((resource.hasFinalizer ? [status.unattended, release(resource, nil)] : []) + [detachment])
+        }
+        guard resource.hasFinalizer else {
+            return first([.setFinalizers(resource.finalizers + [CustomKind.finalizer], [])])
+        }
+        let (manifest, secrets) = (RecordManifest(facts, resource), ReferencedSecrets(facts))
+        let obstacle: Condition? = manifest.obstacle
+        if obstacle == nil, let copy = first(secrets.copies) { return copy }
+        // Without its Secrets, a record could get a random password in place of the user's.
+        let refusal: Condition? = obstacle ?? secrets.refusal
+        if refusal == nil, manifest.isDue, let write = first([manifest.write]) {
+            return write
+        }
+        let clients: ClientSecrets = ClientSecrets(facts)
+        return first(clients.effects) ?? first([status.write(refusal: refusal, clients)])
+    }
+
+    /// When the next pass is due, if Secrets are read at this interval; nil if only a change needs one.
+    ///
+    /// The objects of a chart arrive in any order, so a refusal is tried again, soon at first.
+    package func pause(atMost interval: Duration) -> Duration? {
+        guard let resource = facts.resource, facts.pool != nil || resource.isDeleting else { return nil }
+        let accepted: Condition? = resource.conditions[CustomKind.accepted]
+        guard accepted?.status == .false, let since = accepted?.lastTransitionTime else { return interval }
+        return min(interval, max(.seconds(2), now - since))
+    }
+
+    /// The finding about a record that works without a resource; nil for all others.
+    package var finding: Finding? {
+        guard let origin = facts.origin, origin.isDetached, !facts.isRecordDeleting else { return nil }
+        let own: String = "\(facts.kind.singular)/\(facts.name)"
+        let force: [String] = facts.kind == EtcdCluster.kind ? ["--unprotect"] : []
+        return Finding(
+            .detached, .info,
+            "\(facts.kind.name) \(facts.namespace)/\(facts.name) keeps working without a custom resource"
+                + (facts.kind == EtcdCluster.kind ? ", so no client Secret is renewed in its namespace" : ""),
+            remedy:
+                "Apply its manifest in Kubernetes, or delete it with \(facts.metadata.command("delete \(own) \(force)")). "
+                + "To keep it so, run \(facts.metadata.command("annotate \(own) \(RecordOrigin.key + "-")")).")
+    }
+
+    private func first(_ effects: [MirrorEffect?]) -> MirrorEffect? {
+        effects.compactMap(\.self).first { !facts.done.contains($0.subject) && facts.failures[$0.subject] == nil }
+    }
+
+    /// Opens a record to commands and to a later resource.
+    private var detachment: MirrorEffect? {
+        guard var origin = facts.origin, !origin.isDetached else { return nil }
+        origin.isDetached = true
+        return .setOrigin(origin)
+    }
+
+    /// Deletes the record if that is meant and allowed, and lets the resource go in any case, or its namespace would hang.
+    private func removal(of resource: CustomResource) -> MirrorEffect? {
+        guard resource.hasFinalizer else { return first([detachment]) }
+        guard facts.isOwnRecord, !facts.isRecordDeleting else { return first([release(resource, nil)]) }
+        let uid: String = facts.record?[path: "metadata", "uid"]?.string ?? ""
+        let cause: String? =
+            facts.isDefinitionDeleted
+            ? "its CustomResourceDefinition is being deleted"
+            : facts.pool == nil
+                ? "no pool has its namespace"
+                : facts.failures[.spec].map { "its last spec was refused: \($0)" } ?? facts.failures[.deletion]
+        guard let cause else {
+            // The last edit may have changed what protects the data.
+            let update: MirrorEffect? = facts.isApplied ? nil : RecordManifest(facts, resource).write
+            let deletion: MirroredWrite = MirroredWrite(
+                .delete(uid: uid), of: facts.kind, named: facts.name, in: facts.namespace)
+            return first([update, detachment, .write(deletion)])
+        }
+        let event: MirrorWarning = MirrorWarning(
+            reason: "Detached", message: "the record stays and keeps working: \(cause)")
+        let orphans: [MirrorEffect] = facts.isDefinitionDeleted ? ClientSecrets(facts).orphanings : []
+        return first([detachment] + orphans + [release(resource, event)])
+    }
+
+    private func release(_ resource: CustomResource, _ event: MirrorWarning?) -> MirrorEffect? {
+        guard resource.hasFinalizer else { return nil }
+        return .setFinalizers(resource.finalizers.filter { $0 != CustomKind.finalizer }, event.map { [$0] } ?? [])
+    }
+}
