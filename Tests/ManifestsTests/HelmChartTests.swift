@@ -88,6 +88,60 @@ struct HelmChartTests {
         #expect(alone["ServiceAccount"]?["automountServiceAccountToken"] == false)
     }
 
+    @Test(
+        "Custom resources give no right to list Secrets, and their definitions outlive the release", arguments: programs
+    )
+    func customResources(helm: String) async throws {
+        let values = [Self.images, "customResources.namespaces={shop},followedSecrets={db/tls}"]
+        let all = try YAML.documents(Array(try await run(helm, ["template", "fleet"], values).output.utf8))
+        let definitions = all.filter { $0["kind"] == "CustomResourceDefinition" }
+        let plurals = CustomKind.all.map(\.kind.plural)
+        #expect(definitions.compactMap { $0[path: "spec", "names", "plural"]?.string }.sorted() == plurals.sorted())
+        #expect(definitions.allSatisfy { $0[path: "metadata", "annotations", "helm.sh/resource-policy"] == "keep" })
+        let rules = all.flatMap { role in
+            (role["rules"]?.array ?? []).map { (place: role[path: "metadata", "namespace"]?.string ?? "all", rule: $0) }
+        }
+        let secrets = rules.filter { $0.place != "control" && texts($0.rule["resources"]).contains("secrets") }.map {
+            ([$0.place] + texts($0.rule["verbs"]) + texts($0.rule["resourceNames"])).joined(separator: " ")
+        }
+        #expect(secrets.sorted() == ["db get tls", "shop get create patch delete"])
+        #expect(rules.contains { $0.place == "all" && texts($0.rule["resources"]) == plurals })
+        let hook = try #require(all.first { $0["kind"] == "Pod" })
+        #expect(hook[path: "metadata", "annotations", "helm.sh/hook"] == "post-delete")
+        #expect(
+            texts(hook[path: "spec", "containers"]?.array?.first?["command"]).suffix(3) == ["crd", "release", "shop"])
+    }
+
+    @Test("For OpenShift nothing names a user, and each container gets the pull policy", arguments: programs)
+    func openShift(helm: String) async throws {
+        let values = [Self.images, "image.pullPolicy=Never,customResources.namespaces={shop},platformAssignsUser=true"]
+        let text = try await run(helm, ["template", "fleet"], values).output
+        #expect(!text.contains("65532") && text.contains("platformAssignsUser: true"))
+        // The pool has one more.
+        #expect(text.ranges(of: "imagePullPolicy: Never").count == text.ranges(of: "readOnlyRootFilesystem").count + 1)
+    }
+
+    @Test("The monitor selects a port of one Service, and the rules are those of the manual", arguments: programs)
+    func monitoring(helm: String) async throws {
+        let values = [
+            Self.images, "serviceMonitor.enabled=true,serviceMonitor.secretName=s,prometheusRule.enabled=true",
+        ]
+        let all = try YAML.documents(Array(try await run(helm, ["template", "fleet"], values).output.utf8))
+        let monitor = try #require(all.first { $0["kind"] == "ServiceMonitor" }?["spec"])
+        let labels = try #require(monitor[path: "selector", "matchLabels"]?.members)
+        let services = all.filter { object in
+            object["kind"] == "Service" && labels.allSatisfy { object[path: "metadata", "labels", $0.key] == $0.value }
+        }
+        #expect(
+            services.map { $0[path: "spec", "ports"]?.array?.first?["name"] } == [
+                monitor["endpoints"]?.array?.first?["port"]
+            ])
+        #expect(services.first?[path: "metadata", "labels", monitor["jobLabel"]?.string ?? ""] == "lodestone")
+        let rules = try YAML.documents(
+            Array(try #require(readTextFile("\(Project.root)/manifests/prometheus/rules.yaml")).utf8))
+        #expect(all.first { $0["kind"] == "PrometheusRule" }?["spec"] == rules.first)
+    }
+
     @Test("The controller and its restore get the same storage and key", arguments: programs)
     func selfBackup(helm: String) async throws {
         let pod = try pod(
@@ -137,7 +191,8 @@ struct HelmChartTests {
         [
             ["image.repository=", "image.repository is missing"], ["replicas=2", "set store.endpoints"],
             [several, "set keys.secretName"], ["pool.storageclass=fast", "storageclass"],
-            ["etcd.versions={v3.5.30}", "versions"],
+            ["etcd.versions={v3.5.30}", "versions"], ["ingress.enabled=true", "needs ingress.host"],
+            ["customResources.namespaces={lodestone-system}", "use another namespace"],
         ])
     func refusal(helm: String, example: [String]) async throws {
         let output = try await run(helm, ["template", "fleet"], [Self.images, example[0]])

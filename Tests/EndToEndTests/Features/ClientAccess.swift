@@ -29,7 +29,9 @@ struct ClientAccess: Equatable, Sendable {
     }
 
     /// Runs the stock etcdctl with this access.
-    func etcdctl(_ arguments: String...) async throws -> ChildProcess.Output {
+    func etcdctl(_ arguments: String...) async throws -> ChildProcess.Output { try await etcdctl(all: arguments) }
+
+    func etcdctl(all arguments: [String]) async throws -> ChildProcess.Output {
         let directory = try TemporaryDirectory("etcdctl", holdsMembers: false)
         defer { withExtendedLifetime(directory) {} }
         var flags = try flags(authority: "cacert", certificate: "cert", key: "key", in: directory)

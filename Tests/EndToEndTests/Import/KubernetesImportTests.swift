@@ -70,8 +70,55 @@ struct KubernetesImportTests {
                 #expect(record?.spec.endpoints == ["https://db-0.members.default.svc.localhost:\(port)"])
                 let secret = try await controller.record(Secret.self, "shop-import")
                 #expect(secret?.text("password") == "sesame" && secret?.text("tls.key") == access.key)
+                try await Self.renew(in: server, for: controller)
             }
         }
+    }
+
+    /// With a pool, the controller follows the Secrets; a user of one namespace cannot make it read others.
+    private static func renew(in server: KubernetesServer, for controller: ControllerFixture) async throws {
+        let renewed = try TLSFixture().client
+        let pair: Value = [
+            "tls.crt": .string(renewed.clientCertificate ?? ""), "tls.key": .string(renewed.clientKey ?? ""),
+        ]
+        try await server.request(
+            "PUT", "\(objects)/secrets/db-client-tls", ["metadata": ["name": "db-client-tls"], "stringData": pair])
+        let kubeconfig: Value = [
+            "apiVersion": "v1", "kind": "Secret", "metadata": ["name": "kubernetes", "namespace": "lodestone-system"],
+            "stringData": ["kubeconfig": .string(server.kubeconfig)],
+        ]
+        let applied = try await controller.apply(
+            """
+            {apiVersion: v1, kind: Namespace, metadata: {name: lodestone-system}}
+            ---
+            \(kubeconfig.json)
+            ---
+            apiVersion: lodestone.dev/v1alpha1
+            kind: EtcdHostPool
+            metadata: {name: main}
+            spec: {namespace: default, image: lodestone, kubeconfigSecretRef: {name: kubernetes}}
+            ---
+            apiVersion: lodestone.dev/v1alpha1
+            kind: RoleBinding
+            metadata: {name: team}
+            spec: {role: operator, subjects: [{kind: User, name: team}], namespaces: [default]}
+            """)
+        try #require(applied.status == 0, "\(applied.errors)")
+        let secret = try await controller.wait(for: Secret.self, "shop-import", until: "has the renewed key") {
+            $0.text("tls.key") == renewed.clientKey
+        }
+        #expect(secret.text("password") == "sesame" && secret.text("tls.crt") == renewed.clientCertificate)
+
+        try writeTextFile(
+            controller.file("team"), try await controller.succeed("kubeconfig", "--user", "team"), mode: 0o600)
+        var copy = Secret()
+        (copy.metadata.name, copy.metadata.annotations) = ("copy", secret.metadata.annotations)
+        try writeTextFile(controller.file("copy.json"), copy.document.json)
+        try await controller.succeed(
+            "apply", "-f", controller.file("copy.json"), "--kubeconfig", controller.file("team"))
+        #expect(secret.metadata.annotations[SecretOrigin.key] != nil)
+        #expect(
+            try await #require(controller.record(Secret.self, "copy")).metadata.annotations[SecretOrigin.key] == nil)
     }
 
     private static func install(in server: KubernetesServer, port: Int, tls: TLSFixture, _ access: ClientAccess)

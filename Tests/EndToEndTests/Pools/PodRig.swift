@@ -143,7 +143,11 @@ struct PodRig: Sendable {
 
     /// Runs kubectl, which must succeed.
     @discardableResult
-    func kubectl(_ arguments: String...) async throws -> String {
+    func kubectl(_ arguments: String...) async throws -> String { try await kubectl(all: arguments) }
+
+    /// Runs kubectl, which must succeed.
+    @discardableResult
+    func kubectl(all arguments: [String]) async throws -> String {
         let result = try await ChildProcess.run(
             Self.kubectl, arguments, environment: ["KUBECONFIG": "\(directory)/admin.kubeconfig", "HOME": directory],
             timeout: .seconds(200))

@@ -3,6 +3,7 @@ image:
   repository: ""                # required, such as REGISTRY/lodestone
   tag: ""                       # the version of the chart's application if empty
   digest: ""                    # such as sha256:...; used instead of the tag
+  pullPolicy: ""                # Always, IfNotPresent or Never, for all images; Kubernetes' default if empty
 imagePullSecrets: []            # such as [{name: registry}]; also for members, so their namespace needs them too
 
 # The versions of etcd, for members and for the controllers' trial restores. An image needs only etcd, etcdctl and
@@ -22,6 +23,21 @@ pool:
   storageClass: ""              # the default class if empty
   podTemplate: {}               # such as {spec: {nodeSelector: {disk: ssd}}}
   namespaces: [default]         # the namespaces of Lodestone that may use the pool; "*" means all
+  requests: {cpu: 100m, memory: 256Mi}  # of a member or gateway without spec.resources
+
+# EtcdCluster and five other kinds as custom resources, so that an application's chart can contain them.
+# Everybody who may create them in a namespace is an operator of Lodestone's namespace with that name.
+customResources:
+  namespaces: []                # existing namespaces of Kubernetes, which may also use the pool; "*" means all
+  installDefinitions: true      # false if another release has installed them; `helm uninstall` keeps them
+
+# Secrets that the controller may get, as NAMESPACE/NAME, so that their renewals reach imported clusters.
+# Those in customResources.namespaces need no entry.
+followedSecrets: []
+
+# Set this on OpenShift, which gives the Pods their user and group; otherwise they use 65532.
+# Choose it at the installation: the files on existing claims keep their owner.
+platformAssignsUser: false
 
 clusterDomain: cluster.local
 
@@ -66,6 +82,31 @@ service:
   annotations: {}
 listenAddress: 0.0.0.0          # "[::]" if Pods have IPv6 addresses
 serverNames: []                 # further names and addresses for the certificate, such as that of a load balancer
+
+# The API speaks only HTTPS, so the ingress controller needs an annotation for that. Client certificates need passthrough.
+ingress:
+  enabled: false
+  host: ""
+  className: ""
+  annotations: {}               # such as {nginx.ingress.kubernetes.io/backend-protocol: HTTPS}
+  tlsSecretName: ""
+
+# Members and gateways then accept only each other, the controllers, and clients in the namespace of their resource.
+# With "*" in customResources.namespaces, only the clients below are accepted.
+networkPolicy:
+  enabled: false
+  clients: []                   # further clients of all clusters, as in the field "from" of a NetworkPolicy
+  apiClients: []                # who may reach the controllers' API, in the same form; everybody if empty
+
+# For the Prometheus Operator; docs/kubernetes.md shows how to create the Secret.
+serviceMonitor:
+  enabled: false
+  secretName: ""                # a Secret with the keys "token" and "ca.crt"
+  interval: 30s
+  labels: {}
+prometheusRule:
+  enabled: false
+  labels: {}
 
 logLevel: info
 extraArgs: []                   # further options of `lodestone controller`

@@ -1,5 +1,19 @@
-{{/* What restricted Pod Security requires of each container, and a root that nothing can change. */}}
+{{- define "lodestone.podSecurity" -}}
+runAsNonRoot: true
+{{- if not .Values.platformAssignsUser }}
+runAsUser: 65532
+runAsGroup: 65532
+fsGroup: 65532
+{{- end }}
+fsGroupChangePolicy: OnRootMismatch
+seccompProfile: {type: RuntimeDefault}
+{{- end }}
+
+{{/* The pull policy, what restricted Pod Security requires of each container, and a root that nothing can change. */}}
 {{- define "lodestone.restricted" -}}
+{{- with .Values.image.pullPolicy -}}
+imagePullPolicy: {{ . }}
+{{ end -}}
 securityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true
@@ -108,6 +122,9 @@ terminationMessagePolicy: FallbackToLogsOnError
 {{- range .Values.serverNames }}
 - {{ print "--server-name=" . | quote }}
 {{- end }}
+{{- if (.Values.ingress).enabled }}
+- {{ print "--server-name=" .Values.ingress.host | quote }}
+{{- end }}
 {{- if .Values.keys.secretName }}
 - --secrets-key-file=/run/keys/records.key
 {{- end }}
@@ -152,6 +169,7 @@ terminationMessagePolicy: FallbackToLogsOnError
   args: {{- include "lodestone.arguments" . | nindent 2 }}
   env:
   - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+  - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
   # The root of a claim belongs to root, so the data has a directory of its own.
   - {name: LODESTONE_DATA_DIR, value: /var/lib/lodestone/data}
   - {name: LODESTONE_KUBECONFIG, value: /var/lib/lodestone/data/kubeconfig}

@@ -35,3 +35,21 @@ helm.sh/chart: {{ print .Chart.Name "-" .Chart.Version | replace "+" "_" }}
 {{- define "lodestone.poolNamespace" -}}
 {{- .Values.pool.namespace | default .Release.Namespace -}}
 {{- end }}
+
+{{/* The name of objects outside the release's namespace, where another release may have the same name. */}}
+{{- define "lodestone.globalName" -}}
+{{- include "lodestone.name" . }}-{{ .Release.Namespace -}}
+{{- end }}
+
+{{/*
+The namespaces with custom resources, separated by spaces. `helm upgrade --reuse-values` gives a release none of the
+values that its former chart lacked, so those are read with parentheses.
+*/}}
+{{- define "lodestone.resourceNamespaces" -}}
+{{- $all := (.Values.customResources).namespaces | default list -}}
+{{- if and $all (not .Values.pool.create) }}{{ fail "customResources.namespaces needs pool.create" }}{{ end -}}
+{{- if has "lodestone-system" $all }}
+{{- fail "customResources.namespaces: lodestone-system has the controller's own Secrets; use another namespace" }}
+{{- end -}}
+{{- has "*" $all | ternary "*" (join " " $all) -}}
+{{- end }}

@@ -20,7 +20,20 @@ spec:
   namespace: {{ include "lodestone.poolNamespace" . | quote }}
   image: {{ include "lodestone.image" . | quote }}
   clusterDomain: {{ .Values.clusterDomain | quote }}
-  namespaces: {{ toJson .Values.pool.namespaces }}
+  {{- $mirrored := include "lodestone.resourceNamespaces" . | splitList " " | compact }}
+  namespaces: {{ concat .Values.pool.namespaces $mirrored | uniq | toJson }}
+  {{- with $mirrored }}
+  customResourceNamespaces: {{ toJson . }}
+  {{- end }}
+  {{- with .Values.image.pullPolicy }}
+  imagePullPolicy: {{ . }}
+  {{- end }}
+  {{- with .Values.pool.requests }}
+  requests: {{ toJson . }}
+  {{- end }}
+  {{- if .Values.platformAssignsUser }}
+  platformAssignsUser: true
+  {{- end }}
   {{- with include "lodestone.etcdImages" . | fromYaml }}
   etcdImages: {{ toJson . }}
   {{- end }}

@@ -35,13 +35,7 @@ spec:
       # The variables of a Service named lodestone would look like options.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 45
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+      securityContext: {{- include "lodestone.podSecurity" . | nindent 8 }}
       initContainers:
       {{- if (.Values.selfBackup).restore }}{{ include "lodestone.restoreContainer" . | nindent 6 }}{{ end }}
       {{- include "lodestone.initContainers" . | nindent 6 }}

@@ -21,6 +21,7 @@ metadata:
   name: {{ $name }}-headless
   namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "lodestone.labels" . | nindent 4 }}
+    lodestone.dev/headless: "true"
 spec:
   clusterIP: None
   publishNotReadyAddresses: true

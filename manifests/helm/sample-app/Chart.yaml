@@ -1,0 +1,5 @@
+apiVersion: v2
+name: sample-app
+description: An application with an etcd cluster of its own
+type: application
+version: 1.0.0

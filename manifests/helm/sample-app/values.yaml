@@ -1,0 +1,10 @@
+# The application is etcdctl, so any image of etcd will do.
+image:
+  repository: ""                # required, such as REGISTRY/etcd
+  tag: v3.5.30
+
+etcd:
+  version: "3.5.30"             # one of etcd.versions in the values of Lodestone's chart
+  size: 3
+  pool: ""                      # the pool that has this namespace if empty
+  gateway: false                # whether the application connects through a gateway
