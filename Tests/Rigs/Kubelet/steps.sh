@@ -177,6 +177,19 @@ survive_a_kill_for_memory() {
     eventually 600 shows '^Out of memory +1 kill'
 }
 
+resource() { kubectl get etcdcluster/idle --namespace shop -o "jsonpath={$1}"; }
+
+# The chart's hook releases this resource when the controller is gone. Its pool does not exist, so it gets no Pods.
+leave_a_custom_resource() {
+    kubectl apply --namespace shop -f - <<'END'
+apiVersion: lodestone.dev/v1alpha1
+kind: EtcdCluster
+metadata: {name: idle}
+spec: {version: "3.5.30", size: 1, placement: {pool: missing}, tls: {automatic: true}}
+END
+    eventually 600 differs '' resource .metadata.finalizers
+}
+
 keep_data_without_the_release() {
     local before
     before=$(pods .metadata.uid)
@@ -186,6 +199,8 @@ keep_data_without_the_release() {
     helm get values lodestone -o yaml >"$WORK/values.yaml"
     helm uninstall lodestone --wait
     eventually 600 kubectl wait pod/lodestone-0 --for delete
+    is '' resource .metadata.finalizers
+    is 'Unknown NoController' resource ".status.conditions[?(@.type=='Ready')]['status','reason']"
     eventually 600 is first etcdctl get key --print-value-only
     helm install "${chart[@]}" --values "$WORK/values.yaml" --set keys.secretName=lodestone-keys
     eventually 600 forward
@@ -198,6 +213,7 @@ keep_data_without_the_release() {
 run_several_controllers() {
     local options=(several manifests/helm/lodestone --wait --timeout "${patience}s" --namespace several) leader
     helm uninstall lodestone --wait
+    kubectl delete namespace shop --timeout "${patience}s"
     kubectl delete pods --all --grace-period 1
     guest systemd-run --unit records etcd --data-dir /srv/records --listen-client-urls http://10.0.2.15:2379 \
         --advertise-client-urls http://10.0.2.15:2379
