@@ -29,7 +29,7 @@ final class PodReadiness: Sendable {
                 return "the member has no leader"
             }
             guard voter.withLock(\.self) != home.pid else { return nil }
-            let list = try Value(json: try await read("/members", of: owner, at: home.peerURL))
+            let list = try Value(json: try await members(of: owner, at: home.peerURL))
             guard Self.hasVote(owner.member, in: list) else { return "the member is a learner" }
             voter.withLock { $0 = home.pid }
             return nil
@@ -49,13 +49,21 @@ final class PodReadiness: Sendable {
         (list.array ?? []).contains { $0["name"]?.string == name && $0["isLearner"] != true }
     }
 
-    private func read(_ path: String, of member: MemberIdentity, at url: String) async throws -> String {
+    /// Reads the list at the peer port, which checks the source address; a user's certificate does not cover loopback.
+    private func members(of member: MemberIdentity, at url: String) async throws -> String {
+        if let list = try? await read("/members", of: member, at: url, through: host.address) { return list }
+        return try await read("/members", of: member, at: url)
+    }
+
+    private func read(_ path: String, of member: MemberIdentity, at url: String, through address: String = "127.0.0.1")
+        async throws -> String
+    {
         let port = try Endpoint(url: url).port
         let file = try LocalFiles.read(MemberCertificates.certificatePath(in: try host.home(of: member)))
         let own = String(decoding: file ?? [], as: UTF8.self)
         // The connection does not leave the Pod, and carries no secret.
         let tls = TLSOptions(clientCertificate: own, clientKey: own, skipsVerification: true)
-        let client = HTTPClient(engine: engine, endpoint: try Endpoint(url: "https://127.0.0.1:\(port)", tls: tls))
+        let client = HTTPClient(engine: engine, endpoint: try Endpoint(url: "https://\(address):\(port)", tls: tls))
         // An open connection would count as a client of the member.
         defer { client.close() }
         let response = try await client.send(HTTPClientRequest(path: path, timeout: .seconds(2)))
