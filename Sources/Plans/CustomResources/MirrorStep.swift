@@ -25,7 +25,9 @@ package struct MirrorStep {
         let obstacle: Condition? = manifest.obstacle
         if obstacle == nil, let copy = first(secrets.copies) { return copy }
         // Without its Secrets, a record could get a random password in place of the user's.
-        let refusal: Condition? = obstacle ?? secrets.refusal
+        var refusal: Condition? = obstacle ?? secrets.refusal
+        // Members that have lost their record must not wait for a Secret that was lost with it.
+        if manifest.isDue, facts.record != nil || !resource.hadRecord { refusal = refusal ?? secrets.absence }
         if refusal == nil, manifest.isDue, let write = first([manifest.write]) {
             return write
         }

@@ -78,6 +78,21 @@ struct ReferencedSecrets {
         return nil
     }
 
+    /// The condition Accepted while a Secret of the manifest is nowhere yet, as before cert-manager has issued it.
+    ///
+    /// The controller creates the passwords of the users that it manages, and a restore needs its Secrets only once.
+    var absence: Condition? {
+        var spec: Value = facts.resource?.spec ?? [:]
+        if spec[path: "auth", "enabled"] == true { spec["auth"] = .none }
+        spec["destination"] = .none
+        if facts.record != nil { spec["restore"] = .none }
+        return Self.references(in: [spec]).first { facts.secrets[$0.name] == nil }.map { field, name in
+            Condition(
+                CustomKind.accepted, .false, reason: ResourceStatus.waiting,
+                message: "\(field): Secret \"\(name)\" does not exist in namespace \"\(facts.namespace)\"; create it")
+        }
+    }
+
     /// The data of a Secret as a merge patch.
     static func patch(from old: [String: String], to new: [String: String]) -> Value {
         var patch: Value = new.encoded

@@ -8,7 +8,7 @@ struct ResourceStatus {
     /// What stays while the resource has no record; ``RecordManifest`` needs it then.
     private static let memory: [String] = ["record", "incarnation", "route", "poolUID"]
     /// The reason of a refusal that needs no person; the objects of a chart arrive in any order.
-    private static let waiting: String = "Waiting"
+    static let waiting: String = "Waiting"
 
     private let facts: MirrorFacts
     private let resource: CustomResource

@@ -1,3 +1,4 @@
+import Crypto
 import Model
 import TestSupport
 import Testing
@@ -169,6 +170,37 @@ struct CustomResourceTests {
         #expect(try await finalizers() != nil)
         try await process.end()
         #expect(try await finalizers() == nil)
+    }
+
+    @Test("A certificate that arrives after its cluster serves clients at the Service, and so does its renewal")
+    func ownCertificate() async throws {
+        try await ResourceRig.run { shop, _ in
+            let own = "  tls: {secretRef: {name: own}}"
+            _ = try await shop.apply(ControllerFixture.manifest("orders", size: 1, version: "3.5.30", more: own))
+            #expect(try await shop.message(of: "ec/orders", for: "NotAccepted").hasPrefix("spec.tls.secretRef: Secret"))
+            let authority = try CertificateAuthority(commonName: "team", lifetime: .seconds(86400))
+            let service = "shop-orders.etcd.svc.cluster.local"
+            for round in 1...2 {
+                let issued = try authority.issueServerCertificate(
+                    commonName: "etcd", hosts: ["*.lodestone-kubernetes.etcd.svc.cluster.local", service],
+                    lifetime: .seconds(3600))
+                let texts = [
+                    "ca.crt": authority.certificatePEM, "tls.crt": issued.certificatePEM,
+                    "tls.key": issued.privateKeyPEM,
+                ]
+                let secret: Value = [
+                    "apiVersion": "v1", "kind": "Secret", "metadata": ["name": "own"], "stringData": texts.encoded,
+                ]
+                _ = try await shop.apply(secret.json)
+                try await eventually("the member shows certificate \(round)", timeout: .seconds(120)) {
+                    let shown = try await ChildProcess.run(
+                        "/bin/sh", ["-c", "openssl s_client -connect \(service):2379 </dev/null"], timeout: .seconds(30)
+                    )
+                    return shown.output.contains(issued.certificatePEM)
+                }
+                try await shop.etcdctl("orders-client", "put", "round", "\(round)")
+            }
+        }
     }
 
     @Test("Idle resources cause no write to Kubernetes", .enabled(if: Soak.isLong, "make soak runs it"))

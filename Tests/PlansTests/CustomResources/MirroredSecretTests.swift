@@ -41,11 +41,14 @@ struct MirroredSecretTests {
     @Test("A Secret that cannot be copied does not keep the manifest from naming another")
     func replacement() {
         var world = MirrorWorld(spec: ["tls": ["secretRef": ["name": "one"]]])
+        #expect(world.pass() == [.finalizer, .status], "the record waits for its Secret")
+        #expect(world.condition(CustomKind.accepted)?.reason == "Waiting")
+        world.facts.kubernetesSecrets = ["one": Self.secret([:]), "two": Self.secret([:])]
         world.pass()
         (world.facts.kubernetesSecrets["one"], world.failures[.copy("one")]) = (Self.secret(["a": "b"]), "refused")
         #expect(world.pass() == [.copy("one"), .status] && world.condition(.ready)?.status == .false)
         world.edit(["spec": ["tls": ["secretRef": ["name": "two"]]]])
-        #expect(world.pass() == [.copy("one"), .spec, .status])
+        #expect(world.pass() == [.copy("two"), .copy("one"), .spec, .status])
     }
 
     @Test("Every reference to a Secret in the custom kinds has a name by which it is found")
