@@ -12,12 +12,14 @@ data:
         local ready = conditions.Ready or {status = "Unknown", message = "Ready is not reported yet"}
         local accepted = conditions.Accepted or {}
         local health = "Progressing"
-        local failed = {Degraded = true, QuorumLost = true, Failed = true, Lost = true}
+        local failed = {QuorumLost = true, Failed = true, Lost = true}
         if accepted.status == "False" and accepted.observedGeneration == obj.metadata.generation then
           -- These two end without a person.
           if accepted.reason ~= "Waiting" and accepted.reason ~= "RecordDeleting" then
             health = "Degraded"
           end
+        elseif ready.status == "False" and failed[status.phase or ""] then
+          health = "Degraded"
         elseif status.observedGeneration ~= obj.metadata.generation then
           health = "Progressing"
         elseif ready.status == "True" then
@@ -25,7 +27,7 @@ data:
         elseif status.phase == "Hibernated" or status.phase == "Standby" or status.phase == "Ready" then
           -- A migration in the phase Ready waits for its cut-over.
           health = "Suspended"
-        elseif failed[status.phase or ""] or (status.verdict or "Unknown") ~= "Unknown" then
+        elseif status.phase == "Degraded" or (status.verdict or "Unknown") ~= "Unknown" then
           health = "Degraded"
         end
         return {status = health, message = ready.message}
