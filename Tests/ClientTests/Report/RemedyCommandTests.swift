@@ -62,6 +62,7 @@ struct RemedyCommandTests {
         pool.metadata.name = "kubernetes"
         pool.status.conditions = [Condition(.ready, .unknown, reason: "NoAnswer", message: "it is silent")]
         take([PoolStep.finding(of: pool)].compactMap(\.self))
+        take(try Self.findingsOfMirror())
         var migration = EtcdMigration()
         (migration.metadata.name, migration.status.phase) = ("move", .failed)
         take([MigrationReport(migration, at: ReportFixtures.now).finding?.finding].compactMap(\.self))
@@ -86,6 +87,16 @@ struct RemedyCommandTests {
                 Self.expectValid(Remedy(stored: text))
             }
         }
+    }
+
+    /// A cluster without its custom resource, and a Secret whose original cannot be read.
+    private static func findingsOfMirror() throws -> [Finding] {
+        var (origin, followed, secret) = (RecordOrigin(), SecretOrigin(), Secret())
+        (origin.uid, origin.isDetached, followed.pool, secret.metadata.name) = ("7", true, "kubernetes", "orders-tls")
+        var facts = MirrorFacts(try #require(CustomKind.of(EtcdCluster.kind)), named: "orders", in: "shop")
+        facts.record = ["metadata": ["annotations": [RecordOrigin.key: origin.encoded.json].encoded]]
+        let unread = FollowStep(secret, followed, ["kubernetes": .failed("forbidden")]) { $0 }
+        return [MirrorStep(facts, now: ReportFixtures.now).finding, unread.finding].compactMap(\.self)
     }
 
     @Test("The commands for Imported clusters, other namespaces and members added by hand are valid too")
