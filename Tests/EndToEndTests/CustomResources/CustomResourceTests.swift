@@ -20,7 +20,7 @@ struct CustomResourceTests {
                 ])
             #expect(try await shop.etcdctl("cart-client", "get", "greeting").contains("hello"))
             #expect(shop.rig.log("shop-cart-0.host.log").contains(#""msg":"ready to serve client requests""#))
-            #expect(try await shop.rig.kubectl("-n", "shop", "events", "--for=ec/cart").contains("MemberStarted"))
+            try await Self.compareEvents(in: shop)
             let processes = shop.rig.processes
             try await Self.refuse(in: shop)
             try await Self.handOver(in: shop)
@@ -44,6 +44,19 @@ struct CustomResourceTests {
             try await shop.rig.kubectl("delete", "namespace", "shop", "--timeout=120s")
             #expect(try await shop.record("ec/cart")[path: "metadata", "deletionTimestamp"] == nil)
             #expect(shop.rig.processes == processes, "the member has never restarted")
+        }
+    }
+
+    /// Kubernetes gets each event of the cluster's record.
+    private static func compareEvents(in shop: ResourceRig) async throws {
+        func names(_ list: Value) -> Set<String> {
+            let own = (list["items"]?.array ?? []).filter { $0[path: "involvedObject", "kind"] == "EtcdCluster" }
+            return Set(own.compactMap { $0[path: "metadata", "name"]?.string })
+        }
+        let recorded = names(try await shop.record("events"))
+        #expect(!recorded.isEmpty)
+        try await eventually("Kubernetes has the events \(recorded)") {
+            names(try await shop.object("events")).isSuperset(of: recorded)
         }
     }
 
