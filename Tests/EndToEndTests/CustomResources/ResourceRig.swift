@@ -20,6 +20,8 @@ struct ResourceRig {
                 try await rig.kubectl("delete", "role,rolebinding", "lodestone")
                 try await rig.kubectl("create", "namespace", "shop")
                 try await rig.kubectl("label", "namespace", "shop", "pod-security.kubernetes.io/enforce=restricted")
+                try await rig.kubectl(
+                    "-n", "shop", "create", "rolebinding", "team", "--clusterrole=edit", "--user=team")
                 for namespace in ["shop", "etcd"] {
                     try await rig.kubectl(
                         "-n", namespace, "create", "quota", "all", "--hard=requests.cpu=4,requests.memory=8Gi")
@@ -28,6 +30,9 @@ struct ResourceRig {
                     "install", "lodestone", "lodestone", "--set=\(images),replicas=0,customResources.namespaces={shop}",
                     "--set=networkPolicy.enabled=true,ingress.enabled=true,ingress.host=lodestone.example")
                 try await resources.addPool()
+                try await eventually("the role `edit` includes the new kinds") {
+                    try await rig.kubectl("get", "clusterrole", "edit", "--output=json").contains("etcdclusters")
+                }
                 try await body(resources, &process)
             }
         }
@@ -61,10 +66,11 @@ struct ResourceRig {
         try #require(result.status == 0, "\(result.errors)")
     }
 
+    /// Applies a manifest as a user who has only the role `edit` in the namespace `shop`.
     func apply(_ manifest: String) async throws -> String {
         let path = controller.file("\(uniqueName()).yaml")
         try writeTextFile(path, manifest)
-        return try await rig.kubectl("-n", "shop", "apply", "-f", path)
+        return try await rig.kubectl("--as=team", "-n", "shop", "apply", "-f", path)
     }
 
     func patch(_ object: String, _ patch: Value) async throws {
