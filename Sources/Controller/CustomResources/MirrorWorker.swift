@@ -40,7 +40,7 @@ struct MirrorWorker: Sendable {
         try await readRecord(&facts)
         guard let requests, let resource = facts.resource else { return }
         if resource.isDeleting, facts.isOwnRecord {
-            facts.isDefinitionDeleted = try await requests.isDefinitionDeleted()
+            facts.definitionTime = try await requests.definitionTime()
         }
         if id.kind == EtcdCluster.kind {
             facts.gateways = try await store.list(EtcdGateway.self, in: id.namespace)

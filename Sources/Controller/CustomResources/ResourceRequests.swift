@@ -31,16 +31,17 @@ struct ResourceRequests: Sendable {
         return CustomResource(try await api.send("PUT", "\(path)/status", document))
     }
 
-    /// Whether the definition of the kind is being deleted; true if Kubernetes refuses to say it, which keeps the record.
-    func isDefinitionDeleted() async throws(KubernetesError) -> Bool {
+    /// When the definition of the kind was created; nil if it is being deleted, or if Kubernetes refuses to say it.
+    func definitionTime() async throws(KubernetesError) -> Timestamp? {
         let all: String = KubernetesAPI.path(
             of: "customresourcedefinitions", apiVersion: "apiextensions.k8s.io/v1", in: nil)
         do throws(KubernetesError) {
-            return try await api.send("GET", "\(all)/\(id.kind.qualifiedPlural)")[path: "metadata", "deletionTimestamp"]
-                != nil
+            let metadata: Value = try await api.send("GET", "\(all)/\(id.kind.qualifiedPlural)")["metadata"] ?? [:]
+            guard metadata["deletionTimestamp"] == nil else { return nil }
+            return metadata["creationTimestamp"]?.string.flatMap { Timestamp($0) }
         } catch {
             guard error.status == 403 || error.status == 404 else { throw error }
-            return true
+            return nil
         }
     }
 

@@ -17,6 +17,7 @@ package struct CustomResource: Equatable, Sendable {
     package let version: String
     let generation: Int64
     package let isDeleting: Bool
+    let deletionTime: Timestamp?
     package let finalizers: [String]
     /// The labels, without those by which the controller marks records.
     let labels: [String: String]
@@ -31,6 +32,7 @@ package struct CustomResource: Equatable, Sendable {
         version = metadata["resourceVersion"]?.string ?? ""
         generation = metadata["generation"]?.integer ?? 1
         isDeleting = metadata["deletionTimestamp"]?.string != nil
+        deletionTime = Timestamp(reading: metadata["deletionTimestamp"])
         finalizers = [String](reading: metadata["finalizers"]) ?? []
         labels = ([String: String](reading: metadata["labels"]) ?? [:]).filter { key, _ in
             !key.hasPrefix("\(Kind.lodestoneGroup)/") || key == EtcdRollout.importanceLabel

@@ -13,8 +13,8 @@ package struct MirrorFacts: Sendable {
     package var record: Value?
     /// The value of `status.columns` for the record.
     package var cells: Value = [:]
-    /// Whether a deleted resource may be going with its CustomResourceDefinition.
-    package var isDefinitionDeleted: Bool = false
+    /// When the CustomResourceDefinition of a deleted resource was created; nil if it is being deleted too, or unknown.
+    package var definitionTime: Timestamp?
     /// Those of ``secretNames`` that the store has.
     package var secrets: [String: Secret] = [:]
     /// Those of ``secretNames`` that Kubernetes has.
@@ -42,7 +42,7 @@ package struct MirrorFacts: Sendable {
     /// The Secrets that must be read in the store and in Kubernetes.
     package var secretNames: [String] {
         guard let resource, pool != nil || resource.isDeleting else { return [] }
-        guard !resource.isDeleting else { return isDefinitionDeleted ? resource.publishedSecrets : [] }
+        guard !resource.isDeleting else { return isOwnRecord && isDefinitionDeleted ? resource.publishedSecrets : [] }
         let names: [String] =
             ReferencedSecrets(self).references.map(\.name) + ClientSecrets(self).names + resource.publishedSecrets
         return Set(names).sorted()
@@ -55,6 +55,14 @@ package struct MirrorFacts: Sendable {
 
     /// Whether the record has got a spec from this very resource.
     package var isOwnRecord: Bool { resource != nil && origin?.uid == resource?.uid }
+
+    /// Whether a deleted resource may be going with its definition.
+    ///
+    /// A definition that was created since proves nothing: a watch can be late, and a resource can outlast a forced removal.
+    var isDefinitionDeleted: Bool {
+        guard let definitionTime, let deletionTime = resource?.deletionTime else { return true }
+        return deletionTime <= definitionTime
+    }
 
     /// Whether the record has the present manifest.
     var isApplied: Bool { isOwnRecord && origin?.digest == resource?.digest }

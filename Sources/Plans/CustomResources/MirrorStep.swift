@@ -77,7 +77,7 @@ package struct MirrorStep {
         let uid: String = facts.record?[path: "metadata", "uid"]?.string ?? ""
         let cause: String? =
             facts.isDefinitionDeleted
-            ? "its CustomResourceDefinition is being deleted"
+            ? "it goes with its CustomResourceDefinition"
             : facts.pool == nil
                 ? "no pool has its namespace"
                 : facts.failures[.spec].map { "its last spec was refused: \($0)" } ?? facts.failures[.deletion]

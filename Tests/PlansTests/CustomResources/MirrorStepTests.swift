@@ -5,7 +5,7 @@ import Testing
 
 /// What the mirror writes for a custom resource, and what it never writes.
 struct MirrorStepTests {
-    private static let deleted: Value = ["metadata": ["deletionTimestamp": "2026-01-01T00:00:00Z"]]
+    private static let deleted: Value = ["metadata": ["deletionTimestamp": MirrorWorld.now.encoded]]
 
     @Test("A new resource gets its finalizer before its record, which has the pool and only the user's labels")
     func creation() {
@@ -110,8 +110,11 @@ struct MirrorStepTests {
         }
         #expect(outcome { _ in } == ([.origin, .deletion, .finalizer], false))
         #expect(outcome { $0.failures[.deletion] = "protected" } == ([.origin, .deletion, .finalizer], true))
-        #expect(
-            outcome { $0.facts.isDefinitionDeleted = true } == ([.origin, .secret("orders-client"), .finalizer], true))
+        // A definition that is no older than the deletion has replaced the one with which the resource went.
+        for time in [nil, MirrorWorld.now, MirrorWorld.now + .seconds(5)] {
+            #expect(
+                outcome { $0.facts.definitionTime = time } == ([.origin, .secret("orders-client"), .finalizer], true))
+        }
         #expect(outcome { $0.facts.pool = nil } == ([.origin, .finalizer], true))
         #expect(outcome { $0.edit(["spec": ["size": 5]]) } == ([.spec, .origin, .deletion, .finalizer], false))
         let refused = outcome {

@@ -14,7 +14,7 @@ struct MirrorWorld {
 
     init(_ kind: Kind = EtcdCluster.kind, spec: Value = ["version": "3.5.30"]) {
         facts = MirrorFacts(CustomKind.of(kind) ?? CustomKind.all[0], named: "orders", in: "shop")
-        (facts.pool, facts.pools) = ("main", [PoolWorld().pool])
+        (facts.pool, facts.pools, facts.definitionTime) = ("main", [PoolWorld().pool], Self.now + .seconds(-60))
         document = ["metadata": ["uid": "resource", "generation": 1], "spec": spec]
         edit([:])
     }

@@ -91,16 +91,16 @@ struct MirrorScenario: Scenario {
         case .definition:
             resources.patch(["spec": ["deletionProtection": false]])
             simulator.settle()
-            resources.isDefinitionDeleted = true
+            resources.definitionTime = nil
             remove()
             life.require(resources.clientSecret != nil, .deletedOnPurpose, "the application has lost its Secret")
-            resources.isDefinitionDeleted = false
+            resources.definitionTime = life.now.wholeSeconds
             resources.create(manifest)
         case .reinstall:
             remove()
             resources.create(manifest, annotations: former?[path: "metadata", "annotations"] ?? [:])
         case .restore, .lostBoth:
-            resources.patch(["metadata": ["finalizers": nil, "deletionTimestamp": "now"]])
+            resources.patch(["metadata": ["finalizers": nil, "deletionTimestamp": life.now.wholeSeconds.encoded]])
             if event == .lostBoth { loseRecord() }
             resources.create(manifest, status: event == .restore && life.chance(50) ? former?["status"] : .none)
         case .lostRecord: loseRecord()

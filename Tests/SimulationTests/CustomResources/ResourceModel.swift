@@ -15,7 +15,8 @@ final class ResourceModel: Activity {
     var lag = Duration.zero
     /// Whether the API server answers with empty lists, and refuses all writes.
     var isEmpty = false
-    var isDefinitionDeleted = false
+    /// When the definition was created; nil while it is being deleted.
+    var definitionTime: Timestamp? = Timestamp(secondsSinceEpoch: 0)
     /// How many writes Kubernetes has got.
     private(set) var writes = 0
     /// The values of the annotation `retry` that records have got, in their order.
@@ -56,7 +57,7 @@ final class ResourceModel: Activity {
         put(new)
     }
 
-    func delete() { patch(["metadata": ["deletionTimestamp": "now"]]) }
+    func delete() { patch(["metadata": ["deletionTimestamp": life.now.wholeSeconds.encoded]]) }
 
     private func put(_ given: Value) {
         var new = Optional(given)
@@ -109,8 +110,8 @@ final class ResourceModel: Activity {
 
     private func pass() throws -> Duration? {
         var facts = MirrorFacts(CustomKind.all[0], named: Self.name, in: "default")
-        (facts.pool, facts.pools, facts.isDefinitionDeleted) = (
-            PoolModel.name, controller.store.pools.all, isDefinitionDeleted
+        (facts.pool, facts.pools, facts.definitionTime) = (
+            PoolModel.name, controller.store.pools.all, definitionTime
         )
         (facts.resource, facts.record) = (isEmpty ? nil : seen.map(CustomResource.init), clusters[Self.name]?.document)
         for name in facts.secretNames {
