@@ -24,7 +24,7 @@ struct UndoArchives: Sendable {
             let backups = try await store.list(EtcdBackup.self, in: namespace).filter {
                 $0.spec.clusterRef.name == name && $0.status.completionTime != nil && $0.status.storage != nil
             }
-            let newest = backups.max { $0.status.completionTime ?? .now < $1.status.completionTime ?? .now }
+            let newest = backups.max { $0.isOlder(than: $1) }
             guard let newest, let place = newest.status.storage else {
                 throw KeyReadingError(.notFound, "EtcdCluster \"\(name)\" has no backups; set spec.backup")
             }

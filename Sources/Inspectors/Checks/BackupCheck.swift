@@ -28,11 +28,8 @@ struct BackupCheck: Check {
         }
         // A cluster that was created again under its old name has other data.
         let own = backups.filter { $0.status.incarnation == cluster.acceptedIncarnation }
-        // Two backups can be complete in the same second.
-        let good = own.filter { $0.status.phase == .succeeded && $0.status.completionTime != nil }.sorted {
-            ($1.status.completionTime ?? .now, $1.status.revision ?? 0)
-                < ($0.status.completionTime ?? .now, $0.status.revision ?? 0)
-        }
+        let good = own.filter { $0.status.phase == .succeeded && $0.status.completionTime != nil }
+            .sorted { $1.isOlder(than: $0) }
         guard let newest = good.first, let time = newest.status.completionTime else {
             return .notApplicable("no backup exists")
         }

@@ -10,6 +10,8 @@ public struct EtcdBackup: SpecifiedResource {
     public static let verifyAnnotation = "lodestone.dev/verify"
     /// The annotation with the time until which the storage itself prevents retention from removing the backup.
     public static let keptUntilAnnotation = "lodestone.dev/kept-until"
+    /// The annotation with the finish time in milliseconds; released commands would reject a new field of the status.
+    public static let finishedAnnotation: String = "lodestone.dev/finished"
 
     @usableFromInline var parts: RecordParts<EtcdBackupSpec, EtcdBackupStatus> = RecordParts()
 

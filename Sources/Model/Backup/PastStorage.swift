@@ -3,7 +3,7 @@ package enum PastStorage {
     /// The last good backup before a time or a revision, or the oldest one; nil for any other point.
     package static func base(of point: PastPoint, among backups: [EtcdBackup]) -> EtcdBackup? {
         guard point.backup == nil, point.time != nil || point.revision != nil else { return nil }
-        let good = backups.filter { $0.status.phase == .succeeded }.sorted { $0.finishTime < $1.finishTime }
+        let good = backups.filter { $0.status.phase == .succeeded }.sorted { $0.isOlder(than: $1) }
         let earlier = good.last { backup in
             point.time.map { backup.finishTime <= $0 } ?? (backup.heldRevision <= point.revision ?? 0)
         }
@@ -17,7 +17,7 @@ package enum PastStorage {
         }
         // A backup on request can be in a storage of its own, which has no change log.
         guard let base = base(of: point, among: scheduled),
-            let newest = scheduled.max(by: { $0.finishTime < $1.finishTime }), place(of: base) != place(of: newest)
+            let newest = scheduled.max(by: { $0.isOlder(than: $1) }), place(of: base) != place(of: newest)
         else { return nil }
         return base
     }

@@ -3,15 +3,20 @@ public protocol Retainable: Sendable, Equatable {
     /// The name, which orders backups that are otherwise equal.
     var name: String { get }
     var finishTime: Timestamp { get }
+    /// The finish time with the fraction of its second, which orders backups of one second and one revision.
+    var exactFinishTime: Timestamp { get }
     /// The latest revision in the backup.
     var heldRevision: Int64 { get }
     var isInDoubt: Bool { get }
 }
 
 extension Retainable {
+    public var exactFinishTime: Timestamp { finishTime }
+
     /// Whether this backup was finished before another, or at the same time with a lower revision.
     public func isOlder(than other: Self) -> Bool {
-        (finishTime, heldRevision, name) < (other.finishTime, other.heldRevision, other.name)
+        (finishTime, heldRevision, exactFinishTime, name)
+            < (other.finishTime, other.heldRevision, other.exactFinishTime, other.name)
     }
 }
 
@@ -19,6 +24,9 @@ extension EtcdBackup: Retainable {
     public var name: String { metadata.name }
     /// When the backup was finished, from its manifest.
     public var finishTime: Timestamp { status.completionTime ?? Timestamp(secondsSinceEpoch: 0) }
+    public var exactFinishTime: Timestamp {
+        metadata.annotations[Self.finishedAnnotation].flatMap { Timestamp($0) } ?? finishTime
+    }
     /// The latest revision in the backup.
     ///
     /// A missing revision counts as the lowest.
@@ -75,7 +83,8 @@ public struct RetentionPlan<Backup: Retainable>: Sendable, Equatable {
             backup.finishTime > latestTime ? Timestamp(secondsSinceEpoch: 0) : backup.finishTime
         }
         let newestFirst = backups.sorted {
-            (time($1), $1.heldRevision, $1.name) < (time($0), $0.heldRevision, $0.name)
+            (time($1), $1.heldRevision, $1.exactFinishTime, $1.name)
+                < (time($0), $0.heldRevision, $0.exactFinishTime, $0.name)
         }
         let highestRevision = newestFirst.map(\.heldRevision).max()
         let highest = newestFirst.firstIndex { $0.heldRevision == highestRevision }

@@ -34,14 +34,14 @@ package struct BackupSchedulePlan: Sendable {
             return backup
         }
         let good = own.filter { $0.status.phase == .succeeded && $0.status.incarnation == incarnation }
-            .sorted { Self.order($1) < Self.order($0) }
+            .sorted { $1.isOlder(than: $0) }
         self.good = good
         lost = own.filter { $0.status.phase == .lost && $0.status.incarnation == incarnation }
-            .sorted { Self.order($1) < Self.order($0) }
+            .sorted { $1.isOlder(than: $0) }
         let scheduled = own.filter { $0.metadata.labels[EtcdBackup.scheduledLabel] == "true" }
         isRunning = scheduled.contains { $0.status.phase == .pending || $0.status.phase == .running }
         everFailed = scheduled.filter { $0.status.phase == .failed && $0.status.completionTime != nil }
-            .sorted { Self.order($1) < Self.order($0) }
+            .sorted { $1.isOlder(than: $0) }
         failed = everFailed.filter { backup in
             guard let end = backup.status.completionTime else { return false }
             // Times are whole seconds. If both fall into the same second, the failure counts, so that it is not hidden.
@@ -55,13 +55,6 @@ package struct BackupSchedulePlan: Sendable {
     package func oldest(in place: BackupStorageSpec) -> EtcdBackup? {
         good.filter { $0.status.storage == place && $0.status.revision != nil }
             .min { $0.status.revision ?? 0 < $1.status.revision ?? 0 }
-    }
-
-    private static func order(_ backup: EtcdBackup) -> (Timestamp, Int64, String) {
-        (
-            backup.status.completionTime ?? Timestamp(secondsSinceEpoch: 0), backup.status.revision ?? 0,
-            backup.metadata.name
-        )
     }
 
     /// When the next scheduled backup is due; nil while one is running, or if none is scheduled.

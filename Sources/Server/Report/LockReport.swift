@@ -19,7 +19,7 @@ public struct LockReport: Structure {
                 && ($0.spec.storage == nil || $0.metadata.labels[EtcdBackup.scheduledLabel] == "true")
         }
         let locked: [EtcdBackup] = Array(
-            good.sorted { $0.finishTime > $1.finishTime }.prefix { now < $0.status.lockedUntil ?? now })
+            good.sorted { $1.isOlder(than: $0) }.prefix { now < $0.status.lockedUntil ?? now })
         let ends: [Timestamp] = locked.compactMap(\.status.lockedUntil)
         guard let oldest = locked.last, let first = ends.min(), let newest = ends.first else { return nil }
         (from, until, newestUntil) = (oldest.finishTime, first, newest)

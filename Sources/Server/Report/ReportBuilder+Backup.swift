@@ -16,7 +16,7 @@ extension ReportBuilder {
         // The cluster's status may be updated a little later than the backup's own.
         let newest = backups.filter {
             $0.status.phase == .succeeded && !$0.status.incarnation.hasSuffix(EtcdCluster.unacceptedSuffix)
-        }.max { finished($0) < finished($1) }
+        }.max { $0.isOlder(than: $1) }
         if let newest, let time = newest.status.completionTime, report.time.map({ time > $0 }) ?? true {
             report.name = newest.metadata.name
             report.time = time
@@ -67,7 +67,7 @@ extension ReportBuilder {
 
     private func lostFinding(_ backups: [EtcdBackup], of cluster: EtcdCluster) -> Finding? {
         let lost = backups.filter { $0.status.phase == .lost && $0.status.incarnation == cluster.acceptedIncarnation }
-            .sorted { finished($0) > finished($1) }
+            .sorted { $1.isOlder(than: $0) }
         guard let newest = lost.first else { return nil }
         let which =
             lost.count == 1
@@ -84,7 +84,7 @@ extension ReportBuilder {
     private func keyFinding(_ backups: [EtcdBackup], of cluster: EtcdCluster) -> Finding? {
         let locked = backups.filter {
             $0.status.phase == .succeeded && $0.status.conditions[.stored]?.reason == "KeyMissing"
-        }.sorted { finished($0) > finished($1) }
+        }.sorted { $1.isOlder(than: $0) }
         guard let newest = locked.first, let condition = newest.status.conditions[.stored] else { return nil }
         let which =
             locked.count == 1
@@ -108,7 +108,7 @@ extension ReportBuilder {
             return nil
         }
         let good = backups.filter { $0.status.phase == .succeeded && !$0.isInDoubt }
-            .max { finished($0) < finished($1) }
+            .max { $0.isOlder(than: $1) }
         let better =
             good.map { "the newest backup without doubt is \($0.metadata.name)" } ?? "no other good backup exists"
         return Finding(

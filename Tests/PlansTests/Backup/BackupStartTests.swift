@@ -31,6 +31,21 @@ struct BackupStartTests {
         #expect(pass.record.status.location == "/backups/1")
     }
 
+    @Test("Of two backups with one second and one revision, the later one is the newest, whatever their names are")
+    func sameSecond() {
+        let second = Timestamp(secondsSinceEpoch: 1_795_237_200)
+        let backups = [("z", 100), ("a", 900)].map { name, milliseconds in
+            var (backup, stored) = (Self.running, StoredBackup())
+            (backup.metadata.name, stored.finishTime) = (name, second + .milliseconds(milliseconds))
+            return BackupStep.step(backup, .transfer(.succeeded(stored)), now: second).record
+        }
+        #expect(backups.map(\.status.completionTime) == [second, second])
+        #expect(BackupSchedulePlan(backups, incarnation: "", at: second).status(nextTime: nil).lastBackup == "a")
+        #expect(
+            RetentionPlan(of: backups, policy: RetentionPolicy(BackupRetention()), at: second).kept.first?.backup.name
+                == "a")
+    }
+
     @Test("The job is collected only after its end")
     func collection() {
         #expect(TimedPass<BackupStep>(Self.running, .transfer(.running(nil))).effects.isEmpty)
