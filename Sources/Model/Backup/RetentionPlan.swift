@@ -15,8 +15,11 @@ extension Retainable {
 
     /// Whether this backup was finished before another, or at the same time with a lower revision.
     public func isOlder(than other: Self) -> Bool {
-        (finishTime, heldRevision, exactFinishTime, name)
-            < (other.finishTime, other.heldRevision, other.exactFinishTime, other.name)
+        guard finishTime == other.finishTime, heldRevision == other.heldRevision else {
+            return (finishTime, heldRevision) < (other.finishTime, other.heldRevision)
+        }
+        // A record parses its exact time from text, so only a tie asks for it.
+        return (exactFinishTime, name) < (other.exactFinishTime, other.name)
     }
 }
 
@@ -82,10 +85,8 @@ public struct RetentionPlan<Backup: Retainable>: Sendable, Equatable {
         func time(_ backup: Backup) -> Timestamp {
             backup.finishTime > latestTime ? Timestamp(secondsSinceEpoch: 0) : backup.finishTime
         }
-        let newestFirst = backups.sorted {
-            (time($1), $1.heldRevision, $1.exactFinishTime, $1.name)
-                < (time($0), $0.heldRevision, $0.exactFinishTime, $0.name)
-        }
+        func rank(_ backup: Backup) -> (Timestamp, Int64) { (time(backup), backup.heldRevision) }
+        let newestFirst = backups.sorted { rank($0) == rank($1) ? $1.isOlder(than: $0) : rank($1) < rank($0) }
         let highestRevision = newestFirst.map(\.heldRevision).max()
         let highest = newestFirst.firstIndex { $0.heldRevision == highestRevision }
         let undoubted = newestFirst.firstIndex { !$0.isInDoubt }

@@ -16,8 +16,8 @@ package struct CustomResource: Equatable, Sendable {
     package let uid: String
     package let version: String
     let generation: Int64
-    package let isDeleting: Bool
     let deletionTime: Timestamp?
+    package var isDeleting: Bool { deletionTime != nil }
     package let finalizers: [String]
     /// The labels, without those by which the controller marks records.
     let labels: [String: String]
@@ -31,7 +31,6 @@ package struct CustomResource: Equatable, Sendable {
         uid = metadata["uid"]?.string ?? ""
         version = metadata["resourceVersion"]?.string ?? ""
         generation = metadata["generation"]?.integer ?? 1
-        isDeleting = metadata["deletionTimestamp"]?.string != nil
         deletionTime = Timestamp(reading: metadata["deletionTimestamp"])
         finalizers = [String](reading: metadata["finalizers"]) ?? []
         labels = ([String: String](reading: metadata["labels"]) ?? [:]).filter { key, _ in
