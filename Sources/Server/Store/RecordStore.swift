@@ -6,6 +6,7 @@ internal import Threads
 /// All specs and all status pass through this store. It follows the rules of the Kubernetes API: one increasing
 /// revision for the whole store, optimistic locking by `metadata.resourceVersion`, a `generation` that only changes of
 /// the spec increase, a separate write for status, finalizers, owners. When a write returns, its data is on disk.
+/// No read returns an older revision of a record than a read before it.
 public final class RecordStore: Sendable {
     let options: StoreOptions
     private let writer: RecordWriter
@@ -49,9 +50,11 @@ public final class RecordStore: Sendable {
         let hub = ChangeHub()
         let cache = RecordCache()
         let progress = ViewProgress()
+        let gate: CommitGate = CommitGate(hub: hub)
         let writer = RecordWriter(
-            executor: BlockingExecutor(), options: options, cache: cache, hub: hub, progress: progress, now: now)
-        let reader = RecordReader(executor: BlockingExecutor(), options: options)
+            executor: BlockingExecutor(), options: options, cache: cache, hub: hub, gate: gate, progress: progress,
+            now: now)
+        let reader = RecordReader(executor: BlockingExecutor(), options: options, gate: gate)
         let (vault, sealing) = try await writer.open()
         try await reader.open(vault)
         let follower = options.log.map { log in

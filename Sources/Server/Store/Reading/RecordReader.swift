@@ -1,18 +1,22 @@
 internal import Model
 internal import Threads
 
-/// The reading side of the store: it has its own connection and thread, so that reads do not wait for commits.
+/// The reading side of the store: it has its own connection and thread, so that reads do not wait for the disk.
+///
+/// A read waits only for the end of a commit that it can already see; see ``CommitGate``.
 actor RecordReader {
     private let executor: BlockingExecutor
     private let path: String
     private let kinds: KindTable
+    private let gate: CommitGate
     private var connection: SQLiteConnection?
     private var vault: RecordVault
 
     nonisolated var unownedExecutor: UnownedSerialExecutor { executor.asUnownedSerialExecutor() }
 
-    init(executor: BlockingExecutor, options: StoreOptions) {
+    init(executor: BlockingExecutor, options: StoreOptions, gate: CommitGate) {
         self.executor = executor
+        self.gate = gate
         path = options.path
         kinds = KindTable(options.kinds)
         vault = RecordVault(kinds: options.kinds, keys: [], keyFile: options.keys.path)
@@ -31,7 +35,7 @@ actor RecordReader {
 
     /// Returns the last committed row of a record.
     func row(_ id: RecordID) throws(StoreError) -> StoredRow {
-        let row = try reading { (connection) throws(SQLiteError) in
+        let row = try reading { (connection, _) throws(SQLiteError) in
             try connection.first(
                 "SELECT revision, document FROM records WHERE kind = ?1 AND namespace = ?2 AND name = ?3",
                 [.text(id.kind.tableName), .text(id.namespace), .text(id.name)]
@@ -69,8 +73,8 @@ actor RecordReader {
         where isWanted: (@Sendable (StoredRow) throws(StoreError) -> Bool)?
     ) throws(StoreError) -> Page {
         var refusal: StoreError?
-        let page = try reading { (connection) throws(SQLiteError) -> Page? in
-            let (head, compacted) = try limits(connection)
+        let page = try reading { (connection, limits) throws(SQLiteError) -> Page? in
+            let (head, compacted): Limits = limits
             let revision = (start == nil ? query.revision : start?.revision) ?? head
             guard revision >= compacted, revision <= head else {
                 refusal = .expired(revision: revision, oldest: compacted)
@@ -163,7 +167,7 @@ actor RecordReader {
 
     /// Returns the records that are deleted with a record, directly or through others: those without another owner.
     func dependents(of uid: String) throws(StoreError) -> [StoredRow] {
-        try reading { (connection) throws(SQLiteError) -> [StoredRow] in
+        try reading { (connection, _) throws(SQLiteError) -> [StoredRow] in
             var (removed, waiting): (Set<String>, [String]) = ([uid], [uid])
             var found: [StoredRow] = []
             while let owner = waiting.popLast() {
@@ -218,8 +222,8 @@ actor RecordReader {
     func changes(
         after position: Int64, kind name: String, limit: Int
     ) throws(StoreError) -> (entries: [LogEntry], upTo: Int64) {
-        let (head, compacted, entries, last) = try reading { (connection) throws(SQLiteError) in
-            let (head, compacted) = try limits(connection)
+        let (head, compacted, entries, last) = try reading { (connection, limits) throws(SQLiteError) in
+            let (head, compacted): Limits = limits
             var entries: [LogEntry] = []
             var (seen, last) = (0, position)
             if position >= compacted {
@@ -260,8 +264,8 @@ actor RecordReader {
     /// Returns the newest revision, the revision up to which the history was removed, and the number of records by
     /// kind.
     func counts() throws(StoreError) -> (revision: Int64, compacted: Int64, records: [String: Int]) {
-        try reading { (connection) throws(SQLiteError) in
-            let (head, compacted) = try limits(connection)
+        try reading { (connection, limits) throws(SQLiteError) in
+            let (head, compacted): Limits = limits
             var records: [String: Int] = [:]
             try connection.query("SELECT kind, count(*) FROM records GROUP BY kind", []) { columns in
                 records[columns.text(0)] = Int(columns.integer(1))
@@ -271,22 +275,27 @@ actor RecordReader {
         }
     }
 
-    private func limits(_ connection: SQLiteConnection) throws(SQLiteError) -> (head: Int64, compacted: Int64) {
+    /// The newest revision, and the revision up to which the history was removed.
+    private typealias Limits = (head: Int64, compacted: Int64)
+
+    private func limits(_ connection: SQLiteConnection) throws(SQLiteError) -> Limits {
         try connection.first(
             "SELECT (SELECT value FROM meta WHERE name = 'revision'), (SELECT value FROM meta WHERE name = 'compacted')"
         ) { ($0.integer(0), $0.integer(1)) } ?? (0, 0)
     }
 
-    /// Runs `body` in one transaction, so that all its reads see the same state.
+    /// Runs `body` in one transaction, so that all its reads see the same state, which the memory has too.
     private func reading<Result>(
-        _ body: (SQLiteConnection) throws(SQLiteError) -> Result
+        _ body: (SQLiteConnection, Limits) throws(SQLiteError) -> Result
     ) throws(StoreError) -> Result {
         guard let connection else { throw .unavailable(path: path, reason: "it is closed") }
         do {
             try connection.run("BEGIN")
             // The transaction only reads, so a failed COMMIT loses nothing.
             defer { _ = try? connection.run("COMMIT") }
-            return try body(connection)
+            let limits: Limits = try limits(connection)
+            gate.pass(at: limits.head)
+            return try body(connection, limits)
         } catch {
             throw StoreError(error, path: path)
         }

@@ -107,16 +107,15 @@ extension RecordWriter {
             do throws(StoreError) {
                 for change in commit.changes { try transaction.replay(change) }
                 position = commit.position
-                try finish(connection, at: commit.revision)
+                try finish(connection, at: commit.revision) {
+                    cache.apply(transaction.changes)
+                    hub.publish(transaction.changes, upTo: commit.revision)
+                }
             } catch {
                 position = former
                 rollBack(connection)
                 throw error
             }
-            revision = commit.revision
-            cache.apply(transaction.changes)
-            hub.publish(transaction.changes, upTo: revision)
-            progress.advance(to: revision)
         }
     }
 
@@ -147,16 +146,15 @@ extension RecordWriter {
                     try connection.setMeta("compacted", page.revision)
                 }
                 (position, compacted) = (page.position, page.revision)
-                try finish(connection, at: page.revision)
-                revision = page.revision
+                try finish(connection, at: page.revision) {
+                    cache.reset()
+                    hub.reset(to: page.revision)
+                }
             } catch {
                 (position, compacted) = former
                 rollBack(connection)
                 throw error
             }
-            cache.reset()
-            hub.reset(to: revision)
-            progress.advance(to: revision)
         }
     }
 

@@ -43,6 +43,7 @@ actor RecordWriter {
     private(set) var vault: RecordVault
     let cache: RecordCache
     let hub: ChangeHub
+    private let gate: CommitGate
     let progress: ViewProgress
     let now: @Sendable () -> Timestamp
     private var lock: StoreLock?
@@ -63,8 +64,8 @@ actor RecordWriter {
     nonisolated var unownedExecutor: UnownedSerialExecutor { executor.asUnownedSerialExecutor() }
 
     init(
-        executor: BlockingExecutor, options: StoreOptions, cache: RecordCache, hub: ChangeHub, progress: ViewProgress,
-        now: @escaping @Sendable () -> Timestamp
+        executor: BlockingExecutor, options: StoreOptions, cache: RecordCache, hub: ChangeHub, gate: CommitGate,
+        progress: ViewProgress, now: @escaping @Sendable () -> Timestamp
     ) {
         self.executor = executor
         self.options = options
@@ -72,6 +73,7 @@ actor RecordWriter {
         vault = RecordVault(kinds: options.kinds, keys: [], keyFile: options.keys.path)
         self.cache = cache
         self.hub = hub
+        self.gate = gate
         self.progress = progress
         self.now = now
         revision = 0
@@ -200,10 +202,6 @@ actor RecordWriter {
                 if let log = options.log { try await append(ended, to: log, connection) }
                 try write(ended, to: connection)
                 figures.add(ended.writes, changes: ended.changes.count, took: start.duration(to: clock.now))
-                revision = ended.revision
-                cache.apply(ended.changes)
-                hub.publish(ended.changes)
-                progress.advance(to: revision)
             } catch {
                 // If only the file could not take the batch, the view reads it from the log.
                 position = former
@@ -241,21 +239,28 @@ actor RecordWriter {
 
     private func write(_ ended: Batch, to connection: SQLiteConnection) throws(Setback) {
         do throws(StoreError) {
-            try finish(connection, at: ended.revision)
+            try finish(connection, at: ended.revision) {
+                cache.apply(ended.changes)
+                hub.publish(ended.changes)
+            }
         } catch {
             throw options.log == nil || ended.changes.isEmpty ? .failed(error) : .unseen(ended.revision)
         }
     }
 
-    /// Notes the new revision and commits the open transaction.
-    func finish(_ connection: SQLiteConnection, at head: Int64) throws(StoreError) {
+    /// Notes the new revision and commits the open transaction; `show` then passes it to the cache and the hub.
+    func finish(_ connection: SQLiteConnection, at head: Int64, show: () -> Void) throws(StoreError) {
         do {
             try translating { () throws(SQLiteError) in
                 if head != revision { try connection.setMeta("revision", head) }
                 if options.log != nil { try connection.setMeta("position", position) }
                 let kept = try compact(connection, head: head)
-                try connection.run("COMMIT")
-                compacted = kept
+                try gate.committing { () throws(SQLiteError) in
+                    try connection.run("COMMIT")
+                    show()
+                }
+                (revision, compacted) = (head, kept)
+                progress.advance(to: head)
             }
         } catch {
             rollBack(connection)
