@@ -15,8 +15,13 @@ struct WayBackTests {
                 try await Etcdctl.run(new, ["lease", "grant", "900"]).split(separator: " ").dropFirst().first)
             try await Etcdctl.succeed(new, "put", "leased", "1", "--lease", String(lease))
             try await Etcdctl.succeed(new, "role", "add", "later")
-            try await wait(for: .inStep, fixture)
-            #expect(try await fixture.succeed("describe", "em", "move").contains("a rollback keeps all writes"))
+            // Until the new controller follows, the status may be that of the killed one.
+            try await eventually("the old source gets changes again", timeout: .seconds(180)) {
+                try await Etcdctl.run(old, ["get", "leased"]).contains("leased")
+            }
+            try await eventually("the way back is in step", timeout: .seconds(180)) {
+                try await fixture.succeed("describe", "em", "move").contains("a rollback keeps all writes")
+            }
 
             let writer = try await SteadyWriter.start(at: new)
             try await writer.reach(50)
