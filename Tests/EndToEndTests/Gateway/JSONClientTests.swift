@@ -3,13 +3,14 @@ import Model
 import TestSupport
 import Testing
 
-/// Debian's Patroni with PostgreSQL, and etcd3gw, as clients of a gateway; both use the JSON API.
+/// Patroni with PostgreSQL, and etcd3gw, as clients of a gateway; both use the JSON API.
 @Suite(
     .timeLimit(.minutes(30)),
     .enabled(
         if: system("/usr/bin/python3 -c 'import patroni, etcd3gw' 2>/dev/null && test -d /usr/lib/postgresql") == 0,
         "needs patroni, postgresql and python3-etcd3gw"),
-    .enabled(if: RealEtcd.isAvailable(.v3_5_30), "an etcd is missing"))
+    .enabled(if: access(PythonCompanion.patroni, R_OK) == 0, "a newer Patroni is missing"),
+    .enabled(if: RealEtcd.isAvailable(.v3_5_16) && RealEtcd.isAvailable(.v3_5_30), "an etcd is missing"))
 struct JSONClientTests {
     /// A script of `Tests/Rigs/Verifier` that prints "passed STAGE" after its checks of each stage.
     private struct Client {
@@ -38,9 +39,16 @@ struct JSONClientTests {
           auth: {enabled: true, secretRef: {name: root}}
         """
 
-    /// etcd 3.5.30 checks the token of a renewal; a long run has all releases, with and without users.
+    /// Debian's Patroni, unless etcd checks the token of a renewal: that Patroni then does not log in again.
+    private static func package(for version: RealEtcd.Version, hasUsers: Bool) -> String {
+        let checksRenewals = hasUsers && ![.v3_4, .v3_5, .v3_5_16].contains(version)
+        return checksRenewals ? PythonCompanion.patroni : "/usr/lib/python3/dist-packages/patroni"
+    }
+
+    /// One case for each Patroni; a long run has all releases, with and without users.
     static let cases: [(RealEtcd.Version, Bool)] =
-        Soak.isLong ? RealEtcd.availableReleases.flatMap { [($0, true), ($0, false)] } : [(.v3_5_30, true)]
+        Soak.isLong
+        ? RealEtcd.availableReleases.flatMap { [($0, true), ($0, false)] } : [(.v3_5_16, true), (.v3_5_30, true)]
 
     @Test("Patroni keeps its primary and still fails over, and etcd3gw gets every event", .serialized, arguments: cases)
     func cutOverAndFailOver(version: RealEtcd.Version, hasUsers: Bool) async throws {
@@ -57,7 +65,8 @@ struct JSONClientTests {
             let url = try #require(try await fixture.record(EtcdGateway.self, "a")?.status.endpoints.first)
             let password = try await fixture.record(Secret.self, "root")?.text("password") ?? ""
             let ports = try (0..<4).map { _ in String(try FreePort.next()) }
-            let patroni = try await Client("patroni_pair.py", [url, password] + ports, fixture)
+            let package = Self.package(for: version, hasUsers: hasUsers)
+            let patroni = try await Client("patroni_pair.py", [url, password, package] + ports, fixture)
             defer { patroni.process.signal(SIGTERM) }
             let watcher = try await Client("gw_watcher.py", [url, password], fixture)
             defer { watcher.process.signal(SIGTERM) }

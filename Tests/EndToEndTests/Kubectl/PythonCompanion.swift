@@ -19,4 +19,6 @@ enum PythonCompanion {
     static let kubernetes = program("python", needing: "kubernetes")
     /// schemathesis, if it is there.
     static let schemathesis = program("schemathesis", needing: "schemathesis")
+    /// The package of a newer Patroni than Debian's.
+    static let patroni = "\(Companions.directory)/patroni-4.1.6/patroni"
 }

@@ -1,6 +1,8 @@
 """Runs two nodes of Patroni with PostgreSQL, and checks their roles.
 
-    patroni_pair.py STAGE-FILE URL PASSWORD PORT PORT PORT PORT
+    patroni_pair.py STAGE-FILE URL PASSWORD PACKAGE PORT PORT PORT PORT
+
+PACKAGE is the directory of Patroni's Python package.
 """
 import base64
 import glob
@@ -18,7 +20,7 @@ import psutil
 
 import stages
 
-url, password, ports = sys.argv[2], sys.argv[3], sys.argv[4:]
+url, password, package, *ports = sys.argv[2:]
 home = pathlib.Path(tempfile.mkdtemp(prefix="patroni-", dir="/tmp"))
 # PostgreSQL does not run as root.
 user = "postgres" if os.getuid() == 0 else None
@@ -59,7 +61,7 @@ class Node:
                                "dynamic_shared_memory_type": "mmap"}}}
         (home / f"{name}.yml").write_text(json.dumps(settings))
         self.process = subprocess.Popen(
-            ["/usr/bin/patroni", f"{name}.yml"], cwd=home, user=user, stdout=self.log.open("w"),
+            [sys.executable, "-m", "patroni", f"{name}.yml"], cwd=home, user=user, stdout=self.log.open("w"),
             stderr=subprocess.STDOUT)
 
     def has_role(self, *roles: str) -> bool:
@@ -112,6 +114,8 @@ def failover() -> None:
 
 nodes: list = []
 try:
+    # The user of PostgreSQL may be unable to read the project. Python prefers a package in its working directory.
+    shutil.copytree(package, home / "patroni")
     if user:
         shutil.chown(home, user)
     stages.run(start=start, cutover=follow, standby=lambda: None, failover=failover)
