@@ -6,7 +6,7 @@ internal import Threads
 /// All specs and all status pass through this store. It follows the rules of the Kubernetes API: one increasing
 /// revision for the whole store, optimistic locking by `metadata.resourceVersion`, a `generation` that only changes of
 /// the spec increase, a separate write for status, finalizers, owners. When a write returns, its data is on disk.
-/// No read returns an older revision of a record than a read before it.
+/// A read of the current state is at least as new as every read before it.
 public final class RecordStore: Sendable {
     let options: StoreOptions
     private let writer: RecordWriter

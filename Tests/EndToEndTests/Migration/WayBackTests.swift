@@ -19,7 +19,8 @@ struct WayBackTests {
             try await eventually("the old source gets changes again", timeout: .seconds(180)) {
                 try await Etcdctl.run(old, ["get", "leased"]).contains("leased")
             }
-            try await eventually("the way back is in step", timeout: .seconds(180)) {
+            try await wait(for: .inStep, fixture)
+            try await eventually("describe shows the way back", timeout: .seconds(180)) {
                 try await fixture.succeed("describe", "em", "move").contains("a rollback keeps all writes")
             }
 

@@ -1,9 +1,9 @@
 internal import Model
 internal import Threads
 
-/// The reading side of the store: it has its own connection and thread, so that reads do not wait for the disk.
+/// The reading side of the store: it has its own connection and thread, so that reads run beside writes.
 ///
-/// A read waits only for the end of a commit that it can already see; see ``CommitGate``.
+/// A read waits for the end of a commit that it can already see; see ``CommitGate``.
 actor RecordReader {
     private let executor: BlockingExecutor
     private let path: String
