@@ -31,6 +31,7 @@ import h2.settings
 Fields = dict[int, list]
 LIFETIME: int = 1800
 WINDOW: int = 64 << 20
+UNSENT: bytes = b"there is no connection available"
 FAILURES: tuple = (OSError, h2.exceptions.H2Error)
 output = threading.Lock()
 
@@ -155,6 +156,9 @@ class Channel:
                 # clientv3 resumes a watch at another server without an error, when this one ends it as unavailable.
                 if headers.get(b"grpc-status") == b"14" and is_stream and self.session.last_stream is not None:
                     return
+                # With these words, a gateway that stops gives an unsent call back, and clientv3 repeats it.
+                if headers.get(b"grpc-message") == UNSENT and self.session.last_stream is not None:
+                    raise Unprocessed("the server is going away")
                 if b"grpc-status" in headers:
                     raise OSError(unquote(headers.get(b"grpc-message", b"")) or "the stream has ended")
             if self.session.last_stream is not None and self.session.last_stream < number:

@@ -126,7 +126,7 @@ final class Call {
         }
         account()
         guard kind.isStream else { return }
-        guard !loop.isRetiring else { return finish(.stopping) }
+        guard !loop.isRetiring || mayBeSingleRenewal else { return finish(.stopping) }
         pipe = StreamPipe(self)
         loop.dispatcher.submit(self)
     }
@@ -246,8 +246,16 @@ final class Call {
         // The limiter's wait can outlast the process. With this status, clientv3 also repeats a write.
         guard state != .limited else { return finish(.noConnection) }
         guard state != .finished, kind.isStream || kind == .blockingWrite || kind == .observation else { return }
+        guard !mayBeSingleRenewal else { return }
         if state == .sent { relay?.willEnd(self) }
         finish(.stopping)
+    }
+
+    /// Whether the call may be one renewal of a lease, which is a stream only in its form, and ends by itself.
+    ///
+    /// The end of a client's requests can arrive after the first of them, so a new stream gets a second.
+    private var mayBeSingleRenewal: Bool {
+        method == .leaseKeepAlive && (isRequestComplete || loop.now - arrived < .second)
     }
 
     /// Called once a second.

@@ -137,6 +137,11 @@ final class Dispatcher {
             call.finish(.deadlineExceeded)
             return true
         }
+        if loop.isRetiring, pauses.stops(kind) {
+            // No order reaches an instance that stops, so nothing would end the pause.
+            call.finish(.noConnection)
+            return true
+        }
         guard !pauses.stops(kind), call.wait.notBefore <= loop.now else { return false }
         if cluster.routes.isLeaderless, call.head.wantsLeader {
             call.finish(.noLeader)

@@ -218,6 +218,7 @@ final class GatewayLoop {
 
     private func tick() {
         calls.forEach { $0.tick() }
+        if isRetiring { calls.forEach { $0.retire() } }
         clients.tick()
         cluster.tick()
         recorder.tick(self)
