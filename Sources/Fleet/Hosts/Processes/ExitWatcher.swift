@@ -47,6 +47,14 @@ final class ExitWatcher: Sendable {
         if let failure { throw failure }
     }
 
+    /// Records the exit of a watched process now, if it has ended.
+    ///
+    /// A caller can see the end of a process before the thread does. After this call, `takeExits` knows the exit, and
+    /// a child is no longer in the process table.
+    func collect(_ handle: ProcessHandle) {
+        if state.withLock({ record(handle.descriptor, at: .now, in: &$0) }) { onExit() }
+    }
+
     /// Returns the exits since the last call.
     func takeExits() -> [Exit] {
         state.withLock { state in
@@ -69,18 +77,23 @@ final class ExitWatcher: Sendable {
             poller.wait(milliseconds: nil, into: &events)
             let now = Timestamp.now
             let isStopped = state.withLock { state in
-                for event in events {
-                    guard let handle = state.watched.removeValue(forKey: event.descriptor) else { continue }
-                    poller.forget(handle.descriptor)
-                    state.exits.append(
-                        Exit(process: handle.identity, status: Self.reap(handle.identity.pid), at: now))
-                }
+                for event in events { _ = record(event.descriptor, at: now, in: &state) }
                 return state.isStopped
             }
             if isStopped { break }
             onExit()
         }
         poller.close()
+    }
+
+    /// Records the exit of the process with this descriptor, and returns whether there was one.
+    private func record(_ descriptor: Int32, at now: Timestamp, in state: inout State) -> Bool {
+        // After `collect`, the descriptor of an event may already belong to another process.
+        guard let handle = state.watched[descriptor], handle.hasEnded else { return false }
+        state.watched[descriptor] = nil
+        poller.forget(descriptor)
+        state.exits.append(Exit(process: handle.identity, status: Self.reap(handle.identity.pid), at: now))
+        return true
     }
 
     /// The exit status of a child process.

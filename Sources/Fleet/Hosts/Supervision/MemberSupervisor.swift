@@ -201,12 +201,16 @@ public actor MemberSupervisor {
         members[directory] = nil
     }
 
+    /// Waits for the end of a process, and returns whether it ended within `limit`.
+    ///
+    /// If it did, the next `collectExits` handles its exit.
     func hasEnded(_ process: ProcessHandle, within limit: Duration) async throws -> Bool {
         let deadline = ContinuousClock.now.advanced(by: limit)
         while !process.hasEnded {
             guard ContinuousClock.now < deadline else { return false }
             try await Task.sleep(for: .milliseconds(10))
         }
+        watcher.collect(process)
         return true
     }
 }
