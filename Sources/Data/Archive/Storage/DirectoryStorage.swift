@@ -39,26 +39,8 @@ public struct DirectoryStorage: BackupStorage {
     ///
     /// - Throws: `ArchiveError`.
     public func stage(_ key: ObjectKey) async throws -> StagingFile {
-        let target = file(of: key)
-        guard access(target, F_OK) != 0 else { throw alreadyThere(key) }
-        let directory = File.parent(target)
-        // Another writer may delete the empty directory immediately after it was created.
-        for _ in 0..<5 {
-            try FileTree.makeDirectories(directory)
-            if let file = try stagingFile(in: directory) { return file }
-        }
-        throw ArchiveError(
-            .storageUnavailable, directory, "another process deletes the directory as soon as it is created")
-    }
-
-    /// A new staging file; nil if the directory no longer exists.
-    private func stagingFile(in directory: String) throws(ArchiveError) -> StagingFile? {
-        do {
-            return try StagingFile(in: directory, owner: owner, root: path)
-        } catch {
-            guard error.code == .notFound else { throw error }
-            return nil
-        }
+        guard access(file(of: key), F_OK) != 0 else { throw alreadyThere(key) }
+        return try StagingFile.create(for: key, below: path, owner: owner)
     }
 
     /// Gives a staging file its final name, unless the name is already in use.

@@ -37,16 +37,19 @@ public final class StagingFile: Sendable {
         let path = "\(directory)/\(Self.prefix)\(owner)-\(String(UInt64.random(in: 0 ... .max), radix: 36))"
         let descriptor = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0o600)
         guard descriptor >= 0 else { throw .system("creating a file", path, errno: errno) }
-        flock(descriptor, LOCK_EX | LOCK_NB)  // Without locks, only the age identifies leftovers.
+        guard Self.lock(descriptor, at: path) else {
+            close(descriptor)
+            throw .system("creating a file", path, errno: ENOENT)
+        }
         self.path = path
         self.root = root
         state = Mutex(State(descriptor: descriptor))
     }
 
-    /// Creates the file for an object of a remote storage, in the directory of its key below `root`.
+    /// Creates the file for an object, in the directory of its key below `root`.
     static func create(for key: ObjectKey, below root: String, owner: String) throws(ArchiveError) -> StagingFile {
         let directory: String = ([root] + key.directory).joined(separator: "/")
-        // Another writer may delete the empty directory immediately after it was created.
+        // Another writer may delete an empty directory, or the new file, immediately after it was created.
         for _ in 0..<5 {
             do {
                 try FileTree.makeDirectories(directory)
@@ -55,8 +58,19 @@ public final class StagingFile: Sendable {
                 guard error.code == .notFound else { throw error }
             }
         }
+        // A path that cannot exist, such as one through a broken link, has its own error.
+        try FileTree.makeDirectories(directory)
         throw ArchiveError(
             .storageUnavailable, directory, "another process deletes the directory as soon as it is created")
+    }
+
+    /// Locks a new file, and returns whether it is safe from the removal of leftovers.
+    ///
+    /// Until the file is locked, it looks like a leftover to another writer, who locks and deletes it.
+    static func lock(_ descriptor: Int32, at path: String) -> Bool {
+        // On a file system without locks, only the age identifies leftovers.
+        if flock(descriptor, LOCK_EX | LOCK_NB) != 0, errno == EWOULDBLOCK { return false }
+        return access(path, F_OK) == 0
     }
 
     deinit {
