@@ -44,9 +44,11 @@ struct HelmTests {
             #expect(states == ["superseded", "superseded", "failed", "deployed"])
             // The hooks of the installation and of both upgrades.
             for revision in 1...3 {
-                try await kubectl(
+                let waited = try await kubectl.outcome(
                     "wait", "eb/shop-\(revision)", "-n", "team", "--for=jsonpath={.status.phase}=Succeeded",
                     "--timeout=50s")
+                guard waited.status != 0 else { continue }
+                throw TestSupportError(waited.errors + (try await kubectl("describe", "eb", "-n", "team")))
             }
             try await helm("uninstall", "web", wait[0], wait[1], wait[2])
             #expect(try await kubectl.refused("get", "ec", "shop", "-n", "team").contains("NotFound"))
