@@ -141,6 +141,8 @@ public struct EtcdClusterSpec: Structure {
     /// The backup that a new cluster is restored from; Local only, cannot be added later.
     public var restore: ClusterRestore?
     public var inspections = InspectionSwitches()
+    /// The longest time for which one call of Lodestone may hold up a member; `HoldRule.standardLimit` if not given.
+    public var holdLimit: Duration?
     /// Whether damaged members are replaced without a request; Local only.
     public var repair = RepairPolicy.automatic
     public var maintenance: ClusterMaintenance?
@@ -208,6 +210,12 @@ public struct EtcdClusterSpec: Structure {
             "restore", \.restore, "The backup that a new cluster is restored from. Local only; cannot be added later."),
         Field("backup", \.backup, "When backups are made, where they are stored and how many are kept."),
         Field("inspections", \.inspections, "The inspections of the cluster, with their intervals and thresholds."),
+        Field(
+            "holdLimit", \.holdLimit,
+            "The longest time for which one call of Lodestone may hold up the clients of a member; 100ms if not "
+                + "given. Lodestone estimates the worst case before a hash, a count, a far range or a watch from the "
+                + "past, and reads a snapshot if that is longer. A hash counts as 15 s for each GiB.",
+            .between(.milliseconds(1), .seconds(3600))),
         Field(
             "repair", \.repair,
             "Automatic: damaged members are replaced, and their data is quarantined. Manual: they are only "

@@ -2,7 +2,8 @@
 ///
 /// It is complete: the inspector determines the verdict from these values only.
 public struct ConsistencyObservation: Sendable, Equatable {
-    /// The age at which a comparison no longer shows that the members hold the same data.
+    /// The age at which a comparison no longer shows that the members hold the same data, unless they are too large
+    /// for frequent ones.
     public static let comparisonLifetime = Duration.seconds(3600)
 
     /// When the observation ended.
@@ -15,12 +16,29 @@ public struct ConsistencyObservation: Sendable, Equatable {
     public var brackets: [RevisionBracket]
     /// The comparisons of key counts and hashes, each at one revision; a second one confirms a difference.
     public var rounds: [ComparisonRound]
-    /// When the last round was made; earlier than `takenAt` if a round in every run would load the members too much.
+    /// When the members' data was read for the last round; earlier runs may have made it.
     public var comparedAt: Timestamp?
     /// The newest revision when the last round was made, if its hashes are those of a compaction and so end earlier.
     public var pendingRevision: Int64?
     /// The comparisons of users, roles and leases; further ones confirm a difference.
     public var inventories: [InventoryRound] = []
+    /// The age at which `rounds` are too old.
+    public var lifetime: Duration = comparisonLifetime
+    /// The comparisons of key counts alone that are newer than `rounds`; a second one confirms a difference.
+    public var counts: [ComparisonRound] = []
+    public var countedAt: Timestamp?
+    /// Whether the key counts differed when they were last compared, exactly or by the members' metrics.
+    public var didCountsDiffer: Bool = false
+    /// A sign that the members differ, which no hash or snapshot has confirmed or refuted yet.
+    public var hint: String?
+    /// Why the members' values are not compared now, although that is due.
+    public var deferral: String?
+    /// When a deferred comparison can follow; nil if the next run is soon enough.
+    public var resumeAt: Timestamp?
+    /// Why the cluster must be spared; nil if it is healthy.
+    public var trouble: String?
+    /// Whether nothing that happened to the members before this observation still calls for a comparison.
+    public var isSettled: Bool = false
 
     public init(
         takenAt: Timestamp, members: [ConsistencyMember], membershipProblem: EvidenceFailure? = nil,
@@ -51,6 +69,10 @@ public struct ConsistencyMember: Sendable, Equatable {
     public var samples: [Evidence<StatusSample>]
     /// The member IDs in the member's own list, which is not confirmed by a quorum.
     public var memberIDs: Evidence<[MemberID]>
+    /// What its metrics show; nil if it serves none.
+    public var gauges: MemberGauges?
+    /// How long calls of this process have held the member; nil if that is not recorded.
+    public var held: HeldTime?
 
     /// Creates a member without answers.
     public init(name: String, id: MemberID? = nil, endpoint: String, isLearner: Bool) {
@@ -88,6 +110,7 @@ public struct ComparisonRound: Sendable, Equatable {
     public var hashes: [Evidence<HashAnswer>]
     /// The numbers of live keys of the members of `spec.learners` that answered, by name.
     public var learnerKeys: [String: Int64] = [:]
+    public var source: ComparisonSource = .hashes
 
     public init(revision: Int64, keys: [Evidence<Int64>], hashes: [Evidence<HashAnswer>]) {
         self.revision = revision

@@ -12,7 +12,7 @@ struct InheritanceTests {
          "resources": {"memory": "1Gi"}, "tuning": {"batchLimit": 500}, "autopilot": {"mode": "Advise"},
          "backup": {"interval": "1h", "encryption": {"secretRef": {"name": "keys"}}},
          "inspections": {"health": {"interval": "3s"}}, "repair": "Manual", "maintenance": {"compaction": {"keep": "2h"}},
-         "paused": true, "hibernated": true, "deletionPolicy": "Delete", "deletionProtection": true}
+         "holdLimit": "2s", "paused": true, "hibernated": true, "deletionPolicy": "Delete", "deletionProtection": true}
         """
 
     private static func cluster(_ spec: String, in namespace: String = "default") throws -> EtcdCluster {

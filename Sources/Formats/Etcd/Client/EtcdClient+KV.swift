@@ -6,12 +6,16 @@ extension EtcdClient {
     ///
     /// - Throws: `EtcdError`, with `compacted` or `futureRevision` if the revision is not available.
     public func range(_ request: RangeRequest, timeout: Duration? = nil) async throws(EtcdError) -> RangeResponse {
-        try await call(.range, timeout: timeout, request.encode(to:))
+        let start: ContinuousClock.Instant = .now
+        defer { if request.range != .key(request.range.start) { reportHold(since: start) } }
+        return try await call(.range, timeout: timeout, request.encode(to:))
     }
 
     /// Reads the keys of a range without copying them from the answer.
     public func rangePage(_ request: RangeRequest, timeout: Duration? = nil) async throws(EtcdError) -> RangePage {
-        try await call(.range, timeout: timeout, lane: .bulk, request.encode(to:), decode: RangePage.init(_:))
+        let start: ContinuousClock.Instant = .now
+        defer { if request.range != .key(request.range.start) { reportHold(since: start) } }
+        return try await call(.range, timeout: timeout, lane: .bulk, request.encode(to:), decode: RangePage.init(_:))
     }
 
     /// Reads one key; nil if it does not exist.

@@ -29,6 +29,10 @@ public struct EtcdClient: Sendable {
     public var member: MemberKey?
     /// Whether the answers of the cluster with an ID must not be used; nil if all may.
     public var isBarred: (@Sendable (_ clusterID: ClusterID) -> Bool)?
+    /// Records the time of a call that has held the member; nil if nothing records it.
+    ///
+    /// The client reports hashes and ranges. A caller that watches from the past reports that time itself.
+    public var noteHold: (@Sendable (Duration) -> Void)?
 
     /// Whether all small idempotent calls use one connection.
     private let sharesConnection: Bool
@@ -84,6 +88,9 @@ public struct EtcdClient: Sendable {
         channel.close()
         http.close()
     }
+
+    /// Reports the time since the start of a call that has held the member.
+    func reportHold(since start: ContinuousClock.Instant) { noteHold?(ContinuousClock.now - start) }
 
     /// Sends a call and decodes its answer.
     func call<Response>(
