@@ -285,7 +285,7 @@ public struct HealthInspector: Inspector {
 extension StatusSample {
     /// The size of the database as a share of a quota; nil if the quota is switched off.
     fileprivate func percent(of quota: ByteCount) -> Int64? {
-        quota.bytes > 0 ? Int64(Double(dbSize) / Double(quota.bytes) * 100) : nil
+        quota.bytes > 0 ? (Double(dbSize) / Double(quota.bytes) * 100).whole : nil
     }
 
     /// How urgent it is that the database is close to its quota.

@@ -1,3 +1,4 @@
+import Etcd
 import Inspectors
 import Model
 import TestSupport

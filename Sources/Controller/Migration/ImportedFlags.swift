@@ -16,7 +16,7 @@ struct ImportedFlags {
     func read() async -> (args: [String: String], quota: ByteCount?) {
         var args = await ForeignFlags.read(ofMembersAt: urls)
         if args.isEmpty { args = ForeignFlags.read(from: await publishedCommandLines()) }
-        var quota = args.removeValue(forKey: "quota-backend-bytes").flatMap { Int64($0) }
+        var quota = args.removeValue(forKey: "quota-backend-bytes").flatMap { Int64($0) }.map(MemberNumbers.quota)
         if quota == nil, let published = try? await clients.first.map(EtcdPages.init)?.quota(timeout: .seconds(2)),
             published != 2 << 30  // etcd's default
         {

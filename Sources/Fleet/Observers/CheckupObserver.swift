@@ -62,9 +62,8 @@ public struct CheckupObserver: Sendable {
         case .unreachable, .timeout, .otherMember: return member
         default: break
         }
-        member.metrics = await finder.metrics(of: dialled, target, timeout: limit()).map {
-            reader.read($0, peers: peers)
-        }
+        member.metrics = Self.metrics(
+            await finder.metrics(of: dialled, target, timeout: limit()).map { reader.read($0, peers: peers) })
         member.list = await .asking { () async throws(EtcdError) in
             try await client.memberList(linearizable: false, timeout: limit()).members.map { listed in
                 ListedMember(
@@ -87,6 +86,12 @@ public struct CheckupObserver: Sendable {
             member.peerCertificate = await certificates.read(endpoint, timeout: limit(), on: finder.engine)
         }
         return member
+    }
+
+    /// Rejects a whole page with an impossible value, because its other values prove nothing.
+    static func metrics(_ reading: Evidence<MetricReading>) -> Evidence<MetricReading> {
+        guard let name = reading.answer?.impossibleSeries else { return reading }
+        return .failed(EvidenceFailure(.other, "/metrics has an impossible value for \(name)"))
     }
 
     /// Reads the page `/debug/vars`.

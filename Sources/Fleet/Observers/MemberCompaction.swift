@@ -1,3 +1,4 @@
+import Etcd
 import Model
 
 /// The last compaction of a member since its start, as its `/metrics` show it.

@@ -1,3 +1,4 @@
+import Etcd
 import Model
 import Synchronization
 import System
@@ -29,7 +30,7 @@ final class MemberQuotas: Sendable {
     private static let lifetime: Duration = .seconds(600)
     /// The wait after a member did not show its quota.
     private static let retry: Duration = .seconds(60)
-    private static let series: MetricSeries = MetricSeries("etcd_server_quota_backend_bytes")
+    private static let series: MetricSeries = .quota
     private static let reader: MetricsReader = MetricsReader(MetricSelection([series]))
 
     private let finder: MemberFinder

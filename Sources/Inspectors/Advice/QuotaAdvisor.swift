@@ -31,11 +31,11 @@ struct QuotaAdvisor {
             if quota < most, need < most * 0.7 { wanted = min(wanted, Self.recommendedMost) }
             return .resize(
                 Sizing(
-                    dimension: .quota, present: Int64(quota), wanted: wanted.bytes, reason: reason, evidence: figures,
+                    dimension: .quota, present: quota.whole, wanted: wanted.bytes, reason: reason, evidence: figures,
                     isUrgent: isUrgent))
         }
         if used >= quota * Self.nearlyFull {
-            return raise("QuotaNearlyUsed", "\(use), \(Int64(used / quota * 100)) %", for: soon, isUrgent: true)
+            return raise("QuotaNearlyUsed", "\(use), \((used / quota * 100).whole) %", for: soon, isUrgent: true)
         }
         // etcd counts the file, which can grow although it has free pages.
         for (present, rate) in [(used, usedRate), (size, fileRate)] where rate > 0 && present + rate * lead >= quota {

@@ -68,7 +68,7 @@ struct ResourceAdvisor {
                     evidence: "a member used 85 % of its CPU or more in \(busy.count) of the last 24 hours"))
         }
         guard let peak = evidence.hours(of: .peakCPU).peak else { return .unknown("no CPU time was measured") }
-        let figures = "the busiest member used at most \(Int64((peak * 1000).rounded(.up)))m in \(span(.peakCPU, 30))"
+        let figures = "the busiest member used at most \((peak * 1000).rounded(.up).whole)m in \(span(.peakCPU, 30))"
         return lower(.cpu, limit?.millicores, to: CPUCount.step(above: peak * 2).millicores, .peakCPU, figures)
     }
 

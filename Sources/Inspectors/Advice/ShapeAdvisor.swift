@@ -31,14 +31,14 @@ struct ShapeAdvisor {
             guard let requests, let writes, requests / 2 > Self.manyRequests, writes < requests / 10 else { break }
             return resize(
                 size, 5, "ManyReads",
-                "the busiest hour had \(Int64(requests)) requests and \(Int64(writes)) writes a second; if a member "
+                "the busiest hour had \(requests.whole) requests and \(writes.whole) writes a second; if a member "
                     + "fails, two others get them all")
         default:
             if let lack = evidence.lack(of: .serving, days: 28) { return .unknown("\(record); \(lack)") }
             guard days == 0, let requests, requests / 2 < Self.manyRequests / 10 else { break }
             return resize(
                 size, size > 5 ? 5 : 3, "MembersUnused",
-                "\(record), and the busiest hour had \(Int64(requests)) requests a second; fewer members write "
+                "\(record), and the busiest hour had \(requests.whole) requests a second; fewer members write "
                     + "faster, but one failure less is survived")
         }
         return .fits("\(size) members; \(record)")
@@ -58,7 +58,7 @@ struct ShapeAdvisor {
     var split: Advisor.Opinion {
         if let lack = evidence.lack(of: .writes, days: 1) { return .unknown(lack) }
         let (writes, used) = (evidence.hours(of: .writes, days: 7).peak ?? 0, evidence.database?.used ?? 0)
-        let load = "\(used.bytesFigure) are in use, and the busiest hour had \(Int64(writes)) writes a second"
+        let load = "\(used.bytesFigure) are in use, and the busiest hour had \(writes.whole) writes a second"
         guard writes >= Self.manyWrites || used >= Self.muchData else { return .fits(load) }
         let metadata = evidence.cluster.metadata
         guard let keyspace = evidence.checkup?.keyspace else {

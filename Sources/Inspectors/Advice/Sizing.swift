@@ -110,5 +110,5 @@ extension CPUCount {
 
 extension Double {
     /// A number of bytes as a figure: `1.5 GiB`.
-    var bytesFigure: String { ByteCount(Int64(Swift.min(self, 1e18))).rounded }
+    var bytesFigure: String { ByteCount(whole).rounded }
 }

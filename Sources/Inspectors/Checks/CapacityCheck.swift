@@ -59,15 +59,15 @@ struct CapacityCheck: Check {
         let isAlone = members.count == 1
         let loads = [requests(evidence, limits), processorTime(evidence, limits), heap(evidence, limits)]
             .compactMap(\.self)
-        let figures = ["\(Int64(forecast)) of \(Int64(tightest.limit)) connections"] + loads.map(\.figure)
+        let figures = ["\(forecast.whole) of \(tightest.limit.whole) connections"] + loads.map(\.figure)
         let message = figures.listed + (isAlone ? "" : " for each member if one fails")
         var findings = loads.compactMap(\.finding)
         if forecast > evidence.edge(tightest.limit, of: .capacityShort) {
             let problem =
                 isAlone
-                ? "\(tightest.name) has \(Int64(forecast)) connections and accepts \(Int64(tightest.limit))"
-                : "if one member fails, each other one gets \(Int64(forecast)) connections, but "
-                    + "\(tightest.name) accepts \(Int64(tightest.limit))"
+                ? "\(tightest.name) has \(forecast.whole) connections and accepts \(tightest.limit.whole)"
+                : "if one member fails, each other one gets \(forecast.whole) connections, but "
+                    + "\(tightest.name) accepts \(tightest.limit.whole)"
             findings.insert(
                 Finding(
                     .capacityShort, .warning, members: [tightest.name],
@@ -108,7 +108,7 @@ struct CapacityCheck: Check {
         guard let (rate, subject) = forecast(evidence, { evidence.rate(of: SkewCheck.requests, at: $0) }) else {
             return nil
         }
-        let (figure, limit) = ("\(Int64(rate)) requests a second", limits["requestsPerSecond"])
+        let (figure, limit) = ("\(rate.whole) requests a second", limits["requestsPerSecond"])
         guard rate > evidence.edge(limit, of: .capacityRequestsShort) else { return (figure, nil) }
         let finding = Finding(
             .capacityRequestsShort, .info,
@@ -145,7 +145,7 @@ struct CapacityCheck: Check {
 
     private func heap(_ evidence: CheckupEvidence, _ limits: CheckLimits) -> Load? {
         guard let (bytes, subject) = forecast(evidence, { $0[SkewCheck.memory] }), bytes < 1e18 else { return nil }
-        let amount = ByteCount(Int64(bytes)).rounded
+        let amount = ByteCount(bytes.whole).rounded
         // The check `host` judges the memory of machines.
         guard let limit = least(evidence, \.memory) else { return ("\(amount) of heap", nil) }
         let figure = "\(amount) of \(limit.rounded) of memory"

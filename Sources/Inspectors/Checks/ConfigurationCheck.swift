@@ -38,11 +38,11 @@ struct ConfigurationCheck: Check {
             reading[QuotaCheck.quota].map { (reading.name, $0 < 0 ? Double.infinity : $0) }
         }
         if let least = quotas.min(by: { $0.1 < $1.1 }), let most = quotas.max(by: { $0.1 < $1.1 }), least.1 < most.1 {
-            let largest = most.1.isFinite ? ByteCount(Int64(most.1)).rounded : "none"
+            let largest = most.1.isFinite ? ByteCount(most.1.whole).rounded : "none"
             findings.append(
                 Finding(
                     .quotasDiffer, .warning, members: [least.0],
-                    "the members have different quotas: \(least.0) has a quota of \(ByteCount(Int64(least.1)).rounded), other members \(largest); the "
+                    "the members have different quotas: \(least.0) has a quota of \(ByteCount(least.1.whole).rounded), other members \(largest); the "
                         + "smallest quota stops the writes of the whole cluster",
                     remedy: Self.alignQuotas(evidence, least.0)))
         }

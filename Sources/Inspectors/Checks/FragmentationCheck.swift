@@ -21,7 +21,7 @@ struct FragmentationCheck: Check {
         guard !samples.isEmpty else { return .unknown("no member reports the size of its database") }
         func free(_ status: StatusSample) -> Double { 100 - Double(status.dbSizeInUse) / Double(status.dbSize) * 100 }
         let most = samples.map { free($0.status) }.max() ?? 0
-        let message = "at most \(Int64(max(most, 0))) % of a database file is free"
+        let message = "at most \(max(most, 0).whole) % of a database file is free"
         guard let quota = evidence.quota, quota != 0 else {
             return .unknown("\(message); the quota is unknown")
         }
@@ -39,8 +39,8 @@ struct FragmentationCheck: Check {
                 Finding(
                     .databaseHollow, .warning, members: hollow.map(\.name),
                     "free space uses up the quota: the database file of \(worst.name) has \(ByteCount(worst.status.dbSize).rounded), of which "
-                        + "\(Int64(free(worst.status))) % are free; etcd counts the whole file against the quota of "
-                        + "\(ByteCount(Int64(quota)).rounded)",
+                        + "\(free(worst.status).whole) % are free; etcd counts the whole file against the quota of "
+                        + "\(ByteCount(quota.whole).rounded)",
                     remedy: evidence.remedies.defragment)
             ])
     }

@@ -118,7 +118,7 @@ public struct KeyspaceCheck: Check {
         return Finding(
             .keyHot, .info,
             "one key is written very often: the key \"\(most.key.key.inert)\" was written \(most.key.previousWrites == nil ? "at least " : "")"
-                + "\(Int64(most.rate)) times a minute since \(previous.time); every write stores a new version",
+                + "\(most.rate.whole) times a minute since \(previous.time); every write stores a new version",
             remedy: "Find the client that writes the key, and let it write only changed values or less often.")
     }
 

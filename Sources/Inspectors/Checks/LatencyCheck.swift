@@ -69,7 +69,7 @@ struct LatencyCheck: Check {
         }
         // Clusters over long distances have a longer heartbeat interval.
         let heartbeats = evidence.observation.members.compactMap { member in
-            evidence.flags(of: member)?["heartbeat-interval"].flatMap { Double($0) }
+            evidence.flags(of: member)?["heartbeat-interval"].flatMap { UInt32($0) }.map { Double($0) }
         }
         let (fsyncLimit, commitLimit) = (limits["fsyncMilliseconds"] / 1000, limits["commitMilliseconds"] / 1000)
         let tripLimit = max(limits["roundTripMilliseconds"], (heartbeats.max() ?? 0) / 2) / 1000
@@ -125,7 +125,9 @@ struct LatencyCheck: Check {
     private static func unfitHeartbeat(_ evidence: CheckupEvidence) -> [Finding] {
         let voters = evidence.readings.filter { !$0.member.isLearner }
         func setting(_ name: String) -> Double? {
-            voters.compactMap { evidence.flags(of: $0.member)?[name].flatMap { Double($0) } }.min().map { $0 / 1000 }
+            voters.compactMap { evidence.flags(of: $0.member)?[name].flatMap { UInt32($0) } }.min().map {
+                Double($0) / 1000
+            }
         }
         let (beat, timeout) = (setting("heartbeat-interval") ?? 0.1, setting("election-timeout"))
         let share = evidence.edge(0.5, of: .heartbeatUnfit)
@@ -139,7 +141,7 @@ struct LatencyCheck: Check {
         }
         guard let trip = far.map(\.seconds).max() else { return [] }
         // Twice the upper edge also ends `NetworkSlow`; etcd accepts no timeout above 50 s.
-        let wanted = min(Int64((trip * 40).rounded(.up)) * 100, 5000)
+        let wanted = min((trip * 40).rounded(.up).whole * 100, 5000)
         let tuning: Value = [
             "heartbeatInterval": Duration.milliseconds(wanted).encoded,
             "electionTimeout": Duration.milliseconds(wanted * 10).encoded,

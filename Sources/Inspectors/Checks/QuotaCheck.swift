@@ -22,8 +22,7 @@ struct QuotaCheck: Check {
     ]
     let series = [Self.quota]
 
-    /// The quota, which is also right if no flag is set.
-    static let quota = MetricSeries("etcd_server_quota_backend_bytes")
+    static let quota: MetricSeries = .quota
 
     /// The time whose growth counts, which is also the shortest history that a forecast needs.
     private static let window = Duration.seconds(3600)
@@ -55,8 +54,8 @@ struct QuotaCheck: Check {
         guard let largest = evidence.samples.max(by: { $0.status.dbSizeInUse < $1.status.dbSizeInUse }) else {
             return .unknown("no member reports the size of its database")
         }
-        let percent = Int64(Double(largest.status.dbSizeInUse) / quota * 100)
-        let use = "\(percent) % of \(ByteCount(Int64(quota)).rounded) in use"
+        let percent = (Double(largest.status.dbSizeInUse) / quota * 100).whole
+        let use = "\(percent) % of \(ByteCount(quota.whole).rounded) in use"
         let ahead = forecast(evidence, quota, largest, limits) ?? sudden(evidence, quota, largest)
         return CheckOpinion(use, [nearlyUsed(evidence, quota, limits), ahead].compactMap(\.self))
     }
@@ -74,7 +73,7 @@ struct QuotaCheck: Check {
             full.map { $0.status.urgency(atQuota: quota, wasCritical: wasCritical) }.max() ?? .warning,
             members: full.map(\.name),
             "the database of \(worst.name) is nearly full: it has \(ByteCount(worst.status.dbSize).rounded), "
-                + "\(Int64(percent(worst.status))) % of its quota of \(ByteCount(Int64(quota)).rounded); at 100 % the "
+                + "\(percent(worst.status).whole) % of its quota of \(ByteCount(quota.whole).rounded); at 100 % the "
                 + "cluster rejects all writes",
             remedy: evidence.remedies.freeSpace(compactingTo: evidence.revision, clearingAlarms: false))
     }
@@ -115,11 +114,11 @@ struct QuotaCheck: Check {
         _ largest: (name: String, status: StatusSample), growth: Double
     ) -> Finding {
         let hours = (quota - Double(largest.status.dbSizeInUse)) / growth
-        let when = evidence.observation.takenAt + .seconds(Int64(hours * 3600))
+        let when = evidence.observation.takenAt + .seconds((hours * 3600).whole)
         return Finding(
             .quotaFillsUp, severity, members: [largest.name],
-            "the database of \(largest.name) fills up: its data grows by \(ByteCount(Int64(growth)).rounded) an hour and reaches the "
-                + "quota of \(ByteCount(Int64(quota)).rounded) at about \(when.wholeSeconds); the cluster then "
+            "the database of \(largest.name) fills up: its data grows by \(ByteCount(growth.whole).rounded) an hour and reaches the "
+                + "quota of \(ByteCount(quota.whole).rounded) at about \(when.wholeSeconds); the cluster then "
                 + "rejects all writes",
             remedy: evidence.remedies.freeSpace(compactingTo: evidence.revision, clearingAlarms: false))
     }

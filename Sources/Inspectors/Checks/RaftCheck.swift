@@ -63,7 +63,7 @@ struct RaftCheck: Check {
             findings.append(
                 Finding(
                     .proposalsPending, .warning, members: waiting.map(\.name),
-                    "\(Int64(most)) writes wait for the agreement of the members, which takes a second or longer",
+                    "\(most.whole) writes wait for the agreement of the members, which takes a second or longer",
                     remedy: evidence.remedies.checkDisk(of: readings.map(\.name))))
         }
         let failing = readings.filter {
@@ -74,13 +74,13 @@ struct RaftCheck: Check {
             findings.append(
                 Finding(
                     .proposalsFailed, .warning, members: failing.map(\.name),
-                    "\(Int64(worst)) writes failed since the last round because the members did not agree in time",
+                    "\(worst.whole) writes failed since the last round because the members did not agree in time",
                     remedy: evidence.remedies.checkDisk(of: readings.map(\.name))))
         }
         let progress = evidence.observation.members.compactMap { $0.process.answer?.progress.values }.flatMap { $0 }
         let lag = (progress.max() ?? 0) - (progress.min() ?? 0)
         return CheckOpinion(
-            "\(Self.describe(changes, evidence)), \(Int64(pending)) writes wait"
+            "\(Self.describe(changes, evidence)), \(pending.whole) writes wait"
                 + (lag > 0 ? ", the slowest member is \(lag) entries behind" : ""), findings)
     }
 

@@ -56,10 +56,10 @@ public struct RequestCheck: Check {
             $0.failed >= Self.fewestFailures && $0.all >= Self.fewestRequests && $0.failed / $0.all * 100 > edge
         }
         let message =
-            "\(Int64(counts.map(\.failed).reduce(0, +))) of \(Int64(counts.map(\.all).reduce(0, +))) requests failed"
+            "\(counts.map(\.failed).reduce(0, +).whole) of \(counts.map(\.all).reduce(0, +).whole) requests failed"
             + RequestKind.rates(evidence) + mostWritten(evidence)
         guard let worst = failing.max(by: { $0.failed < $1.failed }) else { return CheckOpinion(message, hot) }
-        let figures = failing.map { "\($0.name): \(Int64($0.failed)) of \(Int64($0.all))" }
+        let figures = failing.map { "\($0.name): \($0.failed.whole) of \($0.all.whole)" }
         let kind = RequestKind.mostFailed(evidence, at: failing.map(\.name))
         let failure = Finding(
             .requestsFail, .warning, members: failing.map(\.name),
@@ -78,7 +78,7 @@ public struct RequestCheck: Check {
         guard let worst = busy.max(by: { $0.perMinute < $1.perMinute }) else { return nil }
         return Finding(
             .loginsCostly, .info, members: busy.map(\.name),
-            "clients log in very often: \(worst.name) checks \(Int64(worst.perMinute)) passwords a minute; by default, each check takes about "
+            "clients log in very often: \(worst.name) checks \(worst.perMinute.whole) passwords a minute; by default, each check takes about "
                 + "60 ms of CPU time, which other requests lack",
             remedy: """
                 Let the clients keep their connection and their token instead of logging in for each request, or give \
@@ -92,7 +92,7 @@ public struct RequestCheck: Check {
         else { return nil }
         return Finding(
             .prefixHot, .info,
-            "one prefix gets most writes: \(most.label) gets \(Int64(report.rate(of: most.writes))) writes a second, "
+            "one prefix gets most writes: \(most.label) gets \(report.rate(of: most.writes).whole) writes a second, "
                 + "\(report.percent(of: most)) % of all; every write stores a new version",
             remedy: "Find the client that writes these keys, and let it write only changed values or less often.")
     }

@@ -59,9 +59,9 @@ struct SkewCheck: Check {
     func judge(_ evidence: CheckupEvidence, _ limits: CheckLimits) -> CheckOpinion {
         let files = evidence.readings.compactMap { $0[Self.files] }
         guard let most = files.max() else { return .unknown(evidence.metricsFailure) }
-        guard files.count > 1 else { return CheckOpinion("\(Int64(most)) open files") }
-        let rest = Int64(Self.averageOfOthers(files, without: most))
-        let message = "at most \(Int64(most)) open files, \(rest) on the other members"
+        guard files.count > 1 else { return CheckOpinion("\(most.whole) open files") }
+        let rest = Self.averageOfOthers(files, without: most).whole
+        let message = "at most \(most.whole) open files, \(rest) on the other members"
 
         let seconds = evidence.earlier.map { (evidence.observation.takenAt - $0.takenAt).seconds } ?? 0
         let measures = [
@@ -82,8 +82,8 @@ struct SkewCheck: Check {
             let average = Self.averageOfOthers(figures.map(\.count), without: worst.count)
             guard worst.count >= evidence.edge(limits[measure.limit], of: .loadUneven), worst.count > average * factor
             else { continue }
-            let figure = "\(Int64(worst.count)) \(measure.unit)"
-            let text = "\(worst.name) has \(figure), the other members \(Int64(average)) on average"
+            let figure = "\(worst.count.whole) \(measure.unit)"
+            let text = "\(worst.name) has \(figure), the other members \(average.whole) on average"
             problems.append((worst.name, measure.isOfClients, text))
         }
         guard !problems.isEmpty else { return CheckOpinion(message) }

@@ -212,7 +212,7 @@ extension CheckupEvidence {
             if let reading = readings.first(where: { $0.member == member }) {
                 figures["fsync"] = LatencyCheck.fsync.window(of: reading)?.p99?.secondsFigure
                 figures["commit"] = LatencyCheck.commit.window(of: reading)?.p99?.secondsFigure
-                figures["openFiles"] = reading[SkewCheck.files].map { String(Int64($0)) }
+                figures["openFiles"] = reading[SkewCheck.files].map { String($0.whole) }
                 // A quota that is switched off is negative.
                 figures["quota"] = reading[QuotaCheck.quota].flatMap { Int64(exactly: $0) }
                     .flatMap { $0 > 0 ? ByteCount($0).description : nil }

@@ -50,5 +50,5 @@ struct LatencyHistogram: Sendable {
 
 extension Double {
     /// A duration in seconds as a figure: `16ms`, `1.0s`.
-    var secondsFigure: String { Duration.milliseconds(Int64((self * 1000).rounded(.up))).figure }
+    var secondsFigure: String { Duration.milliseconds((self * 1000).rounded(.up).whole).figure }
 }

@@ -64,6 +64,6 @@ struct RequestKind: Sendable {
             (name: kind.name, count: readings.compactMap { $0.growth(of: kind.failed) }.reduce(0, +))
         }
         guard let worst = counts.max(by: { $0.count < $1.count }), worst.count > 0 else { return "" }
-        return ", most of them \(worst.name): \(Int64(worst.count))"
+        return ", most of them \(worst.name): \(worst.count.whole)"
     }
 }

@@ -9,6 +9,9 @@ public struct MetricSeries: Sendable, Hashable {
         self.name = name
         self.labels = labels
     }
+
+    /// The quota in bytes, which is also right if no flag is set; -1 if it is switched off.
+    public static let quota: MetricSeries = MetricSeries("etcd_server_quota_backend_bytes")
 }
 
 /// The series that inspections need; all others are skipped when a member's `/metrics` are read.
@@ -39,6 +42,8 @@ public struct MetricReading: Sendable, Equatable {
     public let selection: MetricSelection
     /// One value for each series of the selection; `missing` if the member does not have the series.
     private var values: [Double]
+    /// The name of a selected series with a value that no etcd reports; that value is left out.
+    public private(set) var impossibleSeries: String?
     /// No series of etcd has this value, and it is equal to itself.
     private static let missing = -Double.infinity
 
@@ -54,8 +59,15 @@ public struct MetricReading: Sendable, Equatable {
         return values[place]
     }
 
-    /// Adds a sample to the sum of the series at a place in the selection.
+    /// Adds a sample to the sum of the series at a place in the selection, within the bounds of `MemberNumbers`.
     public mutating func add(_ value: Double, at place: Int) {
-        values[place] = values[place] == Self.missing ? value : values[place] + value
+        let sum: Double = values[place] == Self.missing ? value : values[place] + value
+        switch selection.series[place].name {
+        case MetricSeries.quota.name: values[place] = Double(MemberNumbers.quota(sum.whole))
+        case "process_max_fds" where sum >= 0: values[place] = min(sum, Double(MemberNumbers.largestAmount))
+        // A revision of -1 means that there is none.
+        case _ where sum >= -1 && sum < Double(MemberNumbers.largestRevision): values[place] = sum
+        case let name: impossibleSeries = name
+        }
     }
 }

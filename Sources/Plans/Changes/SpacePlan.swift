@@ -117,7 +117,7 @@ struct SpacePlan {
             )
         }
         var wanted = ByteCount.mebibytes(64)
-        while wanted.bytes < max(used, quota) / 2 * 3 { wanted.bytes *= 2 }
+        while wanted.bytes < min(max(used, quota), MemberNumbers.largestAmount) / 2 * 3 { wanted.bytes *= 2 }
         let setting =
             situation.spec.provider == .local
             ? "set spec.storage.quota to \(wanted)" : "start the members with --quota-backend-bytes=\(wanted.bytes)"

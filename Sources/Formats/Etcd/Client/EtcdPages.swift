@@ -1,4 +1,3 @@
-import Glibc
 import Model
 import Transport
 
@@ -16,24 +15,22 @@ public struct EtcdPages: Sendable {
     ///
     /// - Throws: `EtcdError` if the endpoint does not answer.
     public func keysTotal(timeout: Duration? = nil) async throws(EtcdError) -> Int64? {
-        guard let text = try await page("/metrics", timeout) else { return nil }
-        return Self.metric("etcd_debugging_mvcc_keys_total", in: text).map { Int64($0) }
+        try await metric(MetricSeries("etcd_debugging_mvcc_keys_total"), timeout)
     }
 
     /// The number of changes of users and roles that the member has applied; nil if it does not serve that metric.
     package func authRevisionMetric() async throws(EtcdError) -> Int64? {
-        let page = try await page("/metrics", nil)
-        return page.flatMap { Self.metric("etcd_debugging_auth_revision", in: $0) }.flatMap { Int64(exactly: $0) }
+        try await metric(MetricSeries("etcd_debugging_auth_revision"), nil)
     }
 
     /// How many writes of keys the member has rejected because of an alarm CORRUPT; nil if it serves no metrics.
     package func writesRejectedAsCorrupt() async throws(EtcdError) -> Int64? {
         guard let page = try await page("/metrics", nil) else { return nil }
-        let names = [EtcdMethod.put, .txn, .deleteRange].map {
-            "grpc_server_handled_total{grpc_code=\"DataLoss\",grpc_method=\"\($0.name)\","
-                + "grpc_service=\"\($0.service)\",grpc_type=\"unary\"}"
-        }
-        return Int64(exactly: names.compactMap { Self.metric($0, in: page) }.reduce(0, +))
+        let methods: Set<String> = Set([EtcdMethod.put, .txn, .deleteRange].map(\.name))
+        let series: MetricSeries = MetricSeries(
+            "grpc_server_handled_total", ["grpc_code": ["DataLoss"], "grpc_method": methods])
+        let reading: MetricReading = MetricsReader(MetricSelection([series])).read(page)
+        return reading.impossibleSeries == nil ? (reading[series] ?? 0).whole : nil
     }
 
     /// The stacks of the member's goroutines, each with its count; nil if the member does not show them
@@ -41,16 +38,15 @@ public struct EtcdPages: Sendable {
     ///
     /// - Throws: `EtcdError` if the endpoint does not answer.
     public func goroutineProfile(timeout: Duration? = nil) async throws(EtcdError) -> String? {
-        try await page("/debug/pprof/goroutine?debug=1", timeout)
+        try await page("/debug/pprof/goroutine?debug=1", timeout).map { String(decoding: $0, as: UTF8.self) }
     }
 
-    /// The database size at which the member rejects writes, from its metric `etcd_server_quota_backend_bytes`; nil if
-    /// the endpoint does not serve it.
+    /// The database size at which the member rejects writes, from its metric `etcd_server_quota_backend_bytes`; -1 if
+    /// it is switched off, and nil if the endpoint does not serve it.
     ///
     /// - Throws: `EtcdError` if the endpoint does not answer.
     public func quota(timeout: Duration? = nil) async throws(EtcdError) -> Int64? {
-        let page = try await page("/metrics", timeout)
-        return page.flatMap { Self.metric("etcd_server_quota_backend_bytes", in: $0) }.map { Int64($0) }
+        try await metric(.quota, timeout)
     }
 
     /// The command line of the member's process, from `/debug/vars`; nil if the endpoint does not serve it.
@@ -64,7 +60,7 @@ public struct EtcdPages: Sendable {
     }
 
     /// A page that the member serves over HTTP; nil if it does not have it.
-    private func page(_ path: String, _ timeout: Duration?) async throws(EtcdError) -> String? {
+    private func page(_ path: String, _ timeout: Duration?) async throws(EtcdError) -> [UInt8]? {
         let response: HTTPClientResponse
         do {
             response = try await client.http.send(HTTPClientRequest(path: path, timeout: timeout ?? client.timeout))
@@ -80,18 +76,11 @@ public struct EtcdPages: Sendable {
             throw EtcdError(
                 code, error.message, endpoint: client.endpoint.url, wasSent: error.wasSent, isIdempotent: true)
         }
-        return response.status == 200 ? response.text : nil
+        return response.status == 200 ? response.body : nil
     }
 
-    /// The value of a metric without labels, in the text format of Prometheus.
-    private static func metric(_ name: String, in text: String) -> Double? {
-        // A cut-over waits for this, and a search among characters takes many times longer.
-        ("\n" + text).withCString { page in
-            guard let line = strstr(page, "\n\(name) ") else { return nil }
-            let value = line + name.utf8.count + 2
-            var end: UnsafeMutablePointer<CChar>?
-            let number = strtod(value, &end)
-            return end == value ? nil : number
-        }
+    /// The value of a series; nil if the member does not serve it, or if it is impossible.
+    private func metric(_ series: MetricSeries, _ timeout: Duration?) async throws(EtcdError) -> Int64? {
+        try await page("/metrics", timeout).flatMap { MetricsReader(MetricSelection([series])).read($0)[series]?.whole }
     }
 }

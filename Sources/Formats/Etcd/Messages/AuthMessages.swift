@@ -15,7 +15,7 @@ extension AuthStatus: DecodableMessage {
             switch field.number {
             case 1: header = try reader.message(ResponseHeader.self, field)
             case 2: isEnabled = try reader.bool(field)
-            case 3: authRevision = try reader.uint64(field)
+            case 3: authRevision = UInt64(try reader.revision(field))
             default: try reader.skip(field)
             }
         }

@@ -35,7 +35,7 @@ extension DeleteRangeResponse: DecodableMessage {
         while let field = try reader.next() {
             switch field.number {
             case 1: header = try reader.message(ResponseHeader.self, field)
-            case 2: deleted = try reader.int64(field)
+            case 2: deleted = try reader.amount(field)
             case 3: previous.append(try KeyValue(decoding: try reader.bytes(field)))
             default: try reader.skip(field)
             }

@@ -23,8 +23,8 @@ extension HashKV: DecodableMessage {
             switch field.number {
             case 1: header = try reader.message(ResponseHeader.self, field)
             case 2: hash = UInt32(truncatingIfNeeded: try reader.uint64(field))
-            case 3: compactRevision = try reader.int64(field)
-            case 4: hashRevision = try reader.int64(field)
+            case 3: compactRevision = try reader.revision(field, from: -1)
+            case 4: hashRevision = try reader.revision(field, from: -1)
             default: try reader.skip(field)
             }
         }

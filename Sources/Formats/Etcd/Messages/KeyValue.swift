@@ -74,9 +74,9 @@ public struct KeyValueView {
         while let field = try reader.next() {
             switch field.number {
             case 1: key = try reader.bytes(field)
-            case 2: createRevision = try reader.int64(field)
-            case 3: modRevision = try reader.int64(field)
-            case 4: version = try reader.int64(field)
+            case 2: createRevision = try reader.revision(field)
+            case 3: modRevision = try reader.revision(field)
+            case 4: version = try reader.revision(field)
             case 5: value = try reader.bytes(field)
             case 6: lease = try reader.int64(field)
             default: try reader.skip(field)

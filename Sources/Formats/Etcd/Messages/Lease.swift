@@ -19,7 +19,7 @@ extension LeaseGrant: DecodableMessage {
             switch field.number {
             case 1: header = try reader.message(ResponseHeader.self, field)
             case 2: id = try reader.int64(field)
-            case 3: timeToLive = .seconds(try reader.int64(field))
+            case 3: timeToLive = try reader.leaseTime(field)
             default: try reader.skip(field)
             }
         }
@@ -48,8 +48,8 @@ extension LeaseStatus: DecodableMessage {
             switch field.number {
             case 1: header = try reader.message(ResponseHeader.self, field)
             case 2: id = try reader.int64(field)
-            case 3: remaining = .seconds(try reader.int64(field))
-            case 4: granted = .seconds(try reader.int64(field))
+            case 3: remaining = try reader.leaseTime(field)
+            case 4: granted = try reader.leaseTime(field)
             case 5: keys.append(try reader.array(field))
             default: try reader.skip(field)
             }

@@ -18,7 +18,7 @@ extension RangeResponse: DecodableMessage {
             case 1: header = try reader.message(ResponseHeader.self, field)
             case 2: keyValues.append(try KeyValue(decoding: try reader.bytes(field)))
             case 3: hasMore = try reader.bool(field)
-            case 4: count = try reader.int64(field)
+            case 4: count = try reader.amount(field)
             default: try reader.skip(field)
             }
         }

@@ -29,8 +29,8 @@ extension ResponseHeader: DecodableMessage {
             switch field.number {
             case 1: clusterID = ClusterID(try reader.uint64(field))
             case 2: memberID = MemberID(try reader.uint64(field))
-            case 3: revision = try reader.int64(field)
-            case 4: raftTerm = try reader.uint64(field)
+            case 3: revision = try reader.revision(field)
+            case 4: raftTerm = UInt64(try reader.revision(field))
             default: try reader.skip(field)
             }
         }

@@ -12,6 +12,8 @@ public enum ProtobufError: Error, Sendable, Hashable, CustomStringConvertible {
     case unexpectedWireType(field: Int, offset: Int)
     /// A string field is not UTF-8.
     case invalidUTF8(field: Int)
+    /// A revision or a size is negative, or larger than any etcd reports.
+    case impossibleNumber(Int64, field: Int)
 
     /// A sentence with the problem and its position.
     public var description: String {
@@ -28,6 +30,8 @@ public enum ProtobufError: Error, Sendable, Hashable, CustomStringConvertible {
             "Protobuf field \(field) has an unexpected wire type at byte \(offset)."
         case .invalidUTF8(let field):
             "Protobuf field \(field) should be text but is not UTF-8."
+        case .impossibleNumber(let number, let field):
+            "Protobuf field \(field) has the impossible value \(number)."
         }
     }
 }

@@ -1,3 +1,5 @@
+import Model
+
 /// Reads the fields of one protobuf message in order, without owning its memory.
 ///
 /// Every read is checked against the bounds, so damaged or malicious bytes cause an error and never a read outside the
@@ -67,6 +69,31 @@ public struct ProtobufReader {
     /// Reads a signed 64-bit number (two's complement, like the type int64 of protobuf).
     public mutating func int64(_ field: Field) throws(ProtobufError) -> Int64 {
         Int64(bitPattern: try uint64(field))
+    }
+
+    /// Reads a revision, a raft index or a term.
+    ///
+    /// - Throws: `ProtobufError.impossibleNumber` outside the bounds of `MemberNumbers`.
+    mutating func revision(_ field: Field, from lowest: Int64 = 0) throws(ProtobufError) -> Int64 {
+        let number: Int64 = try int64(field)
+        guard number >= lowest, number <= MemberNumbers.largestRevision else {
+            throw .impossibleNumber(number, field: field.number)
+        }
+        return number
+    }
+
+    /// Reads a size or a number of keys.
+    ///
+    /// - Throws: `ProtobufError.impossibleNumber` outside the bounds of `MemberNumbers`.
+    mutating func amount(_ field: Field) throws(ProtobufError) -> Int64 {
+        let number: Int64 = try revision(field)
+        guard number <= MemberNumbers.largestAmount else { throw .impossibleNumber(number, field: field.number) }
+        return number
+    }
+
+    /// Reads the seconds of a lease; they are negative after its end.
+    mutating func leaseTime(_ field: Field) throws(ProtobufError) -> Duration {
+        .seconds(min(max(try int64(field), -MemberNumbers.longestLease), MemberNumbers.longestLease))
     }
 
     public mutating func bool(_ field: Field) throws(ProtobufError) -> Bool {

@@ -30,7 +30,7 @@ public struct RangePage: Sendable {
                     _ = try KeyValueView(decoding: try reader.bytes(field))
                     keyCount += 1
                 case 3: hasMore = try reader.bool(field)
-                case 4: count = try reader.int64(field)
+                case 4: count = try reader.amount(field)
                 default: try reader.skip(field)
                 }
             }

@@ -19,7 +19,7 @@ public struct SnapshotChunk: Sendable {
             var reader = ProtobufReader(bytes)
             while let field = try reader.next() {
                 switch field.number {
-                case 2: remaining = try reader.uint64(field)
+                case 2: remaining = UInt64(try reader.amount(field))
                 case 3:
                     count = try reader.bytes(field).count
                     start = reader.offset - count

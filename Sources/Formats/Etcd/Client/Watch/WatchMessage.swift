@@ -34,7 +34,7 @@ struct WatchMessage: Sendable {
             case 2: watchID = try reader.int64(field)
             case 3: isCreated = try reader.bool(field)
             case 4: isCanceled = try reader.bool(field)
-            case 5: compactRevision = try reader.int64(field)
+            case 5: compactRevision = try reader.revision(field, from: -1)
             case 6: cancelReason = try reader.string(field)
             case 7: isFragment = try reader.bool(field)
             case Self.eventField:

@@ -1,10 +1,10 @@
 import Glibc
-import Model
+package import Model
 
 /// Reads selected series from a page in the text format of Prometheus, without copying its lines.
 ///
 /// A page of etcd has about 180 kB, of which the checks need a fraction.
-struct MetricsReader: Sendable {
+package struct MetricsReader: Sendable {
     /// A series that is summed under one name.
     private struct Wanted: Sendable {
         var place: Int
@@ -22,7 +22,7 @@ struct MetricsReader: Sendable {
     /// The selected names, by their length.
     private let families: [[Family]]
 
-    init(_ selection: MetricSelection) {
+    package init(_ selection: MetricSelection) {
         self.selection = selection
         var byName: [String: [Wanted]] = [:]
         for (place, series) in selection.series.enumerated() {
@@ -40,7 +40,7 @@ struct MetricsReader: Sendable {
     }
 
     /// The selected numbers of a page; with `peers`, only the round trips to the members with these IDs count.
-    func read(_ page: [UInt8], peers: [MemberID]? = nil) -> MetricReading {
+    package func read(_ page: [UInt8], peers: [MemberID]? = nil) -> MetricReading {
         let peers = peers?.map { Array($0.text.utf8) }
         var reading = MetricReading(selection)
         page.withUnsafeBufferPointer { page in
