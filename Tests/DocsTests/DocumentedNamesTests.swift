@@ -6,7 +6,7 @@ import Testing
 struct DocumentedNamesTests {
     /// Names of other systems that the docs mention.
     private static let foreign: Set<String> = [
-        "CustomResourceDefinition", "ConfigMap", "ConfigMaps",
+        "CustomResourceDefinition", "ConfigMap", "ConfigMaps", "ExpiredObjectDeleteMarker",
     ]
 
     @Test("Types and values in the docs are in the code")

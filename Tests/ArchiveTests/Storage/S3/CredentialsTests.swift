@@ -66,6 +66,33 @@ struct CredentialsTests {
         #expect(CredentialsIssuer.isLocal("127.0.0.2") && !CredentialsIssuer.isLocal("127.invalid"))
     }
 
+    @Test(
+        "A token goes to the service that the AWS tools ask",
+        arguments: [
+            ("s3 =\n  endpoint_url = http://s3", "", "https://sts.us-east-1.amazonaws.com"),
+            ("s3 =\n  endpoint_url = http://s3\nendpoint_url: http://all", "", "http://all"),
+            ("endpoint_url = http://all", "http://variable", "http://variable"),
+            (
+                "endpoint_url = http://all\nservices = own\n[services own]\nsts =\n\tendpoint_url = http://sts", "",
+                "http://sts"
+            ),
+            (
+                "services = own\n[services own]\ns3 =\n endpoint_url = http://s3", "",
+                "https://sts.us-east-1.amazonaws.com"
+            ),
+            ("region = eusc-de-east-1", "", "https://sts.eusc-de-east-1.amazonaws.eu"),
+            ("region = cn-north-1", "", "https://sts.cn-north-1.amazonaws.com.cn"),
+        ])
+    func tokenService(lines: String, variable: String, service: String) throws {
+        let environment = ["AWS_ENDPOINT_URL_STS": "", "AWS_ENDPOINT_URL": variable, "AWS_CONFIG_FILE": "~/config"]
+        let file = "[default]\nrole_arn: arn:aws:iam::1:role/r\nweb_identity_token_file = /t\n\(lines)\n"
+        guard case .webIdentity(let role, _) = try source(environment, file: file).origin() else {
+            throw TestSupportError("the profile gives no web identity")
+        }
+        #expect(role.service == service)
+        #expect(role.parameters["RoleArn"] == "arn:aws:iam::1:role/r")
+    }
+
     @Test("Container credentials are renewed at half of their time, and serve until they expire if that fails")
     func renewal() async throws {
         let answers: [HTTPServerResponse] = [

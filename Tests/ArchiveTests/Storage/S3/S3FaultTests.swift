@@ -142,6 +142,10 @@ struct S3FaultTests {
             "set the region of the storage to \"eu-west-9\" instead of \"us-east-1\""
         ),
         ("301 Moved Permanently", "<Error><Code>PermanentRedirect</Code></Error>", .misconfigured, "region"),
+        (
+            "301 Moved Permanently", "<Error><Code>PermanentRedirect</Code><Region>us-east-1</Region></Error>",
+            .misconfigured, "; use the endpoint of the region \"us-east-1\""
+        ),
         ("403 Forbidden", "<Error><Code>QuotaExceeded</Code></Error>", .storageFull, "QuotaExceeded"),
         ("507 Insufficient Storage", "", .storageFull, "507"),
         ("404 Not Found", "<Error><Code>NoSuchKey</Code></Error>", .notFound, "the object does not exist"),

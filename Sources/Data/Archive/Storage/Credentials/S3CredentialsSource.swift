@@ -90,13 +90,19 @@ package struct S3CredentialsSource: Sendable {
 
     private func role(_ entries: [String: String]) -> CredentialsOrigin.Role {
         let region: String = given("AWS_REGION") ?? given("AWS_DEFAULT_REGION") ?? entries["region"] ?? "us-east-1"
-        let named: String? = given("AWS_ENDPOINT_URL_STS") ?? entries["endpoint_url"] ?? given("AWS_ENDPOINT_URL")
+        // The order of the AWS tools: the environment before the files, and the service before all services.
+        let services: [String: String]? = entries["services"].flatMap { self.entries(of: $0, kind: "services") }
+        let urls: [String?] = [
+            given("AWS_ENDPOINT_URL_STS"), given("AWS_ENDPOINT_URL"), services?["sts.endpoint_url"],
+            entries["endpoint_url"],
+        ]
+        let domain: String = region.hasPrefix("cn-") ? "com.cn" : region.hasPrefix("eusc-") ? "eu" : "com"
         var parameters: [String: String] = ["RoleSessionName": entries["role_session_name"] ?? "lodestone"]
         parameters["RoleArn"] = entries["role_arn"]
         parameters["ExternalId"] = entries["external_id"]
         parameters["DurationSeconds"] = entries["duration_seconds"]
         return CredentialsOrigin.Role(
-            service: named ?? "https://sts.\(region).amazonaws.com\(region.hasPrefix("cn-") ? ".cn" : "")",
+            service: urls.compactMap(\.self).first ?? "https://sts.\(region).amazonaws.\(domain)",
             region: region,
             parameters: parameters)
     }
@@ -121,12 +127,12 @@ package struct S3CredentialsSource: Sendable {
         return [
             given("AWS_SHARED_CREDENTIALS_FILE") ?? "\(home)/.aws/credentials",
             given("AWS_CONFIG_FILE") ?? "\(home)/.aws/config",
-        ]
+        ].map { $0.hasPrefix("~/") ? home + $0.dropFirst() : $0 }
     }
 
-    private func entries(of name: String) -> [String: String]? {
+    private func entries(of name: String, kind: String = "profile") -> [String: String]? {
         let found: [[String: String]] = files.compactMap {
-            ProfileFile.entries(of: name, in: (try? Self.text(of: $0)) ?? "")
+            ProfileFile.entries(of: name, kind: kind, in: (try? Self.text(of: $0)) ?? "")
         }
         return found.isEmpty ? nil : found.reduce([:]) { $0.merging($1) { first, _ in first } }
     }

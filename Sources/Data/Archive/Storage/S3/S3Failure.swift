@@ -154,15 +154,8 @@ struct S3Failure: Error {
             return ArchiveError(
                 .misconfigured, subject, detail + clock,
                 remedy: "correct the clock of this machine: the storage accepts a difference of at most 15 minutes")
-        case (_, let code) where Self.codesOfRegion.contains(code):
-            return ArchiveError(
-                .misconfigured, subject, detail,
-                remedy: region.map { "set the region of the storage to \"\($0)\" instead of \"\(place.region)\"" }
-                    ?? "set the region, endpoint and path style that the operator of the storage specifies")
-        case (301, _), (307, _):
-            return ArchiveError(
-                .misconfigured, subject, detail,
-                remedy: "set the region to \"\(region ?? "that of the bucket")\" and use the endpoint of that region")
+        case _ where Self.codesOfRegion.contains(code) || status == 301 || status == 307:
+            return ArchiveError(.misconfigured, subject, detail, remedy: regionRemedy(status, place))
         case (_, "NoSuchBucket"):
             return ArchiveError(
                 .misconfigured, subject, "the bucket \"\(place.bucket)\" does not exist",
@@ -191,6 +184,18 @@ struct S3Failure: Error {
         case (412, _): return ArchiveError(.exists, subject, "the object already exists")
         default: return ArchiveError(.storageUnavailable, subject, detail)
         }
+    }
+
+    /// A redirect means that the endpoint is not that of the bucket's region, even if the region is right.
+    private func regionRemedy(_ status: Int, _ place: S3Place) -> String {
+        guard let region else {
+            return "set the region, endpoint and path style that the operator of the storage specifies"
+        }
+        let endpoint: String =
+            "the endpoint of the region \"\(region)\"; at Amazon, that is https://s3.\(region).amazonaws.com"
+        guard region != place.region else { return "use \(endpoint)" }
+        let change: String = "set the region of the storage to \"\(region)\" instead of \"\(place.region)\""
+        return status == 301 || status == 307 ? "\(change), and use \(endpoint)" : change
     }
 
     /// AWS and Ceph report an object lock only in the message.
