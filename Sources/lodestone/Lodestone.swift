@@ -1,5 +1,6 @@
 import Client
 import Glibc
+import Threads
 
 /// The executable: the controller and the client commands.
 ///
@@ -22,6 +23,16 @@ struct Lodestone {
         sigaddset(&signals, SIGINT)
         sigaddset(&signals, SIGTERM)
         pthread_sigmask(SIG_BLOCK, &signals, nil)
+
+        // Without threads, Swift's tasks never start, and the program would hang without a message.
+        let refusal: Int32 = DetachedThread.attempt {}
+        guard refusal == 0 else {
+            let message: String =
+                "error: the system refuses threads (\(String(cString: strerror(refusal)))); allow the system call clone3, "
+                + "as the systemd units of this release do, or raise the limit of processes\n"
+            _ = write(STDERR_FILENO, message, message.utf8.count)
+            _exit(ExitCode.failure.rawValue)
+        }
 
         // The task must not run on the main actor: its thread waits for signals.
         let arguments = Array(CommandLine.arguments.dropFirst())

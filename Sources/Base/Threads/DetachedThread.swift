@@ -18,6 +18,12 @@ public enum DetachedThread {
     ///
     /// If the system refuses another thread, the process stops, because it cannot continue its work.
     public static func start(_ body: @escaping @Sendable () -> Void) {
+        let code: Int32 = attempt(body)
+        precondition(code == 0, "The system refused a new thread: raise the limit of processes (TasksMax, ulimit -u).")
+    }
+
+    /// Runs `body` on a new thread, and returns 0, or the number of the error if the system refuses the thread.
+    public static func attempt(_ body: @escaping @Sendable () -> Void) -> Int32 {
         var thread = pthread_t()
         let box = Unmanaged.passRetained(Box(body))
         let code = pthread_create(
@@ -27,7 +33,7 @@ public enum DetachedThread {
                 Unmanaged<Box>.fromOpaque(argument).takeRetainedValue().body()
                 return nil
             }, box.toOpaque())
-        precondition(code == 0, "The system refused a new thread: raise the limit of processes (TasksMax, ulimit -u).")
-        pthread_detach(thread)
+        if code == 0 { pthread_detach(thread) } else { box.release() }
+        return code
     }
 }

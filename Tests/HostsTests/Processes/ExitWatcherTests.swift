@@ -27,6 +27,24 @@ struct ExitWatcherTests {
         return handle
     }
 
+    @Test("Without pidfd_open, a child gets signals and its end is seen", arguments: [ENOSYS, EPERM])
+    func withoutHandles(refusal: Int32) async throws {
+        let watcher = ExitWatcher {}
+        defer { watcher.stop() }
+        let pid = try Spawn.start("/bin/sleep", ["60"], directory: "/", variables: [], log: "/dev/null")
+        let opened = try ProcessHandle(child: try #require(ProcessIdentity.started(pid))) { _ in
+            errno = refusal
+            return -1
+        }
+        let handle = try #require(opened)
+        try watcher.watch(handle)
+        #expect(!handle.hasEnded(within: .milliseconds(60)))
+        handle.signal(SIGTERM)
+        try await eventually("the child has ended") { handle.hasEnded }
+        watcher.collect(handle)
+        #expect(watcher.takeExits().map(\.status) == [.signal(SIGTERM)])
+    }
+
     @Test("A caller that sees the end of a child before the thread does gets its exit, and the child is gone")
     func lateThread() async throws {
         let delay = Delay()

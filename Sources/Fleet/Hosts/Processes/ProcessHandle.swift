@@ -11,6 +11,8 @@ final class ProcessHandle: Sendable {
     ///
     /// It becomes readable after the process has ended with all its threads.
     let descriptor: Int32
+    /// Whether the system has no pidfd, so that the descriptor is that of `PolledExit`.
+    private let isPolled: Bool
 
     /// Opens a handle; nil if the process has ended.
     convenience init?(_ identity: ProcessIdentity) throws(NodeError) {
@@ -22,13 +24,17 @@ final class ProcessHandle: Sendable {
     /// Opens a handle of a child process that is not reaped yet.
     ///
     /// Its ID cannot be reused, even if it has ended.
-    init?(child identity: ProcessIdentity) throws(NodeError) {
-        let opened = lodestone_pidfd_open(identity.pid)
+    init?(child identity: ProcessIdentity, open: (Int32) -> Int32 = ProcessHandle.open) throws(NodeError) {
+        var opened: Int32 = open(identity.pid)
         if opened < 0 && errno == ESRCH { return nil }
+        isPolled = opened < 0 && (errno == ENOSYS || errno == EPERM)
+        if isPolled { opened = PolledExit.descriptor(for: identity) }
         guard opened >= 0 else { throw NodeError.failed("pidfd_open", "process \(identity.pid)") }
         self.identity = identity
         descriptor = opened
     }
+
+    static func open(_ pid: Int32) -> Int32 { lodestone_pidfd_open(pid) }
 
     deinit { close(descriptor) }
 
@@ -50,6 +56,7 @@ final class ProcessHandle: Sendable {
     ///
     /// If the process has ended already, the call does nothing.
     func signal(_ number: Int32) {
-        _ = lodestone_pidfd_send_signal(descriptor, number)
+        guard isPolled else { return _ = lodestone_pidfd_send_signal(descriptor, number) }
+        if ProcessIdentity.current(identity.pid) == identity { kill(identity.pid, number) }
     }
 }

@@ -31,6 +31,14 @@ struct ProcessIdentity: Sendable, Hashable {
         return ProcessIdentity(pid: pid, startTicks: ticks)
     }
 
+    /// Whether the process has ended with all its threads; false if `/proc` cannot be read, as without a free descriptor.
+    var hasEnded: Bool {
+        if let present = Self.started(pid) {
+            return present != self || Self.current(pid) == nil && Self.started(pid) != nil
+        }
+        return kill(pid, 0) != 0 && errno == ESRCH
+    }
+
     var startedAt: Timestamp {
         var uptime = timespec()
         clock_gettime(CLOCK_BOOTTIME, &uptime)
