@@ -31,7 +31,7 @@ extension DatabaseFile {
             if let step = try scan.add(record, fault: fault) { profiler?.add(record, step) }
             largest = max(largest, entry.value.count)
             hasher.add(entry)
-            if !isKubernetes { isKubernetes = KubernetesKeys.isMarked(record.content.key) }
+            if !isKubernetes { isKubernetes = KubernetesKeys.isMarked(record.content.key, value: record.content.value) }
         }
         try tree.checkFreelist(at: meta.freelist)
 
