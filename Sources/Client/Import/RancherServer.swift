@@ -15,6 +15,8 @@ struct RancherServer: Sendable, Equatable {
     private let tokenFile: String
     /// The key that belongs to this token; nil if the file is missing, or cannot be read.
     private let tokenKey: String?
+    /// The directories of keys and credentials that have no file.
+    private let emptyDirectories: [String]
 
     /// The prefix of the key with the encrypted data.
     static let keyPrefix: String = NodeFileNeeds.tokenPrefix
@@ -35,6 +37,9 @@ struct RancherServer: Sendable, Equatable {
             (tokenFile, token) = (file, (try? files.bytes(file)).map { String(decoding: $0, as: UTF8.self).trimmed })
         }
         tokenKey = token.flatMap { $0.isEmpty ? nil : Self.key(of: $0) }
+        emptyDirectories = ["cred", "tls", "tls/etcd"].filter {
+            (try? files.names(in: "\(directory)/\($0)"))?.isEmpty ?? false
+        }
     }
 
     /// The server whose etcd has this data directory, also on a mounted node; nil if there is none.
@@ -84,6 +89,18 @@ struct RancherServer: Sendable, Equatable {
     /// What to do about a problem of the token while etcd runs.
     var tokenRemedy: String {
         "\(name) needs the right token to start, and to use a backup; take it from a server that has it"
+    }
+
+    /// Why a plain start can replace the certificate authorities; nil if the server has its files.
+    ///
+    /// Releases before 2026-01-26 compare their files with etcd only if all three directories have one (k3s issue 13371).
+    var erasedWarning: String? {
+        guard !emptyDirectories.isEmpty else { return nil }
+        return
+            "\(directory.inert) has no files in \(emptyDirectories.joined(separator: ", ")); a release of \(name) from "
+            + "before February 2026 then creates new certificate authorities, and agents cannot connect. Use a later "
+            + "release, or write the backup with \"lodestone snapshot export\" and run \"\(program) server --cluster-reset "
+            + "--cluster-reset-restore-path FILE\""
     }
 
     /// What users must keep besides a backup.

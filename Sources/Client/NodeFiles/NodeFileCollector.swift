@@ -14,6 +14,11 @@ struct NodeFileCollector {
     private var files: NodeFiles { layout.files }
 
     private static let encryptionFlag: String = "encryption-provider-config"
+    /// The settings of k3s and RKE2 that name a file which the control plane reads at its start.
+    private static let rancherFileSettings: [String] = [
+        "token-file", "agent-token-file", "datastore-cafile", "datastore-certfile", "datastore-keyfile",
+        "pod-security-admission-config-file", "audit-policy-file", "cloud-provider-config",
+    ]
 
     /// Reads the files of the node whose etcd this is.
     ///
@@ -59,10 +64,15 @@ struct NodeFileCollector {
             try add(path)
         }
         try addEncryption("\(directory)/cred/encryption-config.json")
-        try add("\(directory)/cred/encryption-state.json", isShared: true)
-        for name in ["token-file", "agent-token-file", "datastore-cafile", "datastore-certfile", "datastore-keyfile"] {
+        // With an empty `cred`, older servers read nothing from etcd, and create a new token.
+        for name in ["encryption-state.json", "passwd", "ipsec.psk"] {
+            try add("\(directory)/cred/\(name)", isShared: true)
+        }
+        for name in Self.rancherFileSettings {
             if let path = settings[name]?.text { try add(path) }
         }
+        // With a CIS profile, RKE2 reads this file without a setting; if it is missing, nothing is audited.
+        if layout.distribution == "rke2" { try add("/etc/rancher/rke2/audit-policy.yaml") }
         for file in settings.files { try add(layout.nodePath(file)) }
         try addFiles(namedBy: StaticPod.flags(in: settings.apiServerArguments.map { "--\($0)" })) { $0 }
         for name in ["name", "config"] { try add("\(directory)\(RancherServer.etcdDirectory)/\(name)") }

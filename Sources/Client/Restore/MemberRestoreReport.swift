@@ -40,6 +40,7 @@ struct MemberRestoreReport {
         }
         if let warning = plan.warning { try session.warnOnce(warning) }
         if let tokenProblem { try session.warnOnce(tokenProblem) }
+        if let warning = server?.erasedWarning { try session.warnOnce(warning) }
         try files?.warn(in: session)
         let others = restore.members.map(\.name).filter { $0 != restore.name }.sorted()
         if let record, record.status.incarnation == id, !others.isEmpty {

@@ -85,6 +85,7 @@ struct RancherServerTests {
                 let restored = await run("restore member --from a.db \(place)")
                 #expect(restored.contains("Tombstone") && restored.contains("systemctl \(start)"), "\(restored)")
                 #expect(restored.contains("another server token") == (token == "rotated"), "\(restored)")
+                #expect(restored.contains("--cluster-reset-restore-path"), "\(restored)")
                 #expect(!restored.contains("example") && !directoryEntries(data).contains("tombstone"))
             }
             #expect(directoryEntries(data).count { $0.hasPrefix("tombstone.before-") } == 2)

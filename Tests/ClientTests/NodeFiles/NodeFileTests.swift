@@ -96,6 +96,31 @@ struct NodeFileTests {
         #expect(NodeFileSet(stored: set.encoded) == set)
     }
 
+    @Test("A server of RKE2 keeps its credentials and the files that its own settings name, and then needs no warning")
+    func rancherFiles() throws {
+        let directory = try TemporaryDirectory("node-files")
+        defer { withExtendedLifetime(directory) {} }
+        let (server, etc) = ("/var/lib/rancher/rke2/server", "/etc/rancher/rke2")
+        var texts = [
+            "\(etc)/config.yaml": "pod-security-admission-config-file: /srv/psa.yaml\naudit-policy-file: /srv/a"
+        ]
+        let shared = ["cred/ipsec.psk", "cred/passwd", "tls/etcd/peer-ca.crt", "tls/service.key"].map {
+            "\(server)/\($0)"
+        }
+        for path in shared + ["/srv/psa.yaml", "/srv/a", "\(etc)/audit-policy.yaml"] { texts[path] = "x" }
+        let files = NodeFiles(root: directory.path)
+        var warning: String? {
+            RancherServer(program: "rke2", directory: files.path(server), settings: nil, files: files).erasedWarning
+        }
+        #expect(warning?.contains("--cluster-reset-restore-path") == true)
+        try Self.write(texts, in: directory.path, NodeFileOptions(allowed: ["/"]))
+        let set = try NodeFileCollector.collect(
+            NodeLayout(distribution: "rke2", files: files), etcd: DistributionEtcd(file: "", endpoints: []))
+        #expect(set.files.map(\.path) == texts.keys.sorted())
+        #expect(set.files.filter(\.isShared).map(\.path) == shared)
+        #expect(warning == nil)
+    }
+
     @Test(
         "Files fit if they have each key, the token and an authority of the data",
         arguments: [
