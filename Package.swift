@@ -206,7 +206,7 @@ let package = Package(
             of: "Client",
             [
                 "Model", "Report", "Inspectors", "Manifests", "Transport", "Telemetry", "Crypto", "Store", "Etcd",
-                "Archive", "API", "Build", "Plans", "TestSupport",
+                "Archive", "API", "Build", "Plans", "System", "TestSupport",
                 "Kubernetes", "KeyRestore", "Pods",
             ]),
         tests(of: "Store", ["Model", "Threads", "TestSupport"]),

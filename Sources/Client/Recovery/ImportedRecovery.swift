@@ -73,8 +73,9 @@ struct ImportedRecovery {
         let plan = try await StateFile.plan(of: source.feed(of: name, connection, isPlanOnly: true))
         let bump = MemberChoice.bump(from: plan.revision, highest: plan.highestRevision, wish: command.revisionBump)
         let names = MemberChoice.names(of: record)
+        let place: [String] = command.dataDirectory.map { ["--data-dir", $0] } ?? ["--find-data-dir"]
         let steps = (names.isEmpty ? ["NAME"] : names).map { member in
-            let own: ShellCommand = "--member \(member) --data-dir \(command.dataDirectory)"
+            let own: ShellCommand = "--member \(member) \(place)"
             return (member, record.metadata.command("restore member \(name) \(own) \(plan.arguments(bump: bump))").line)
         }
         if let warning = plan.warning { try session.warnOnce(warning) }
@@ -95,7 +96,7 @@ struct ImportedRecovery {
             [
                 "The backup \(plan.backup.name) and the change log give revision \(plan.revision).\(seen ?? "")", "",
                 "1. Stop etcd on all members. With kubeadm, move etcd.yaml from /etc/kubernetes/manifests to /etc/kubernetes.",
-                "   With k3s, stop its service; with RKE2, run rke2-killall.sh. Then use --k3s or --rke2 instead of --data-dir.",
+                "   With systemd or k3s, stop the service; with RKE2, run rke2-killall.sh.",
                 "2. On each member's machine, run its command\(files):",
             ] + steps.map { "     \($0.1)" } + [
                 "   A machine that cannot reach the controller also needs --from \(ShellCommand(arguments: [plan.location]).line)"

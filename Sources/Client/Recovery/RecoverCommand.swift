@@ -6,7 +6,7 @@ struct RecoverCommand: Command {
     var source: String?
     var revisionBump: Int?
     var past: PastOptions = PastOptions()
-    var dataDirectory: String = "/var/lib/etcd"
+    var dataDirectory: String?
     var isApproved = false
     var isDryRun = false
     var timeout = Duration.seconds(1800)
@@ -54,7 +54,8 @@ struct RecoverCommand: Command {
                 "Add this number to the revision instead of \(RevisionRaise.usual); 0 keeps the revision"),
             CommandOption(
                 "data-dir", \.dataDirectory, placeholder: "DIRECTORY",
-                "For an Imported cluster: data directory of its members, for the printed commands"),
+                "For an Imported cluster: data directory of its members, for the printed commands; by default, they find it on each machine"
+            ),
             CommandOption("yes", short: "y", \.isApproved, "Do not ask"),
             CommandOption("dry-run", \.isDryRun, "Show the choices, but do not create the cluster again"),
             CommandOption(

@@ -1,6 +1,8 @@
 import Etcd
 import Glibc
 import Model
+// Some builds find the members of `stat` only here.
+import SwiftOverlayShims
 import System
 
 /// The data directory of an etcd on this machine, whose subdirectory `member` is replaced.
@@ -27,9 +29,6 @@ final class DataDirectory: Sendable {
     ///
     /// - Throws: `CommandFailure` if etcd or another restore uses the directory; `FileError`.
     init(_ path: String, owner wanted: FileOwner?, server: RancherServer? = nil) throws {
-        guard !InputFile.exists("\(path)/snap/db") else {
-            throw CommandFailure("\(path) is the subdirectory \"member\" of a data directory; use \(File.parent(path))")
-        }
         let found = wanted ?? FileOwner(of: "\(path)/member") ?? FileOwner(of: path)
         guard geteuid() == 0 || found?.user ?? geteuid() == geteuid() else {
             throw CommandFailure("the files in \(path) belong to another user; run the command as that user or as root")
@@ -50,6 +49,19 @@ final class DataDirectory: Sendable {
         // The draft of a killed restore contains only data of a backup.
         try Files<FileError>.removeTree(draft)
         try Files<FileError>.makeDirectory("\(draft)/snap")
+    }
+
+    /// Refuses the directory above or below a data directory, where etcd would not find the restored data.
+    static func requireRightLevel(_ path: String) throws(CommandFailure) {
+        guard !InputFile.exists("\(path)/snap/db") else {
+            throw CommandFailure("\(path) is the subdirectory \"member\" of a data directory; use \(File.parent(path))")
+        }
+        guard !InputFile.exists("\(path)/member") else { return }
+        let below: [String] = ((try? File.entries(of: path)) ?? []).sorted().map { "\(path)/\($0)" }
+        guard let inner = below.first(where: DataDirectorySearch.hasData) else { return }
+        throw CommandFailure(
+            "\(path) has no data of etcd, but \(inner.inert) has; use \(ShellCommand(arguments: ["--data-dir", inner])). If "
+                + "etcd does use \(path), create the directory \(path)/member first")
     }
 
     deinit {

@@ -10,6 +10,7 @@ import Transport
 struct RestoreMemberCommand: Command {
     var cluster: String?
     var dataDirectory: String?
+    var findsDirectory: Bool = false
     var member: String?
     var location: String?
     var peers: [String] = []
@@ -68,6 +69,10 @@ struct RestoreMemberCommand: Command {
         CommandOption(
             "data-dir", \.dataDirectory, placeholder: "DIRECTORY", "Data directory of etcd, such as /var/lib/etcd"),
         CommandOption(
+            "find-data-dir", \.findsDirectory,
+            "Find the data directory in this machine's files of systemd, kubeadm, k3s or RKE2, unless another option names it"
+        ),
+        CommandOption(
             "member", \.member, placeholder: "NAME",
             "Name of this machine's member; the only member, or the host name, if not given"),
         CommandOption(
@@ -106,8 +111,9 @@ struct RestoreMemberCommand: Command {
     func complaint() -> String? {
         if cluster == nil, location == nil { return "name the cluster, or the location of its backups with \"--from\"" }
         if let complaint = distribution.complaint ?? nodeFiles.complaint(with: distribution) { return complaint }
-        if dataDirectory == nil, !distribution.isGiven {
-            return "name the data directory of etcd with \"--data-dir\", or find it with \"--kubeadm\""
+        if dataDirectory == nil, !findsDirectory, !distribution.isGiven {
+            return
+                "name the data directory of etcd with \"--data-dir\", or find it with \"--find-data-dir\" or \"--kubeadm\""
         }
         guard (0...1_000_000_000_000).contains(revisionBump ?? 0) else {
             return "\"--revision-bump\" must be from 0 to 1000000000000"
@@ -134,6 +140,12 @@ struct RestoreMemberCommand: Command {
 
     /// Completes the options from the files of the node or, if it has none, from those in the backup.
     private mutating func run(_ engine: HTTPEngine, _ session: Session) async throws {
+        if findsDirectory, dataDirectory == nil, !distribution.isGiven {
+            let found: String = try DataDirectorySearch(files: NodeFiles()).directory()
+            dataDirectory = found
+            // A package creates only the parent, which belongs to the user of etcd.
+            if owner == nil, !File.isDirectory(found) { owner = FileOwner(of: File.parent(found)) }
+        }
         let layout: NodeLayout? = nodeFiles.mode == .skip ? nil : distribution.layout(in: session)
         let reading: Result<DistributionEtcd?, any Error> = Result { try installedEtcd(in: session) }
         if layout == nil && dataDirectory == nil || distribution.manifest != nil { _ = try reading.get() }
@@ -200,6 +212,7 @@ struct RestoreMemberCommand: Command {
         if let known = [listed.map(\.name), recorded].first(where: { !$0.isEmpty }) {
             member = try MemberChoice.own(member, among: known, host: NodeFiles.hostName)
         }
+        try DataDirectory.requireRightLevel(session.path(dataDirectory ?? ""))
         guard !isDryRun else { return try await preview(feed, listed, as: member, session) }
         let directory = try DataDirectory(session.path(dataDirectory ?? ""), owner: owner, server: server(in: session))
         let (plan, summary) = try await fetch(feed, to: "\(directory.draft)/snap/db", session)

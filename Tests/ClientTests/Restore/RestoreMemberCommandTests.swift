@@ -1,5 +1,6 @@
 import Etcd
 import Model
+import System
 import TestSupport
 import Testing
 
@@ -34,6 +35,45 @@ struct RestoreMemberCommandTests {
         let code = await session.run("restore \(line)")
         #expect((code == .usage) == (words != nil), "\(session.errors)")
         if let words { #expect(session.errors.contains(words), "\(session.errors)") }
+    }
+
+    private static let debianUnit = [
+        "/lib/systemd/system/etcd.service": "Environment=ETCD_DATA_DIR=/var/lib/etcd/default"
+    ]
+    private static let parkedPod = [
+        "/etc/kubernetes/etcd.yaml": "{kind: Pod, spec: {containers: [{command: [etcd, --data-dir=/srv/kube]}]}}"
+    ]
+    private static let variables = ["/etc/default/etcd": "\u{FEFF}ETCD_DATA_DIR=\"/srv/a/\"\r\n# ETCD_DATA_DIR=/b\r\n"]
+
+    @Test(
+        "The data directory is the one with data, or else the one that the files of the machine name",
+        arguments: [
+            ([debianUnit], [], "/var/lib/etcd/default"), ([], ["/var/lib/etcd"], "/var/lib/etcd"),
+            ([debianUnit, variables], [], "/srv/a"),
+            ([["/etc/systemd/system/etcd.service": "ExecStart=etcd \\\n  --data-dir /srv/b"]], [], "/srv/b"),
+            ([debianUnit, parkedPod], ["/srv/kube"], "/srv/kube"),
+            ([], ["/var/lib/rancher/k3s/server/db/etcd"], "/var/lib/rancher/k3s/server/db/etcd"),
+            ([debianUnit, parkedPod], [], nil), ([], ["/var/lib/etcd", "/var/lib/etcd/default"], nil),
+            ([["/etc/etcd.env": "ETCD_DATA_DIR=/srv/${NAME}"]], [], nil),
+        ] as [([[String: String]], [String], String?)])
+    func search(texts: [[String: String]], data: [String], found: String?) throws {
+        let root = try TemporaryDirectory("search", holdsMembers: false)
+        for (path, text) in (texts + data.map { ["\($0)/member/snap/db": ""] }).joined() {
+            try Files<FileError>.makeDirectory(File.parent(root.path + path))
+            try writeTextFile(root.path + path, text)
+        }
+        let search = DataDirectorySearch(files: NodeFiles(root: root.path))
+        #expect((try? search.directory()) == found.map { root.path + $0 })
+    }
+
+    @Test("The parent of a data directory is refused, and the message names the right one")
+    func parentDirectory() throws {
+        let root = try TemporaryDirectory("parent", holdsMembers: false)
+        try Files<FileError>.makeDirectory(root.file("default/member/snap"))
+        let error = #expect(throws: CommandFailure.self) { try DataDirectory.requireRightLevel(root.path) }
+        #expect(error?.description.contains("--data-dir \(root.path)/default") == true)
+        try Files<FileError>.makeDirectory(root.file("member"))
+        try DataDirectory.requireRightLevel(root.path)
     }
 
     @Test("The members are those of the backup, or of the former data if the record shows a change; never learners")
@@ -134,6 +174,6 @@ struct RestoreMemberCommandTests {
         _ = try DataDirectory(place, owner: nil)
         let kept = "member.before-19700101000000"
         #expect(directoryEntries(place).sorted() == ["config", "member", kept, "\(kept)-2"])
-        #expect(throws: CommandFailure.self) { try DataDirectory("\(place)/member", owner: nil) }
+        #expect(throws: CommandFailure.self) { try DataDirectory.requireRightLevel("\(place)/member") }
     }
 }
