@@ -416,9 +416,9 @@ public struct ControllerAssembly: Sendable {
     func makeNotifierReconciler() -> NotifierReconciler {
         NotifierReconciler(
             problems: makeProblemBoard(),
-            delivery: { [store, secretUsers, engine] in
+            delivery: { [store, secretUsers, engine, pauses = ReceiverPauses()] in
                 NotifierDelivery(
-                    store: store, secretUsers: secretUsers, engine: engine, notifier: RecordID(of: $0),
+                    store: store, secretUsers: secretUsers, engine: engine, pauses: pauses, notifier: RecordID(of: $0),
                     uid: $0.metadata.uid)
             }, controllerURL: controllerURL,
             events: events)

@@ -1,4 +1,5 @@
 import Crypto
+import Etcd
 import Model
 import Plans
 import Store
@@ -15,12 +16,14 @@ struct NotifierDelivery: Sendable {
     let store: RecordStore
     let secretUsers: SecretUsers
     let engine: HTTPEngine
+    let pauses: ReceiverPauses
     let notifier: RecordID
     let uid: String
 
     /// Why a message was not delivered.
-    struct Failure: Error, CustomStringConvertible {
+    struct Failure: RetryAdvice, CustomStringConvertible {
         let description: String
+        var retryAfter: Duration?
     }
 
     /// Sends a message and returns what the receiver answered.
@@ -55,9 +58,13 @@ struct NotifierDelivery: Sendable {
             }
             return await group.reduce(into: []) { $0.append($1) }
         }
+        let errors: [any Error] = results.compactMap { if case .failure(let error) = $0 { error } else { nil } }
         // The status must not change each time because another replica failed first.
-        let failures = results.compactMap { if case .failure(let error) = $0 { "\(error)" } else { nil } }.sorted()
-        guard failures.count < results.count else { throw Failure(description: failures.joined(separator: "; ")) }
+        let failures: [String] = errors.map { "\($0)" }.sorted()
+        guard failures.count < results.count else {
+            let first: Duration? = errors.map { ($0 as? Failure)?.retryAfter ?? .zero }.min()
+            throw Failure(description: failures.joined(separator: "; "), retryAfter: first)
+        }
         let count = "\(results.count - failures.count) of \(results.count) Alertmanagers accepted the alerts"
         return NotifierReceipt(text: ([count] + failures).joined(separator: "; "), isFromAll: failures.isEmpty)
     }
@@ -143,6 +150,13 @@ struct NotifierDelivery: Sendable {
         let isHere = endpoint.host == "localhost" || endpoint.host == "::1" || endpoint.host.hasPrefix("127.")
         endpoint.proxy = isHere ? .never : .ofEnvironment
         let rest = String(url[path...])
+        // PagerDuty limits each routing key by itself.
+        let receiver: String = "\(url) \(key)"
+        if let remaining = pauses.remaining(of: receiver) {
+            throw Failure(
+                description: "\(endpoint.url) has asked for a pause with Retry-After, which has not ended yet",
+                retryAfter: remaining)
+        }
         let response = try await HTTPClient(engine: engine, endpoint: endpoint).send(
             HTTPClientRequest(
                 method: "POST", path: rest.hasPrefix("/") ? rest : "/" + rest,
@@ -152,7 +166,12 @@ struct NotifierDelivery: Sendable {
         guard (200..<300).contains(response.status), isAccepted(answer) else {
             let excerpt = answer.hiding([rest, key]).excerpt
             let detail = excerpt.isEmpty ? "" : ": \(excerpt)"
-            throw Failure(description: "\(endpoint.url) answered with status \(response.status)\(detail)")
+            let pause: Duration? = response.head.retryAfter
+            if let pause { pauses.pause(receiver, for: pause) }
+            let request: String = pause.map { " and asked for a pause of \($0.goText)" } ?? ""
+            throw Failure(
+                description: "\(endpoint.url) answered with status \(response.status)\(request)\(detail)",
+                retryAfter: pause)
         }
         return "\(endpoint.url) answered with status \(response.status)"
     }

@@ -1,5 +1,8 @@
 /// The delay before a retry, which doubles with each consecutive failure.
 public struct Backoff: Sendable, Equatable {
+    /// The longest pause that a server can ask for.
+    package static let longestAdvice: Duration = .seconds(3600)
+
     /// The delay after the first failure.
     public var first: Duration
     public var cap: Duration

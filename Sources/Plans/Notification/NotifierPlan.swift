@@ -210,11 +210,12 @@ package struct NotifierPlan: Sendable {
         // An Alertmanager groups alerts itself.
         let pause = spec.alertmanager == nil ? spec.groupInterval : .zero
         // A time that is far ahead was stored while the clock was wrong.
-        func sound(_ time: Timestamp?) -> Timestamp? {
-            guard let time, time <= now + .seconds(600) else { return nil }
+        func sound(_ time: Timestamp?, ahead: Duration = .zero) -> Timestamp? {
+            guard let time, time <= now + ahead + .seconds(600) else { return nil }
             return time
         }
-        return [sound(status.deliveredTime).map { $0 + pause }, sound(status.retryTime)].compactMap { $0 }.max() ?? now
+        let retry: Timestamp? = sound(status.retryTime, ahead: Backoff.longestAdvice)
+        return [sound(status.deliveredTime).map { $0 + pause }, retry].compactMap { $0 }.max() ?? now
     }
 
     /// Notes that the receiver has a message; with `toAll` false, some replicas of an Alertmanager do not have it.

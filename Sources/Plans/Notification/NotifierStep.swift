@@ -120,6 +120,7 @@ package struct NotifierStep: TimedStage {
             noteSuccess(receipt.text)
         case .failure(let error):
             test.message = "\(error)"
+            status.retryTime = advisedTime(after: error) ?? status.retryTime
             set(.false, "TestFailed", "the test message was not delivered: \(test.message)")
         }
         status.test = test
@@ -150,9 +151,16 @@ package struct NotifierStep: TimedStage {
 
     private mutating func noteFailure(_ error: any Error) {
         status.failures += 1
-        status.retryTime = (now + Self.retries.delay(afterFailures: status.failures)).wholeSeconds
+        let usual: Timestamp = (now + Self.retries.delay(afterFailures: status.failures)).wholeSeconds
+        status.retryTime = max(usual, advisedTime(after: error) ?? usual)
         if status.failures == 1 { step.warning("DeliveryFailed", "\(error)") }
         set(.false, "DeliveryFailed", "messages wait and are sent again: \(error)")
+    }
+
+    /// The end of the pause that the receiver has asked for, rounded up; nil if it has asked for none.
+    private func advisedTime(after error: any Error) -> Timestamp? {
+        guard let pause = (error as? any RetryAdvice)?.retryAfter, pause > .zero else { return nil }
+        return (now + min(pause, Backoff.longestAdvice) + .nanoseconds(999_999_999)).wholeSeconds
     }
 
     private mutating func set(_ ready: ConditionStatus, _ reason: String, _ message: String) {

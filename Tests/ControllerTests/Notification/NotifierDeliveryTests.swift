@@ -169,6 +169,52 @@ struct NotifierDeliveryTests {
         }
     }
 
+    @Test("No receiver gets a request before the time in Retry-After, also if it is one replica of two")
+    func retryAfter() async throws {
+        let paths = Mutex<[String]>([])
+        let server = try HTTPServer(options: HTTPServerOptions()) { request in
+            paths.withLock { $0.append(request.path.first ?? "") }
+            guard request.path.first != "willing" else { return .text("") }
+            var answer = HTTPServerResponse.text("slow down", status: 429)
+            answer.headers.append(HTTPServerField("Retry-After", "1800"))
+            return answer
+        }
+        let running = Task { await server.run() }
+        defer { running.cancel() }
+        try await ControllerParts.run { parts in
+            _ = try await Self.loseCluster(parts)
+            let (root, reference) = ("http://127.0.0.1:\(server.port)", SecretReference(name: "hook"))
+            var secret = Secret()
+            (secret.metadata, secret.stringData) = (ObjectMeta(name: "hook"), ["url": "\(root)/chat", "key": "k"])
+            secret.applyDefaults()
+            try await parts.store.create(secret)
+            var (hook, chat) = (WebhookReceiver(), ChatReceiver())
+            var (pager, alerts) = (PagerDutyReceiver(), AlertmanagerReceiver())
+            (hook.url, chat.urlSecretRef) = ("\(root)/hook", reference)
+            (pager.url, pager.routingKeySecretRef) = ("\(root)/pager", reference)
+            alerts.urls = ["\(root)/replica", "\(root)/willing"]
+            let notifiers = [
+                Self.notifier("hook") { $0.webhook = hook }, Self.notifier("chat") { $0.slack = chat },
+                Self.notifier("pager") { $0.pagerDuty = pager }, Self.notifier("alerts") { $0.alertmanager = alerts },
+            ]
+            let reconciler = parts.services.makeNotifierReconciler()
+            for new in notifiers {
+                var notifier = try await parts.store.create(new)
+                try await eventually("a message is tried") {
+                    _ = try await reconciler.reconcile(&notifier)
+                    return notifier.status.failures > 0 || notifier.status.deliveredTime != nil
+                }
+                let isPaused = notifier.status.retryTime.map { $0 > .now + .seconds(1500) } ?? false
+                #expect(isPaused == (notifier.spec.alertmanager == nil))
+                // As after an edit, and with a test.
+                (notifier.status.retryTime, notifier.metadata.annotations[EtcdNotifier.testKey]) = (nil, "1")
+                _ = try await reconciler.reconcile(&notifier)
+                #expect(notifier.status.test?.message.contains("Retry-After") == true)
+            }
+            #expect(paths.withLock(\.self).sorted() == ["chat", "hook", "pager", "replica", "willing", "willing"])
+        }
+    }
+
     @Test("The end of an alert is kept for a replica that does not answer")
     func replicas() async throws {
         let server = try HTTPServer(options: HTTPServerOptions()) { request in

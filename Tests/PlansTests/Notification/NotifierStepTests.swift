@@ -6,7 +6,7 @@ import Testing
 struct NotifierStepTests {
     private typealias Pass = TimedPass<NotifierStep>
 
-    private struct Refusal: Error {}
+    private struct Refusal: RetryAdvice { var retryAfter: Duration? }
 
     /// A fleet with one problem, which is due at once.
     private static var fleet: FleetProblems {
@@ -20,7 +20,7 @@ struct NotifierStepTests {
     }
 
     private static func pass(
-        fleet: Result<FleetProblems?, any Error> = .success(fleet), accepts: Bool = true,
+        fleet: Result<FleetProblems?, any Error> = .success(fleet), accepts: Bool = true, pause: Duration? = nil,
         _ change: (inout EtcdNotifier) -> Void = { _ in }
     ) -> Pass {
         var notifier = EtcdNotifier()
@@ -28,7 +28,7 @@ struct NotifierStepTests {
         notifier.spec.criticalDelay = .zero
         change(&notifier)
         let result: Result<NotifierReceipt, any Error> =
-            accepts ? .success(NotifierReceipt(text: "accepted")) : .failure(Refusal())
+            accepts ? .success(NotifierReceipt(text: "accepted")) : .failure(Refusal(retryAfter: pause))
         return Pass(notifier, NotifierStep.Facts(fleet: fleet)) { effect, facts in
             switch effect {
             case .sendTest(let id): facts.answer = .tested(id: id, result)
@@ -53,6 +53,15 @@ struct NotifierStepTests {
         #expect(pass.reasons == ["DeliveryFailed"])
         #expect(pass.record.status.waiting == 1)
         #expect(pass.record.status.retryTime == Pass.now + .seconds(10))
+    }
+
+    @Test(
+        "The pause that a receiver asks for lengthens the wait, up to an hour, and is kept",
+        arguments: [(1, 10), (60, 60), (1800, 1800), (86_400, 3600)])
+    func retryAfter(asked: Int, waited: Int) {
+        let status = Self.pass(accepts: false, pause: .seconds(asked)).record.status
+        #expect(status.retryTime == Pass.now + .seconds(waited))
+        #expect(Self.pass { $0.status = status }.effects == [])
     }
 
     @Test("A test that succeeds ends the wait after failures, and the waiting message follows in the same pass")

@@ -39,8 +39,12 @@ public final class EtcdV2Clock: Sendable {
     public var now: Timestamp { Timestamp.now + offset }
 
     /// Reads the header field `Date` (RFC 9110, section 5.6.7): `Sat, 21 Nov 2026 17:09:43 GMT`.
+    ///
+    /// It also reads the obsolete forms `Saturday, 21-Nov-26 17:09:43 GMT` and `Sat Nov 21 17:09:43 2026`.
     package static func moment(httpDate text: String) -> Timestamp? {
-        let words = text.split(whereSeparator: { " :".contains($0) })
+        var words: [Substring] = text.split(whereSeparator: { " :-".contains($0) })
+        if words.count == 7 { words = [0, 2, 1, 6, 3, 4, 5].map { words[$0] } + ["GMT"] }
+        if words.count == 8, words[3].count == 2 { words[3] = "20" + words[3] }
         let months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"]
         guard words.count == 8, words[7] == "GMT", let day = Int64(words[1]),
             let month = months.firstIndex(of: String(words[2])), let year = Int64(words[3]),

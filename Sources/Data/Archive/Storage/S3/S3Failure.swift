@@ -20,9 +20,6 @@ struct S3Failure: Error {
     /// The pause that the server asks for with `Retry-After`; nil if it names none.
     var retryAfter: Duration?
 
-    /// A longer pause would stop the backups without any action by a person.
-    private static let longestPause: Int64 = 3600
-
     /// Creates a failure without an error answer.
     init(_ cause: Cause) {
         self.cause = cause
@@ -43,17 +40,7 @@ struct S3Failure: Error {
             message: String(message.filter { !$0.isNewline }.prefix(300)))
         region = head.header("x-amz-bucket-region") ?? error?["Region"]
         serverTime = error?["ServerTime"] ?? head.header("date")
-        retryAfter = Self.pause(in: head)
-    }
-
-    /// Reads `Retry-After`: a number of seconds, or a time by the clock of the server (RFC 9110, section 10.2.3).
-    private static func pause(in head: HTTPClientHead) -> Duration? {
-        guard let text = head.header("retry-after") else { return nil }
-        let now = head.header("date").flatMap(EtcdV2Clock.moment(httpDate:)) ?? .now
-        let seconds =
-            Int64(text) ?? EtcdV2Clock.moment(httpDate: text).map { $0.secondsSinceEpoch - now.secondsSinceEpoch }
-        guard let seconds, seconds > 0 else { return nil }
-        return .seconds(min(seconds, longestPause))
+        retryAfter = head.retryAfter
     }
 
     /// The status of the answer; 0 without one.
