@@ -53,6 +53,14 @@ import Transport
         }
     }
 
+    @Test func aRemovalGoesToAMemberThatStays() {
+        let three = Routes([Self.member(1), Self.member(2), Self.member(3)], now: Self.now)
+        #expect((0..<3).map(three.member(removing:)) == [1, 0, 0])
+        let drained = Routes([Self.member(1, isDrained: true), Self.member(2), Self.member(3)], now: Self.now)
+        #expect((0..<3).map(drained.member(removing:)) == [1, 2, 1])
+        #expect(Routes([Self.member(1)], now: Self.now).member(removing: 0) == 0)
+    }
+
     @Test func balancedRoutingSpreadsOnlyLinearizableRangesAndWatches() {
         let routes = Routes([Self.member(1), Self.member(2), Self.member(3)], now: Self.now)
         for kind in CallKind.allCases {

@@ -124,6 +124,25 @@ import Transport
         #expect(error?.message == "there is no connection available")
     }
 
+    @Test func aRemovedMemberGetsNeitherItsRemovalNorAStatus() async throws {
+        try await withRealEtcd(members: 3, extraArguments: Self.patient + ["--strict-reconfig-check=false"]) { etcd in
+            try await TestGateway.with(etcd) { gateway in
+                let leaving = try await leader(gateway, etcd)
+                let direct = try etcd.direct(leaving)
+                let id = try await direct.status().header.memberID
+                let answer = try await gateway.client().memberRemove(id)
+                #expect(answer.members.count == 2 && answer.header.memberID != id)
+                // The controller asks like this, while the member still serves.
+                try await eventually("the member has applied its removal") {
+                    (try? await direct.memberList(linearizable: false).isOfRemovedMember) ?? true
+                }
+                await #expect(throws: EtcdError.self) { try await direct.status(timeout: .seconds(2)) }
+                try await eventually("the member has ended", timeout: .seconds(60)) { !etcd.isRunning(leaving) }
+                #expect(!etcd.logTails(lines: 400).contains("failed to find local ID"))
+            }
+        }
+    }
+
     @Test func theOnlyMemberRestartsWithoutAnError() async throws {
         try await withRealEtcd { etcd in
             let name = etcd.members[0].name

@@ -4,7 +4,7 @@ import Transport
 
 /// Probes all members of a cluster at once.
 ///
-/// A healthy voter gets two requests. It answers a Status from memory, and a linearizable read costs the cluster a
+/// A healthy voter gets three requests. It answers its list and a Status from memory, and a linearizable read costs a
 /// heartbeat (raft ReadIndex) but no proposal. Up to etcd 3.5, `/health` and the alarm list are proposals, so neither
 /// is used; the Status also contains the alarms. Further probes run only to find out why one of these failed.
 public struct HealthObserver: Sendable {

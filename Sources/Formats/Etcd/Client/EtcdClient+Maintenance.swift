@@ -4,9 +4,26 @@ import Transport
 extension EtcdClient {
     /// The status of the member.
     ///
-    /// Learners also answer.
+    /// Learners also answer. A member serves for a second after its removal, and panics at a Status meanwhile
+    /// (etcd#21966). So the member's own list is read first; both calls share the time limit.
+    ///
+    /// - Throws: `EtcdError`, with `unavailable` from a member that was removed.
     public func status(timeout: Duration? = nil) async throws(EtcdError) -> EtcdStatus {
-        try await call(.status, timeout: timeout)
+        let (limit, start) = (timeout ?? self.timeout, ContinuousClock.now)
+        var list: EtcdMemberList?
+        do {
+            list = try await memberList(linearizable: false, timeout: limit)
+        } catch {
+            // A member that only refuses the list, as a learner does, may answer a Status.
+            let common: [EtcdError.Code] = [.timeout, .unavailable, .untrusted, .cancelled, .wrongPassword]
+            if common.contains(error.code) { throw error }
+        }
+        guard list?.isOfRemovedMember != true else {
+            throw EtcdError(
+                .unavailable, "it is not in its own member list, as after its removal", endpoint: endpoint.url,
+                wasSent: .no, isIdempotent: true)
+        }
+        return try await call(.status, timeout: max(limit / 4, limit - start.duration(to: .now)))
     }
 
     /// The active alarms of the cluster.

@@ -47,6 +47,14 @@ public struct EtcdMemberList: Sendable, Hashable {
     public var members: [EtcdMember] = []
 
     public init() {}
+
+    /// Decodes the answer to MemberList.
+    package init(message: UnsafeRawBufferPointer) throws(ProtobufError) { try self.init(decoding: message) }
+
+    /// Whether the member that answered is missing in its own list; a proxy may name no member.
+    package var isOfRemovedMember: Bool {
+        header.memberID != .noMember && !members.isEmpty && !members.contains { $0.id == header.memberID }
+    }
 }
 
 extension EtcdMemberList: DecodableMessage {

@@ -96,6 +96,8 @@ final class Call {
     var client: TrafficClient { head.token.isEmpty ? peer.client : peer.client(token: head.token, loop.tokens) }
     var relay: (any StreamRelay)? { pipe?.relay }
     var deadline: Int64? { head.timeout.map { arrived + $0 } }
+    /// The member that the call removes from the cluster; nil for other calls.
+    var removedMember: MemberID? { method == .memberRemove ? RequestSummary(method, body: request.bytes).member : nil }
     /// The connection of the current attempt.
     var link: MemberLink? { attempt?.link }
 

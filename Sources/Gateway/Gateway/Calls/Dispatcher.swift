@@ -148,7 +148,15 @@ final class Dispatcher {
             return true
         }
         let turn = kind == .watch ? turns.streams : turns.calls
-        guard let index = cluster.routes.member(for: kind, routing: routing, turn: turn) else { return false }
+        let leaving: Member? = call.removedMember.flatMap { id in cluster.members.first { $0.view.id == id } }
+        leaving?.probe.expectRemoval()
+        let chosen: Int? =
+            if let leaving {
+                cluster.routes.member(removing: leaving.index)
+            } else {
+                cluster.routes.member(for: kind, routing: routing, turn: turn)
+            }
+        guard let index = chosen else { return false }
         let (member, identity) = (cluster.members[index], cluster.identity(of: call.peer))
         guard let link = member.link(for: identity, isStream: kind.isStream) else {
             if member.refuses(identity) { call.finish(.unknownName) }

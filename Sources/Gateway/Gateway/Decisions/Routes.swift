@@ -75,6 +75,13 @@ struct Routes: Equatable {
             primary == nil && reachable != nil && members.allSatisfy { now - $0.servedAt >= Self.electionTime }
     }
 
+    /// The member for the removal of the member at a position; nil if the call must wait.
+    ///
+    /// A member that removes itself can stop before it answers, so another one gets the call if any serves.
+    func member(removing leaving: Int) -> Int? {
+        primary == leaving ? followers.first { $0 != leaving } ?? primary : primary
+    }
+
     /// The member for a call; nil if the call must wait.
     ///
     /// - Parameters:

@@ -8,13 +8,19 @@ import Transport
 ///
 /// With users on, newer etcd answers Status only to a user. If the member refuses, the probe logs in if it can.
 /// Meanwhile the header `hasleader` still shows whether the member has a leader, because etcd checks it first.
+///
+/// A member serves for a second after its removal, and panics at a Status meanwhile (etcd#21966). So each round begins
+/// with the member's own list. The removal can still fall between both calls, so an idle follower rarely gets a Status.
 final class StatusProbe: CallSink {
     /// How long a member may be silent, and how long its status may be overdue, before it counts as slow.
     private static let patience: (silence: Int64, status: Int64) = (2 * .second, 5 * .second)
     /// After this time without any byte, even in answer to a ping, the connections to a member are closed.
     private static let deadTime: Int64 = 15 * .second
+    /// How long the status of an idle follower stays valid while its term stays.
+    private static let idleTime: Int64 = 10 * .second
 
     private unowned let member: Member
+    /// The question under way: the member list, or the status.
     private var status: Call?
     private var login: Call?
     private var token: [UInt8] = []
@@ -23,6 +29,11 @@ final class StatusProbe: CallSink {
     private var nextRun: Int64 = .max
     private var askedAt: Int64 = 0
     private var pingedAt: Int64 = 0
+    /// When the member last reported its status.
+    private var reportedAt: Int64 = 0
+    /// The ID of the cluster with which that status was compared.
+    private var checkedID: String = ""
+    private var removalEnd: Int64 = .min
     /// When the next login may begin, because each one costs the member a password hash.
     private var nextLogin: Int64 = .min
 
@@ -35,6 +46,9 @@ final class StatusProbe: CallSink {
 
     /// Drops the token: a member that was filled again would wait for the raft index in it.
     func forgetLogin() { token = [] }
+
+    /// Asks for no status in the next seconds, because a client removes the member now.
+    func expectRemoval() { removalEnd = loop.now + 2 * .second }
 
     func stop() {
         isStopped = true
@@ -56,7 +70,7 @@ final class StatusProbe: CallSink {
         if let status {
             supervise(status)
         } else {
-            status = begin(.status, message: [], token: token)
+            status = begin(.memberList, message: [], token: token, wantsLeader: true)
             if status != nil { askedAt = loop.now }
         }
         // A member that has been away for long is asked less often, unless calls wait for it.
@@ -80,12 +94,12 @@ final class StatusProbe: CallSink {
         if silence >= Self.deadTime { member.disconnect("it has been silent for 15s") }
     }
 
-    private func begin(_ method: EtcdMethod, message: [UInt8], token: [UInt8]) -> Call? {
+    private func begin(_ method: EtcdMethod, message: [UInt8], token: [UInt8], wantsLeader: Bool) -> Call? {
         guard let link = member.link(for: .probe, isStream: false) else { return nil }
         let call = Call(loop: loop, peer: .gateway, sink: self, isOwn: true)
         // Without a deadline, a token of another cluster would let the call wait forever.
         var headers = HTTP2Headers([(":path", method.path), ("grpc-timeout", "20S")])
-        if isDenied { headers.append("hasleader", "true") }
+        if wantsLeader { headers.append("hasleader", "true") }
         if !token.isEmpty { headers.append("token", String(decoding: token, as: UTF8.self)) }
         headers.each(call.header)
         call.headersEnded()
@@ -105,11 +119,39 @@ final class StatusProbe: CallSink {
             login = nil
             token = result.code == .ok ? Self.token(in: message) : []
             if !token.isEmpty { hurry() }
+        } else if call === status, call.method == .memberList {
+            status = nil
+            listed(
+                result.code == .ok ? try? EtcdMemberList(message: message) : nil, result,
+                hadLeader: call.head.wantsLeader)
         } else if call === status {
             status = nil
             if result.code == .ok { read(message) } else { refused(result) }
         }
         call.close()
+    }
+
+    /// Asks for the status, if the member survives that and the gateway needs it.
+    private func listed(_ list: EtcdMemberList?, _ result: CallStatus, hadLeader: Bool) {
+        guard result != .deadlineExceeded, result != .interrupted else { return refused(result) }
+        guard result != .noLeader else {
+            status = begin(.memberList, message: [], token: token, wantsLeader: false)
+            return
+        }
+        guard list?.isOfRemovedMember != true else { return member.fail("it was removed from the cluster") }
+        if hadLeader, let header = list?.header, loop.now < removalEnd || isIdle(header) {
+            return answered(hasLeader: true)
+        }
+        status = begin(.status, message: [], token: token, wantsLeader: isDenied)
+    }
+
+    /// Whether the member is the same follower as at its last status, which is recent, and gets no calls.
+    private func isIdle(_ header: ResponseHeader) -> Bool {
+        guard let routes = member.cluster?.routes, routes.followers.contains(member.index) else { return false }
+        return routes.leader != nil && routes.primary == routes.leader && loop.configuration.routing == .leader
+            && member.calls + member.streams == 0 && loop.now - reportedAt < Self.idleTime
+            && header.memberID == member.view.id && header.raftTerm == member.view.term
+            && member.cluster?.settings.clusterID == checkedID
     }
 
     private func read(_ message: UnsafeRawBufferPointer) {
@@ -119,7 +161,7 @@ final class StatusProbe: CallSink {
             member.fail("it belongs to the cluster \(status.header.clusterID), not to \(wanted)")
             return loop.dispatcher.rescue(from: member)
         }
-        isDenied = false
+        (isDenied, reportedAt, checkedID) = (false, loop.now, wanted)
         // The last login has worked, so only a new change of users or a restart can end its token.
         nextLogin = min(nextLogin, loop.now + .second)
         (member.version, member.revision) = (EtcdVersion(status.version), status.header.revision)
@@ -172,7 +214,7 @@ final class StatusProbe: CallSink {
         var request = ProtobufWriter()
         request.string(1, settings.probeUser)
         request.string(2, settings.probePassword)
-        login = begin(.authenticate, message: request.bytes, token: [])
+        login = begin(.authenticate, message: request.bytes, token: [], wantsLeader: isDenied)
     }
 
     private static func token(in message: UnsafeRawBufferPointer) -> [UInt8] {

@@ -59,6 +59,12 @@ public struct RequestSummary {
         isReadable = false
     }
 
+    /// The member that a request about one member names; nil if it is unreadable.
+    package var member: MemberID? {
+        guard isReadable, let id = try? ProtobufReader.number(1, in: message), id != 0 else { return nil }
+        return MemberID(UInt64(bitPattern: id))
+    }
+
     /// Visits the operations of both branches and of nested transactions, and the comparisons of ranges.
     public func forEachOperation(_ body: (KeyOperation) -> Void) {
         if operationCount > 1 {
