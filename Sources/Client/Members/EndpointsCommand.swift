@@ -76,7 +76,9 @@ struct EndpointsCommand: Command {
         }
         for note in access.notes(hasCertificates: directory != nil) { try session.console.note(note) }
         if let gateway, gateway.clusterName != cluster {
-            try session.console.note("a migration has moved gateway \(access.gateway) to \(gateway.clusterName)")
+            try session.console.note(
+                "gateway \(access.gateway) has taken the clients to \(gateway.clusterName); "
+                    + "to reach the data of \(cluster), add --members")
         }
         if let name = gateway?.spec.tls?.secretRef?.name {
             try session.console.note("--cacert must verify the gateway's certificate in Secret \"\(name)\"")

@@ -21,12 +21,23 @@ final class MirrorBoard: Sendable {
 
     func has(_ id: RecordID) -> Bool { problems.withLock { $0[id] != nil } }
 
-    /// Notes the finding about a record, or its end.
-    func note(_ finding: Finding?, of id: RecordID) {
+    /// The finding about an error of the store at a record, or at all records of a kind if the name is empty.
+    static func finding(about error: StoreError, of id: RecordID) -> Finding {
+        Finding(
+            .notFollowed, .warning,
+            "changes of custom resources and their status do not arrive, because the record store fails for "
+                + "\(id.name.isEmpty ? id.kind.qualifiedPlural : id.description): \(error)",
+            remedy: "Correct the record or the store that the error names. The controller retries by itself.")
+    }
+
+    /// Notes the finding about a record, or its end; returns whether the record had none before.
+    @discardableResult
+    func note(_ finding: Finding?, of id: RecordID) -> Bool {
         problems.withLock { problems in
             var finding: Finding? = finding
             finding?.since = problems[id]?.since ?? Timestamp.now.wholeSeconds
-            problems[id] = finding
+            defer { problems[id] = finding }
+            return problems[id] == nil
         }
     }
 }

@@ -59,13 +59,16 @@ final class MirrorLoop: Component {
                     switch event {
                     case .added(let record), .modified(let record, _): await hear(record, !isPresent)
                     case .deleted(let record): await hear(record, false)
-                    case .complete: isPresent = false
+                    case .complete:
+                        isPresent = false
+                        board.note(nil, of: Self.place(of: kind))
                     case .bookmark: break
                     }
                 }
                 return
             } catch {
                 logger.debug("The mirror lists a kind again", ["kind": .text(kind.name), "error": .describing(error)])
+                if case .expired = error {} else { report(error, of: Self.place(of: kind)) }
             }
         } while (try? await Task.sleep(for: .seconds(1))) != nil
     }
@@ -81,7 +84,8 @@ final class MirrorLoop: Component {
         if record.id.kind == Secret.kind { clusters = [metadata[path: "labels", EtcdCluster.label]] }
         if record.id.kind == EtcdGateway.kind {
             let route: Value? = record.document[path: "status", "route"]
-            clusters = [record.document[path: "spec", "clusterRef", "name"], route?["formerClusters"]?.array?.last]
+            clusters = [record.document[path: "spec", "clusterRef", "name"], route?["cluster"]]
+            clusters += route?["formerClusters"]?.array ?? []
         }
         let others: [RecordID] = clusters.compactMap { $0?.string }.map {
             RecordID(EtcdCluster.kind, namespace: record.id.namespace, name: $0)
@@ -101,7 +105,14 @@ final class MirrorLoop: Component {
     private func keepWatches() async {
         var running: [String: (task: Task<Void, Never>, namespaces: [String], known: Set<Kind>)] = [:]
         repeat {
-            guard let all = try? await store.list(EtcdHostPool.self) else { continue }
+            let all: [EtcdHostPool]
+            do throws(StoreError) {
+                all = try await store.list(EtcdHostPool.self)
+                board.note(nil, of: Self.place(of: EtcdHostPool.kind))
+            } catch {
+                report(error, of: Self.place(of: EtcdHostPool.kind))
+                continue
+            }
             let wanted: [EtcdHostPool] = all.filter { !$0.spec.customResourceNamespaces.isEmpty }
             for (name, watch) in watches.withLock(\.self) {
                 let pool: EtcdHostPool? = wanted.first { $0.metadata.name == name }
@@ -133,6 +144,21 @@ final class MirrorLoop: Component {
         for watch in running.values { await watch.task.value }
     }
 
+    // MARK: Errors of the store
+
+    /// Where the board has the finding about all records of a kind.
+    private static func place(of kind: Kind) -> RecordID { RecordID(kind, namespace: "", name: "") }
+
+    /// Shows an error in the report until the next success, and logs its beginning.
+    private func report(_ error: StoreError, of id: RecordID) {
+        // Without a watch nothing depends on the mirror, unless the record of the pool is the cause.
+        let isDamaged: Bool = if case .invalid = error { true } else { false }
+        guard !Task.isCancelled, isDamaged || !watches.withLock(\.isEmpty) else { return }
+        let finding: Finding = MirrorBoard.finding(about: error, of: id)
+        guard board.note(finding, of: id) else { return }
+        logger.warning("The mirror of custom resources cannot use the store", ["error": .describing(error)])
+    }
+
     // MARK: Passes
 
     private func work(on id: RecordID) async -> Queue.Result {
@@ -153,6 +179,7 @@ final class MirrorLoop: Component {
             return .failed
         } catch {
             guard !Task.isCancelled else { return .rest }
+            if let error = error as? StoreError { board.note(MirrorBoard.finding(about: error, of: id), of: id) }
             logger.warning(
                 "The pass over a custom resource failed and is retried",
                 ["record": .describing(id), "error": .text("\(error)")])
@@ -192,8 +219,16 @@ final class MirrorLoop: Component {
     ///
     /// The next start adds them again. Kubernetes never deletes the namespace `default`.
     private func releaseOwnNamespace() async {
-        guard let ownNamespace, ownNamespace != "default",
-            let pool = try? await store.list(EtcdHostPool.self).first(where: { $0.mirrors(ownNamespace) }),
+        guard let ownNamespace, ownNamespace != "default" else { return }
+        let known: [EtcdHostPool]
+        do throws(StoreError) {
+            known = try await store.readable(EtcdHostPool.self).objects
+        } catch {
+            return logger.warning(
+                "The finalizers in the controller's namespace stay; before you delete it, run lodestone crd release",
+                ["error": .describing(error)])
+        }
+        guard let pool = known.first(where: { $0.mirrors(ownNamespace) }),
             let watch = watches.withLock({ $0[pool.metadata.name] })
         else { return }
         let deadline: ContinuousClock.Instant = .now + .seconds(10)

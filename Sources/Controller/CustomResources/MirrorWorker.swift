@@ -38,9 +38,19 @@ struct MirrorWorker: Sendable {
 
     private func read(_ facts: inout MirrorFacts) async throws {
         try await readRecord(&facts)
+        if facts.needsNeighbours {
+            facts.clusters = try await store.list(EtcdCluster.self, in: id.namespace)
+            facts.gateways = try await store.list(EtcdGateway.self, in: id.namespace)
+        }
         guard let requests, let resource = facts.resource else { return }
         if resource.isDeleting, facts.isOwnRecord {
             facts.definitionTime = try await requests.definitionTime()
+            if id.kind == EtcdBackup.kind { facts.isNamespaceDeleted = try await requests.isNamespaceDeleted() }
+        }
+        if id.kind == EtcdGateway.kind, let name = resource.spec[path: "clusterRef", "name"]?.string {
+            let cluster: RecordID = RecordID(EtcdCluster.kind, namespace: id.namespace, name: name)
+            guard case .found(let found)? = watch?.sighting(of: cluster) else { throw Outdated() }
+            facts.wantedCluster = found
         }
         if id.kind == EtcdCluster.kind {
             facts.gateways = try await store.list(EtcdGateway.self, in: id.namespace)
@@ -94,11 +104,11 @@ struct MirrorWorker: Sendable {
                 throw error
             }
             try await readRecord(&facts)
-        case .setFinalizers, .setStatus, .createSecret, .patchSecret, .deleteSecret:
+        case .setFinalizers, .remember, .setStatus, .createSecret, .patchSecret, .deleteSecret:
             do throws(KubernetesError) {
                 try await send(effect, &facts)
             } catch {
-                guard case .secret = effect.subject else { throw Self.end(after: error) }
+                guard effect.subject != .finalizer, effect.subject != .status else { throw Self.end(after: error) }
                 try note(error, of: effect.subject, in: &facts)
             }
         }
@@ -112,6 +122,7 @@ struct MirrorWorker: Sendable {
             for event in events { await requests.record(event, about: resource) }
             // The answer to the removal of the last finalizer is the resource as it was.
             facts.resource = resource.isDeleting ? nil : changed
+        case .remember(let annotations): facts.resource = try await requests.annotate(resource, with: annotations)
         case .setStatus(let status, let events):
             facts.resource = try await requests.setStatus(status, of: resource)
             for event in events { await requests.record(event, about: resource) }

@@ -23,6 +23,13 @@ struct ResourceRequests: Sendable {
         return CustomResource(try await api.send("PATCH", path, ["metadata": metadata], as: .mergePatch))
     }
 
+    func annotate(_ resource: CustomResource, with annotations: [String: String]) async throws(KubernetesError)
+        -> CustomResource
+    {
+        let metadata: Value = ["resourceVersion": .string(resource.version), "annotations": annotations.encoded]
+        return CustomResource(try await api.send("PATCH", path, ["metadata": metadata], as: .mergePatch))
+    }
+
     func setStatus(_ status: Value, of resource: CustomResource) async throws(KubernetesError) -> CustomResource {
         let document: Value = [
             "apiVersion": .string(id.kind.apiVersion), "kind": .string(id.kind.name), "status": status,
@@ -42,6 +49,17 @@ struct ResourceRequests: Sendable {
         } catch {
             guard error.status == 403 || error.status == 404 else { throw error }
             return nil
+        }
+    }
+
+    /// Whether the namespace is being deleted; false if Kubernetes refuses to say it.
+    func isNamespaceDeleted() async throws(KubernetesError) -> Bool {
+        let all: String = KubernetesAPI.path(of: "namespaces", apiVersion: "v1", in: nil)
+        do throws(KubernetesError) {
+            return try await api.send("GET", "\(all)/\(id.namespace)")[path: "metadata", "deletionTimestamp"] != nil
+        } catch {
+            guard error.status == 403 || error.status == 404 else { throw error }
+            return error.status == 404
         }
     }
 

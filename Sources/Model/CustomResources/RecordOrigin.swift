@@ -12,6 +12,7 @@ package struct RecordOrigin: Structure {
     package var uid: String = ""
     package var digest: String = ""
     package var isDetached: Bool = false
+    package var isDeleted: Bool = false
     package var requests: [String: String] = [:]
 
     package init() {}
@@ -36,6 +37,7 @@ package struct RecordOrigin: Structure {
         Field("uid", \.uid, "The uid of the resource.", required: true, .nonEmpty),
         Field("digest", \.digest, "A digest of the manifest that was last applied."),
         Field("detached", \.isDetached, "Whether the resource is gone; the next one with its name takes the record."),
+        Field("deleted", \.isDeleted, "Whether the resource was deleted on purpose, and is not only missing."),
         Field("requests", \.requests, "The annotations with requests that the record has got."),
     ]
 }

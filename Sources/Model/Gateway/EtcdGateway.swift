@@ -67,24 +67,6 @@ public struct EtcdGateway: SpecifiedResource {
     /// The Secret with the certificates that the controller keeps for the gateway.
     public var certificateSecret: String { "\(metadata.name)-gateway" }
 
-    /// The gateway at which the clients of a cluster connect; nil if none has endpoints.
-    ///
-    /// That is its oldest gateway, or else the one that a migration has moved away from it together with the clients.
-    public static func forClients(of cluster: EtcdCluster, among gateways: [EtcdGateway]) -> EtcdGateway? {
-        func age(_ record: EtcdGateway) -> Timestamp {
-            record.metadata.creationTimestamp ?? Timestamp(secondsSinceEpoch: 0)
-        }
-        let (name, created) = (cluster.metadata.name, cluster.metadata.creationTimestamp)
-        let open = gateways.filter { !$0.status.endpoints.isEmpty && $0.metadata.deletionTimestamp == nil }
-            .sorted { (age($0), $0.metadata.name) < (age($1), $1.metadata.name) }
-        return open.first { $0.clusterName == name }
-            ?? open.first { gateway in
-                // A later cluster with the name of the source has other clients.
-                guard let route = gateway.status.route, let time = route.time, let created else { return false }
-                return route.formerClusters.last == name && route.cause.hasPrefix("migration") && created <= time
-            }
-    }
-
     /// The name of an instance on its host.
     public func key(of instance: GatewayInstanceStatus) -> String { "\(metadata.uid)-\(instance.number)" }
 

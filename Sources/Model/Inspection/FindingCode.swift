@@ -200,7 +200,7 @@ public struct FindingCode: OpenName {
     public static let hostSilent: FindingCode = "HostSilent"
     /// Kubernetes does not answer or refuses what a pool needs, so Pods that end may not return.
     public static let poolProblem: FindingCode = "PoolProblem"
-    /// The controller cannot read custom resources or followed Secrets in Kubernetes, so their changes do not arrive.
+    /// The controller cannot read custom resources, followed Secrets or their records, so their changes do not arrive.
     public static let notFollowed: FindingCode = "NotFollowed"
     /// A record keeps working without a custom resource, because that was deleted or has not been applied yet.
     public static let detached: FindingCode = "Detached"

@@ -7,14 +7,14 @@ struct ClientSecrets {
     /// The annotation of such a Secret, with the name of its cluster; a Secret without it is never changed.
     static let key: String = "lodestone.dev/client-of"
 
+    let route: ClientRoute
     private let facts: MirrorFacts
     /// Nil unless the resource has a cluster that Lodestone runs.
     private let cluster: EtcdCluster?
 
     init(_ facts: MirrorFacts) {
         self.facts = facts
-        let record: Value? = facts.kind == EtcdCluster.kind && facts.isOwnRecord ? facts.record : nil
-        cluster = EtcdCluster(reading: record).flatMap { $0.spec.provider == .local ? $0 : nil }
+        (cluster, route) = (facts.localCluster, ClientRoute(facts))
     }
 
     /// The Secrets of the manifest's clients and of the record's.
@@ -103,7 +103,7 @@ struct ClientSecrets {
                 guard let own = issued(name) else { return nil }
                 data = own.data
             }
-            if let url = address(of: cluster, general) {
+            if let url = address(of: cluster) {
                 data["memberEndpoints"] = data["memberEndpoints"] ?? data["endpoints"]
                 data["endpoints"] = Self.encoded(url)
             }
@@ -131,17 +131,18 @@ struct ClientSecrets {
     }
 
     /// The URL of the Service of the gateway, or else of the members; nil for those on machines.
-    private func address(of cluster: EtcdCluster, _ general: Secret) -> String? {
+    private func address(of cluster: EtcdCluster) -> String? {
         func service(_ purpose: HostPod.Purpose, _ record: ObjectMeta, _ name: String, port: Int?) -> String? {
             facts.pools.first { $0.metadata.name == name }.map { pool in
                 let base: String = PodNames(HostPod(in: name, for: purpose, of: record)).base
                 return "https://\(PodNames.address(of: base, in: pool)):\(port ?? PodNames.clientPort)"
             }
         }
-        // The store's Secret names a gateway with a certificate of its own only if the cluster's authority verifies that.
-        guard let gateway = EtcdGateway.forClients(of: cluster, among: facts.gateways),
-            gateway.spec.tls?.secretRef == nil || general.data["memberEndpoints"] != nil
-        else { return service(.member, cluster.metadata, cluster.spec.pool, port: nil) }
+        guard let gateway = route.gateway else {
+            // The store's Secret can name a gateway that the clients are to leave.
+            return service(.member, cluster.metadata, cluster.spec.pool, port: nil)
+                ?? issued(cluster.clientSecret)?.text("memberEndpoints")
+        }
         guard gateway.spec.advertisedURLs.isEmpty,
             let url = service(.gateway, gateway.metadata, gateway.spec.placement?.pool ?? "", port: gateway.spec.port)
         else { return gateway.status.endpoints.joined(separator: ",") }
@@ -150,7 +151,8 @@ struct ClientSecrets {
 
     /// A gateway without an address; an application that started before it had one would keep that of the members.
     private var awaitedGateway: String? {
-        guard let cluster, EtcdGateway.forClients(of: cluster, among: facts.gateways) == nil else { return nil }
+        guard cluster != nil, route.gateway == nil else { return nil }
+        if let lost = route.move?.gateway { return lost }
         return facts.declaredGateways.first { name in
             facts.gateways.first { $0.metadata.name == name }?.status.endpoints.isEmpty ?? true
         }

@@ -23,7 +23,16 @@ package struct CustomResource: Equatable, Sendable {
     let labels: [String: String]
     let requests: [String: String]
     package let spec: Value
+    /// The status, with what ``ResourceMemory`` has kept of a lost one.
     let status: Value
+    /// The namespace and the name.
+    let place: String
+    /// The annotation of ``ResourceMemory``.
+    let memory: String?
+    /// Whether a user lets the record go although clients may depend on it.
+    let isUnprotected: Bool
+    /// The cluster from which a user sends the clients of this one back.
+    let returnsClientsFrom: String?
 
     /// Reads a document of Kubernetes.
     package init(_ document: Value) {
@@ -40,7 +49,11 @@ package struct CustomResource: Equatable, Sendable {
             Self.requestKeys.contains($0.key)
         }
         spec = document["spec"] ?? [:]
-        status = document["status"] ?? [:]
+        place = ["namespace", "name"].map { metadata[$0]?.string ?? "" }.joined(separator: "/")
+        memory = metadata[path: "annotations", ResourceMemory.key]?.string
+        status = ResourceMemory.recalling(memory, in: document["status"] ?? [:], at: place)
+        isUnprotected = metadata[path: "annotations", RecordProtection.key] == "true"
+        returnsClientsFrom = metadata[path: "annotations", ClientRoute.returnKey]?.string
     }
 
     package var hasFinalizer: Bool { finalizers.contains(CustomKind.finalizer) }

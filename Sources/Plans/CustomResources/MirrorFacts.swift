@@ -20,8 +20,14 @@ package struct MirrorFacts: Sendable {
     /// Those of ``secretNames`` that Kubernetes has.
     package var kubernetesSecrets: [String: Value] = [:]
     package var pools: [EtcdHostPool] = []
-    /// The gateways of the namespace, for a cluster.
+    /// Whether the namespace of a deleted backup's resource is being deleted.
+    package var isNamespaceDeleted: Bool = false
+    /// The gateways of the namespace, for a cluster and if ``needsNeighbours``.
     package var gateways: [EtcdGateway] = []
+    /// The clusters of the namespace, if ``needsNeighbours``.
+    package var clusters: [EtcdCluster] = []
+    /// The resource of the cluster that the manifest of a gateway names.
+    package var wantedCluster: CustomResource?
     /// The names of the gateways whose resources name this cluster.
     package var declaredGateways: [String] = []
     /// What was tried in this pass; nothing is tried twice.
@@ -46,6 +52,17 @@ package struct MirrorFacts: Sendable {
         let names: [String] =
             ReferencedSecrets(self).references.map(\.name) + ClientSecrets(self).names + resource.publishedSecrets
         return Set(names).sorted()
+    }
+
+    /// Whether the other records of the namespace decide if this one is deleted.
+    package var needsNeighbours: Bool {
+        (kind == EtcdGateway.kind || kind == EtcdMigration.kind) && (resource?.isDeleting ?? origin?.isDeleted ?? false)
+    }
+
+    /// The record, if the resource has a cluster that Lodestone runs.
+    var localCluster: EtcdCluster? {
+        guard kind == EtcdCluster.kind, isOwnRecord else { return nil }
+        return EtcdCluster(reading: record).flatMap { $0.spec.provider == .local ? $0 : nil }
     }
 
     var kind: Kind { custom.kind }
@@ -93,7 +110,7 @@ package struct MirrorWarning: Equatable, Sendable {
 package enum MirrorEffect: Equatable, Sendable {
     /// What an effect changes.
     package enum Subject: Hashable, Sendable {
-        case finalizer, spec, origin, deletion, status
+        case finalizer, memory, spec, origin, deletion, status
         /// A Secret in the store.
         case copy(String)
         /// A Secret in Kubernetes.
@@ -102,6 +119,8 @@ package enum MirrorEffect: Equatable, Sendable {
 
     /// Gives the resource these finalizers, unless it has changed, and then records the events.
     case setFinalizers([String], [MirrorWarning])
+    /// Changes the annotations of the resource by a merge patch, unless it has changed.
+    case remember([String: String])
     /// Replaces the status of the resource, unless it has changed, and then records the events.
     case setStatus(Value, [MirrorWarning])
     /// Writes the record or a Secret through admission; the namespace is created if it is missing.
@@ -116,6 +135,7 @@ package enum MirrorEffect: Equatable, Sendable {
     package var subject: Subject {
         switch self {
         case .setFinalizers: .finalizer
+        case .remember: .memory
         case .setStatus: .status
         case .setOrigin: .origin
         case .write(let write) where write.kind == Secret.kind: .copy(write.name)

@@ -4,6 +4,7 @@ package import Model
 ///
 /// Kubernetes owns the spec, and the store everything else. The worker performs one effect, notes its result in the facts
 /// and asks again. Only a deletion timestamp deletes a record; a missing resource leaves it *detached*, and working.
+/// A gateway or a migration that ``RecordProtection`` keeps is deleted as soon as no client can need it.
 package struct MirrorStep {
     private let facts: MirrorFacts
     private let now: Timestamp
@@ -12,11 +13,13 @@ package struct MirrorStep {
 
     /// The next effect; nil at the end of the pass.
     package var effect: MirrorEffect? {
-        guard let resource = facts.resource else { return first([detachment]) }
+        guard let resource = facts.resource else {
+            return first([detachment(), isPostponed && RecordProtection(facts).cause == nil ? deletion : nil])
+        }
         guard !resource.isDeleting else { return removal(of: resource) }
         let status: ResourceStatus = ResourceStatus(facts, resource, now: now)
         guard facts.pool != nil else {
-            return first((resource.hasFinalizer ? [status.unattended, release(resource, nil)] : []) + [detachment])
+            return first((resource.hasFinalizer ? [status.unattended, release(resource, nil)] : []) + [detachment()])
         }
         guard resource.hasFinalizer else {
             return first([.setFinalizers(resource.finalizers + [CustomKind.finalizer], [])])
@@ -32,13 +35,14 @@ package struct MirrorStep {
             return write
         }
         let clients: ClientSecrets = ClientSecrets(facts)
-        return first(clients.effects) ?? first([status.write(refusal: refusal, clients)])
+        return first(clients.effects) ?? first(status.writes(refusal: refusal, clients))
     }
 
     /// When the next pass is due, if Secrets are read at this interval; nil if only a change needs one.
     ///
     /// The objects of a chart arrive in any order, so a refusal is tried again, soon at first.
     package func pause(atMost interval: Duration) -> Duration? {
+        if isPostponed { return min(interval, .seconds(10)) }
         guard let resource = facts.resource, facts.pool != nil || resource.isDeleting else { return nil }
         let accepted: Condition? = resource.conditions[CustomKind.accepted]
         guard accepted?.status == .false, let since = accepted?.lastTransitionTime else { return interval }
@@ -50,10 +54,11 @@ package struct MirrorStep {
         guard let origin = facts.origin, origin.isDetached, !facts.isRecordDeleting else { return nil }
         let own: String = "\(facts.kind.singular)/\(facts.name)"
         let force: [String] = facts.kind == EtcdCluster.kind ? ["--unprotect"] : []
+        let cause: String = isPostponed ? RecordProtection(facts).cause.map { ": \($0)" } ?? "" : ""
         return Finding(
             .detached, .info,
             "\(facts.kind.name) \(facts.namespace)/\(facts.name) keeps working without a custom resource"
-                + (facts.kind == EtcdCluster.kind ? ", so no client Secret is renewed in its namespace" : ""),
+                + (facts.kind == EtcdCluster.kind ? ", so no client Secret is renewed in its namespace" : cause),
             remedy:
                 "Apply its manifest in Kubernetes, or delete it with \(facts.metadata.command("delete \(own) \(force)")). "
                 + "To keep it so, run \(facts.metadata.command("annotate \(own) \(RecordOrigin.key + "-")")).")
@@ -63,35 +68,45 @@ package struct MirrorStep {
         effects.compactMap(\.self).first { !facts.done.contains($0.subject) && facts.failures[$0.subject] == nil }
     }
 
+    /// Whether the resource is gone, and the deletion of its record waits.
+    private var isPostponed: Bool { facts.resource == nil && facts.needsNeighbours && !facts.isRecordDeleting }
+
+    private var deletion: MirrorEffect {
+        let uid: String = facts.record?[path: "metadata", "uid"]?.string ?? ""
+        return .write(MirroredWrite(.delete(uid: uid), of: facts.kind, named: facts.name, in: facts.namespace))
+    }
+
     /// Opens a record to commands and to a later resource.
-    private var detachment: MirrorEffect? {
-        guard var origin = facts.origin, !origin.isDetached else { return nil }
-        origin.isDetached = true
+    private func detachment(isDeleted: Bool = false) -> MirrorEffect? {
+        guard var origin = facts.origin, !origin.isDetached || isDeleted && !origin.isDeleted else { return nil }
+        (origin.isDetached, origin.isDeleted) = (true, isDeleted)
         return .setOrigin(origin)
     }
 
     /// Deletes the record if that is meant and allowed, and lets the resource go in any case, or its namespace would hang.
     private func removal(of resource: CustomResource) -> MirrorEffect? {
-        guard resource.hasFinalizer else { return first([detachment]) }
+        guard resource.hasFinalizer else { return first([detachment()]) }
         guard facts.isOwnRecord, !facts.isRecordDeleting else { return first([release(resource, nil)]) }
-        let uid: String = facts.record?[path: "metadata", "uid"]?.string ?? ""
-        let cause: String? =
+        var cause: String? =
             facts.isDefinitionDeleted
             ? "it goes with its CustomResourceDefinition"
             : facts.pool == nil
                 ? "no pool has its namespace"
                 : facts.failures[.spec].map { "its last spec was refused: \($0)" } ?? facts.failures[.deletion]
-        guard let cause else {
+        if cause == nil {
             // The last edit may have changed what protects the data.
-            let update: MirrorEffect? = facts.isApplied ? nil : RecordManifest(facts, resource).write
-            let deletion: MirroredWrite = MirroredWrite(
-                .delete(uid: uid), of: facts.kind, named: facts.name, in: facts.namespace)
-            return first([update, detachment, .write(deletion)])
+            let manifest: RecordManifest = RecordManifest(facts, resource)
+            let update: MirrorEffect? = facts.isApplied || manifest.obstacle != nil ? nil : manifest.write
+            if let next = first([update, detachment(isDeleted: true)]) { return next }
+            cause = RecordProtection(facts).cause.map {
+                "\($0). To delete it, set the annotation \(RecordProtection.key)=true before you delete the resource"
+            }
         }
+        guard let cause else { return first([deletion]) }
         let event: MirrorWarning = MirrorWarning(
             reason: "Detached", message: "the record stays and keeps working: \(cause)")
         let orphans: [MirrorEffect] = facts.isDefinitionDeleted ? ClientSecrets(facts).orphanings : []
-        return first([detachment] + orphans + [release(resource, event)])
+        return first([detachment()] + orphans + [release(resource, event)])
     }
 
     private func release(_ resource: CustomResource, _ event: MirrorWarning?) -> MirrorEffect? {

@@ -2,7 +2,7 @@ import Model
 
 /// What a custom resource declares for its record, and whether the record may get it.
 ///
-/// The status of the resource outlives the records. It keeps a lost cluster from starting empty, a lost gateway from
+/// ``ResourceMemory`` outlives the records. It keeps a lost cluster from starting empty, a lost gateway from
 /// returning to former data, and a backup or a migration from running twice.
 struct RecordManifest {
     private let facts: MirrorFacts
@@ -16,8 +16,13 @@ struct RecordManifest {
             Condition(CustomKind.accepted, .false, reason: reason, message: message)
         }
         let own: String = "\(facts.kind.singular)/\(facts.name)"
+        if let left = leftCluster { return refusal("ClusterLeft", left) }
         guard facts.record == nil else {
             if facts.isRecordDeleting { return refusal("RecordDeleting", "its record is still being deleted") }
+            if isOtherWork {
+                return refusal(
+                    "RecordRemoved", "its record was removed, and a later resource has made another with this name")
+            }
             guard facts.origin == nil else { return nil }
             let command: ShellCommand = facts.handOver(own)
             return refusal(
@@ -27,15 +32,41 @@ struct RecordManifest {
         }
         guard resource.hadRecord else { return nil }
         if facts.kind == EtcdBackup.kind || facts.kind == EtcdMigration.kind {
+            let place: String = resource.status["location"]?.string.map { "; the backup was stored at \($0)" } ?? ""
             return refusal(
-                "RecordRemoved", "its record was removed or lost; to do the work again, create a new resource")
+                "RecordRemoved",
+                "its record was removed or lost\(place); to do the work again, create a new resource without the "
+                    + "annotation \(ResourceMemory.key)")
         }
         let (route, wanted) = (resource.status["route"], resource.spec[path: "clusterRef", "name"])
-        guard let wanted, route?["formerClusters"]?.array?.contains(wanted) == true else { return nil }
+        guard let wanted, route?["formerClusters"]?.array?.contains(wanted) == true,
+            facts.wantedCluster?.returnsClientsFrom.map(Value.string) != route?["cluster"]
+        else { return nil }
         return refusal(
             "ClusterLeft",
             "spec.clusterRef: the record is lost, and the gateway had left \(wanted.json) for "
                 + "\(route?["cluster"]?.json ?? "another cluster"); name that one")
+    }
+
+    /// Whether a restored backup or migration meets the record of a later resource with its name.
+    private var isOtherWork: Bool {
+        facts.isOpenToCommands && !facts.isOwnRecord && resource.hadRecord && facts.origin?.uid.isEmpty == false
+            && resource.status[path: "record", "uid"] != facts.record?[path: "metadata", "uid"]
+    }
+
+    /// Why a new record of a gateway, which knows no former clusters, must not serve the cluster of its manifest.
+    private var leftCluster: String? {
+        guard let wanted = resource.spec[path: "clusterRef", "name"]?.string, let move = facts.wantedCluster?.move,
+            move.gateway == facts.name
+        else { return nil }
+        if let route = EtcdGateway(reading: facts.record)?.route,
+            ([route.cluster] + route.formerClusters).contains(wanted)
+        {
+            return nil
+        }
+        return
+            "spec.clusterRef: a gateway with this name had taken the clients of \"\(wanted)\" to \"\(move.cluster)\"; "
+            + "name that one. \(ClientRoute.remedy(for: move, of: ObjectMeta(name: wanted, namespace: facts.namespace)))"
     }
 
     /// Whether the record lacks the manifest, or the request for the members that it has had.

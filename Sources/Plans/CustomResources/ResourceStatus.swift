@@ -6,7 +6,7 @@ import Model
 /// until the record has carried out the present spec, and Ready is False for a refused one.
 struct ResourceStatus {
     /// What stays while the resource has no record; ``RecordManifest`` needs it then.
-    private static let memory: [String] = ["record", "incarnation", "route", "poolUID"]
+    private static let memory: [String] = ResourceMemory.fields + ["poolUID"]
     /// The reason of a refusal that needs no person; the objects of a chart arrive in any order.
     static let waiting: String = "Waiting"
 
@@ -27,8 +27,8 @@ struct ResourceStatus {
         return Self.isSame(status, resource.status) ? nil : .setStatus(status, [])
     }
 
-    /// The write of the status; nil if only figures in messages would change.
-    func write(refusal: Condition?, _ clients: ClientSecrets) -> MirrorEffect? {
+    /// The writes of the memory and then of the status; none if only figures in messages would change.
+    func writes(refusal: Condition?, _ clients: ClientSecrets) -> [MirrorEffect?] {
         let accepted: Condition =
             refusal ?? facts.failures[.spec].map {
                 Condition(CustomKind.accepted, .false, reason: facts.isWaiting ? Self.waiting : "Refused", message: $0)
@@ -53,7 +53,9 @@ struct ResourceStatus {
             conditions = conditions.filter { $0.type != .ready } + [timed(ready, generation: resource.generation)]
         }
         conditions.append(timed(accepted, generation: resource.generation))
+        if let moved = clients.route.condition { conditions.append(timed(moved, generation: resource.generation)) }
         var status: Value = remembered.merging(patch: record.map(shown) ?? [:])
+        status["clients"] = clients.route.move?.encoded
         if let requests = facts.origin?.requests, let uid = record?[path: "metadata", "uid"] {
             status["record"] = requests.isEmpty ? ["uid": uid] : ["uid": uid, "requests": requests.encoded]
         }
@@ -61,7 +63,13 @@ struct ResourceStatus {
         if !clients.published.isEmpty { status["clientSecrets"] = clients.published.encoded }
         status["observedGeneration"] = .integer(accepted.status == .true ? reached : resource.generation)
         status["conditions"] = conditions.sorted { $0.type.rawValue < $1.type.rawValue }.encoded
-        return Self.isSame(status, resource.status) ? nil : .setStatus(status, events(accepted))
+        let memory: String? = ResourceMemory.annotation(for: status, of: resource)
+        let warnings: [MirrorWarning] =
+            events(accepted) + [clients.route.announcement, unremembered].compactMap(\.self)
+        return [
+            memory.flatMap { $0 == resource.memory ? nil : .remember([ResourceMemory.key: $0]) },
+            Self.isSame(status, resource.status) ? nil : .setStatus(status, warnings),
+        ]
     }
 
     /// The condition Ready if it is not the record's; `current` is that one, if it is about the present spec.
@@ -77,6 +85,7 @@ struct ResourceStatus {
         }
         if current.reason == "AdoptionRefused", let lost = lostRecord(current.message) { return lost }
         guard current.status == .true else { return nil }
+        if let loss = clients.route.loss { return Condition(.ready, .false, reason: "GatewayLost", message: loss) }
         return clients.problem.map { Condition(.ready, .false, reason: "ClientSecretMissing", message: $0) }
     }
 
@@ -93,7 +102,8 @@ struct ResourceStatus {
         return Condition(
             .ready, .false, reason: "RecordLost",
             message: "the record was lost, and the members of incarnation \(incarnation) are not found yet, so none is "
-                + "started; if their data is lost too, delete this resource and apply it again. "
+                + "started; if their data is lost too, delete this resource and apply it again, without the annotation "
+                + "\(ResourceMemory.key). "
                 + (trouble.map { "The pool reports: \($0)" } ?? "Details: \(cause.split(separator: ". ").first ?? "")"))
     }
 
@@ -109,6 +119,15 @@ struct ResourceStatus {
             former?.reason != accepted.reason || former?.observedGeneration != resource.generation
         else { return warnings }
         return warnings + [MirrorWarning(reason: accepted.reason, message: accepted.message)]
+    }
+
+    private var unremembered: MirrorWarning? {
+        facts.failures[.memory].map {
+            MirrorWarning(
+                reason: "NotAnnotated",
+                message: "the annotation \(ResourceMemory.key) is refused, so a restore of this resource without its "
+                    + "status can repeat work or use former data: \($0)")
+        }
     }
 
     private var remembered: Value {

@@ -55,6 +55,12 @@ package enum GatewayStatusStep {
         if gateway.metadata.deletionTimestamp != nil, instances.isEmpty {
             step.record.metadata.finalizers.removeAll { $0 == EtcdGateway.finalizer }
             step.next = .settled
+            if let former = gateway.route?.formerClusters, !former.isEmpty {
+                step.warning(
+                    "ClientsReturn",
+                    "the client Secrets of \(former.joined(separator: ", ")) no longer lead to \(gateway.clusterName), "
+                        + "but to the former data; give the clients the Secret of \(gateway.clusterName)")
+            }
         } else if step.next != nil || step.record.status.endpoints != gateway.status.endpoints {
             step.next = .again(after: .zero, because: "the instances have changed")
         } else {

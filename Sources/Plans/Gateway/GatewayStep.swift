@@ -75,10 +75,15 @@ package enum GatewayStep: TimedStage {
         }
         if let old = gateway.status.route, old.epoch != route.epoch {
             let clients = route.continuesHistory ? "watches continue" : "clients must read again"
-            step.normal("Switched", "the gateway serves \(route.cluster) after \(route.cause); \(clients)")
+            let secrets: String =
+                old.cluster == route.cluster ? "" : "; client Secrets of \(old.cluster) that name the gateway keep it"
+            step.normal("Switched", "the gateway serves \(route.cluster) after \(route.cause); \(clients)\(secrets)")
         }
         route.time = route.time ?? now.wholeSeconds
         step.record.status.route = route
+        if let cluster = servedCluster(of: step.record, facts) {
+            step.record.noteServing(cluster, since: route.time ?? now)
+        }
         return step
     }
 

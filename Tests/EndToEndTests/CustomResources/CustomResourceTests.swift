@@ -26,6 +26,8 @@ struct CustomResourceTests {
             try await Self.handOver(in: shop)
             try await Self.showEmptyLists(to: shop, &process)
 
+            try await Self.removeGateway(in: shop)
+
             try await shop.helm("uninstall", "cart", "--namespace=shop", "--wait")
             #expect(try await shop.controller.lodestone("report").output.contains("shop/cart keeps working without"))
             try await shop.helm("install", "cart", "sample-app", Self.sample[0], Self.sample[1], "--wait")
@@ -41,10 +43,42 @@ struct CustomResourceTests {
             _ = try await shop.apply(ControllerFixture.manifest("cart", size: 1, version: "3.5.30"))
             try await shop.wait("ec/cart")
 
-            try await shop.rig.kubectl("delete", "namespace", "shop", "--timeout=120s")
+            try await Self.restoreNamespace(of: shop)
             #expect(try await shop.record("ec/cart")[path: "metadata", "deletionTimestamp"] == nil)
             #expect(shop.rig.processes == processes, "the member has never restarted")
         }
+    }
+
+    /// Running Pods keep the address of a gateway whose resource is deleted, and new ones get the members.
+    private static func removeGateway(in shop: ResourceRig) async throws {
+        let running = try await shop.access("cart-client")
+        try await shop.rig.kubectl("-n", "shop", "delete", "eg/cart")
+        try await eventually("the Secret names the members", timeout: .seconds(60)) {
+            try await shop.access("cart-client").endpoints == ["https://shop-cart.etcd.svc.cluster.local:2379"]
+        }
+        #expect(try await shop.record("eg/cart")[path: "metadata", "deletionTimestamp"] == nil)
+        let answer = try await ClientAccess.succeed("the gateway serves") {
+            try await running.etcdctl(all: ["get", "greeting"])
+        }
+        #expect(answer.contains("hello"))
+    }
+
+    /// A backup returns as Velero restores it, without its status, and is not made again.
+    private static func restoreNamespace(of shop: ResourceRig) async throws {
+        var manifest: Value = [
+            "apiVersion": "lodestone.dev/v1alpha1", "kind": "EtcdBackup", "metadata": ["name": "first"],
+            "spec": ["clusterRef": ["name": "cart"]],
+        ]
+        _ = try await shop.apply(manifest.json)
+        try await shop.wait("eb/first")
+        let saved = try await shop.object("eb/first")
+        manifest["metadata"]?["annotations"] = saved[path: "metadata", "annotations"]
+        try await shop.rig.kubectl("delete", "namespace", "shop", "--timeout=120s")
+        try await shop.rig.kubectl("create", "namespace", "shop")
+        try await shop.rig.kubectl("-n", "shop", "create", "rolebinding", "team", "--clusterrole=edit", "--user=team")
+        _ = try await shop.apply(manifest.json)
+        try await shop.wait("eb/first")
+        #expect(try await shop.object("eb/first")[path: "status", "record"] == saved[path: "status", "record"])
     }
 
     /// Kubernetes gets each event of the cluster's record.
@@ -140,6 +174,7 @@ struct CustomResourceTests {
             _ = try await shop.apply(ControllerFixture.manifest("shop2", size: 1, version: "3.5.30", more: users))
             try await shop.wait("ec/shop2")
             try await shop.rig.kubectl("-n", "shop", "delete", "em/move-shop", "ei/shop-often")
+            #expect(try await shop.record("em/move-shop")[path: "status", "freezeTime"] != nil, "the freeze stays")
             try await shop.patch("ec/shop", ["spec": ["deletionProtection": false]])
             try await shop.rig.kubectl("-n", "shop", "delete", "ec/shop")
             try await shop.patch("secret/root", ["stringData": ["password": "two"]])

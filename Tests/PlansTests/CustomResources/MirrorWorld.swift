@@ -54,6 +54,19 @@ struct MirrorWorld {
         facts.resource = CustomResource(document)
     }
 
+    /// Creates the resource again as Velero does: with its annotations, and without its status.
+    mutating func restore() {
+        edit(["metadata": ["uid": "restored", "deletionTimestamp": nil], "status": nil])
+    }
+
+    /// Deletes the resource, and returns whether its record stays.
+    mutating func delete() -> Bool {
+        edit(["metadata": ["deletionTimestamp": Self.now.encoded]])
+        pass()
+        facts.resource = nil
+        return facts.record != nil
+    }
+
     /// Changes the status of the record; it is ready for a generation.
     mutating func report(_ status: Value, ready generation: Int64? = nil) {
         var (status, conditions) = (status, [Condition]())
@@ -71,14 +84,14 @@ struct MirrorWorld {
         facts.secrets[name] = secret
     }
 
-    /// Makes a pass, and returns what its effects have changed.
+    /// Makes a pass, and returns what its effects have changed, except for the annotation that follows the status.
     @discardableResult
     mutating func pass() -> [MirrorEffect.Subject] {
         (facts.done, facts.failures) = ([], [:])
         var subjects: [MirrorEffect.Subject] = []
         while let effect = MirrorStep(facts, now: Self.now).effect {
             facts.done.insert(effect.subject)
-            subjects.append(effect.subject)
+            if effect.subject != .memory { subjects.append(effect.subject) }
             if let failure = failures[effect.subject] {
                 facts.failures[effect.subject] = failure
             } else {
@@ -93,6 +106,8 @@ struct MirrorWorld {
         case .setFinalizers(let names, let events):
             edit(["metadata": ["finalizers": names.encoded]])
             warnings += events
+        case .remember(let annotations):
+            edit(["metadata": ["annotations": annotations.encoded]])
         case .setStatus(let status, let events):
             document["status"] = status
             edit([:])

@@ -22,6 +22,7 @@ struct MirrorScenario: Scenario {
         case restore = "Kubernetes is restored"
         case lostRecord = "the record is lost"
         case lostBoth = "the record and the status are lost"
+        case velero = "the resource returns with its annotations, and without status and record"
     }
 
     static let expected =
@@ -55,10 +56,11 @@ struct MirrorScenario: Scenario {
             simulator.controller.mishaps = ControllerModel.Mishaps(
                 kills: life.either(0, 0, 10), lostAnswers: life.either(0, 0, 20), lostWrites: life.either(0, 0, 10))
             let all = Event.allCases
-            cause(round == 0 ? all[life.index % all.count] : life.pick(all) ?? .edit)
+            let event = round == 0 ? all[life.index % all.count] : life.pick(all) ?? .edit
+            cause(event)
             simulator.run(steps: life.draw(0...15))
             if resources.resource?.spec["size"] == ResourceModel.refusedSize { resources.patch(["spec": ["size": 3]]) }
-            simulator.settle(with: adoptOnRequest)
+            simulator.settle { if event != .velero { adoptOnRequest() } }
             life.require(simulator.main.raft === raft, .neverStartsEmpty, "the resource has another cluster")
         }
         let asked = resources.requests
@@ -103,6 +105,10 @@ struct MirrorScenario: Scenario {
             resources.patch(["metadata": ["finalizers": nil, "deletionTimestamp": life.now.wholeSeconds.encoded]])
             if event == .lostBoth { loseRecord() }
             resources.create(manifest, status: event == .restore && life.chance(50) ? former?["status"] : .none)
+        case .velero:
+            resources.patch(["metadata": ["finalizers": nil, "deletionTimestamp": life.now.wholeSeconds.encoded]])
+            loseRecord()
+            resources.create(manifest, annotations: former?[path: "metadata", "annotations"] ?? [:])
         case .lostRecord: loseRecord()
         }
     }

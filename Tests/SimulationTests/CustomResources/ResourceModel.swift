@@ -139,6 +139,9 @@ final class ResourceModel: Activity {
         case .setFinalizers(let names, _):
             try requireCurrent(facts)
             patch(["metadata": ["finalizers": names.encoded]])
+        case .remember(let annotations):
+            try requireCurrent(facts)
+            patch(["metadata": ["annotations": annotations.encoded]])
         case .setStatus(let status, _):
             try requireCurrent(facts)
             document?["status"] = status
@@ -150,7 +153,7 @@ final class ResourceModel: Activity {
         }
         writes += 1
         facts.kubernetesSecrets["\(Self.name)-client"] = clientSecret
-        if [.finalizer, .status].contains(effect.subject) { facts.resource = resource }
+        if [.finalizer, .memory, .status].contains(effect.subject) { facts.resource = resource }
     }
 
     private func requireCurrent(_ facts: MirrorFacts) throws {

@@ -28,6 +28,7 @@ private enum GatewayRecordScenario: Scenario {
             }
         }
         if life.chance(85) { simulator.run(atMost: 60) { simulator.gap == nil } }
+        let hadClients = simulator.store.gateways["front"]?.isOpen ?? false
         controller.mishaps = ControllerModel.Mishaps(kills: life.either(0, 10, 25), lostWrites: life.either(0, 15))
         gateways.lostOrders = life.either(0, 10, 30)
         for _ in 0..<life.draw(2...6) where !life.hasFailed {
@@ -40,6 +41,10 @@ private enum GatewayRecordScenario: Scenario {
         life.require(
             gateway.clusterName == gateway.spec.clusterRef.name, .converges, "the gateway serves \(gateway.clusterName)"
         )
+        guard hadClients, gateway.isOpen, let orders = simulator.store.clusters["orders"] else { return }
+        life.require(
+            EtcdGateway.forClients(of: orders, among: [gateway]) != nil, .converges,
+            "new clients of orders get its members, and running ones \(gateway.clusterName)")
     }
 
     private static func strike(in simulator: Simulator) {

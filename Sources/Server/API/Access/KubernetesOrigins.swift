@@ -17,7 +17,9 @@ struct KubernetesOrigins {
         func isChanged(_ key: String) -> Bool {
             new[path: "metadata", "annotations", key].map { $0 != old?[path: "metadata", "annotations", key] } ?? false
         }
-        if isChanged(RecordOrigin.key), RecordOrigin(of: new)?.isDetached == false, requester.credential != Self.mirror
+        // The controller deletes a record whose origin claims a deletion.
+        if isChanged(RecordOrigin.key), let origin = RecordOrigin(of: new), !origin.isDetached || origin.isDeleted,
+            requester.credential != Self.mirror
         {
             let name: String = new[path: "metadata", "name"]?.string ?? ""
             throw APIStatus(

@@ -45,6 +45,13 @@ controller could not remove its finalizers.
   resources: [customresourcedefinitions]
   resourceNames: [{{ join ".lodestone.dev, " $plurals }}.lodestone.dev]
   verbs: [get]
+# So does a backup that goes with its namespace.
+- apiGroups: [""]
+  resources: [namespaces]
+  {{- with without (include "lodestone.resourceNamespaces" . | splitList " ") "*" }}
+  resourceNames: {{ toJson . }}
+  {{- end }}
+  verbs: [get]
 {{- end }}
 
 {{/* Secrets are read by name, and never listed. */}}
