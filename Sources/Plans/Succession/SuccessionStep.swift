@@ -103,6 +103,7 @@ package enum SuccessionStep {
                 return step
             }
             try StandbyVersion.follow(source, &step, facts, at: now)
+            if step.next == nil, !serves { try StandbyUser.follow(source, &step, facts) }
             guard step.next == nil else { return step }
             if serves, let failure = facts.failure {
                 // The cluster has clients now; the finding shows what it lacks.
